@@ -6,12 +6,12 @@ public static class PrivateFiles
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>Creates a file, or replaces the content of an existing one.</summary>
-    public static FileStream Create(string path, FileMode mode = FileMode.Create)
+    public static FileStream Create(string path, FileMode mode = FileMode.Create, FileOptions options = FileOptions.None)
     {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = FileShare.None };
-        if (OperatingSystem.IsWindows()) return new FileStream(path, options);
-        options.UnixCreateMode = OwnerOnly;
-        var file = new FileStream(path, options);
+        var stream = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = FileShare.None, Options = options };
+        if (OperatingSystem.IsWindows()) return new FileStream(path, stream);
+        stream.UnixCreateMode = OwnerOnly;
+        var file = new FileStream(path, stream);
 
         // An existing file keeps its mode when it is opened.
         File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);

@@ -63,7 +63,7 @@ internal static class Routes
         // Nomad has a page for evaluations. What they led to is among the events.
         ["events"] or ["evaluations"] => Page.Of<EventsPage>("Events", Sections.Events, Timeline(visit, History.OfRegion(visit.State, visit.May, ShownEvents)), WatchTarget.Jobs, WatchTarget.Nodes, WatchTarget.Deployments),
         ["services"] => Page.Of<ServicesPage>("Services", Sections.Services, ServicesModel.Of(visit.State, visit.May, visit.Query("q"), visit.Query("after"), visit.Api.Options.IngressTags), WatchTarget.Services),
-        ["variables"] => Page.Of<VariablesPage>("Variables", Sections.Variables, VariablesModel.Of(visit.State, visit.May, new VariableAccess(visit.Api.Caller.Rights), visit.Query("q"), visit.Query("after"), visit.Now)),
+        ["variables"] => Page.Of<VariablesPage>("Variables", Sections.Variables, VariablesModel.Of(visit.State, visit.May, visit.Query("q"), visit.Query("after"), visit.Now)),
         ["variables", "var", .. var path] => Page.Of<VariablePage>("Variable", Sections.Variables, VariableModel.Of(visit, path)),
         ["storage", "volumes"] => Page.Of<VolumesPage>("Volumes", Sections.Volumes, VolumesModel.Of(visit.State, visit.May), WatchTarget.Nodes),
         ["servers"] => Page.Of<ServersPage>("Servers", Sections.Servers, new ServersModel(visit.Api.Region.Members, visit.Api.Region.WriteProblem, visit.Api.Region.Warning, visit.State.Index), WatchTarget.Jobs),

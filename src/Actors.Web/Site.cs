@@ -31,7 +31,6 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
     /// <summary>Marks automatic reloads, which may use a shared page.</summary>
     private const string Refresh = "X-Actors-Refresh";
 
-    /// <summary>WebSockets by address.</summary>
     public static IReadOnlyDictionary<string, Func<Visit, CancellationToken, Task>> Sockets { get; } = new Dictionary<string, Func<Visit, CancellationToken, Task>>
     {
         ["live"] = (visit, stopping) => LiveSocket.RunAsync(visit.Api, stopping),

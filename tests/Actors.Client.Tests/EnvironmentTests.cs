@@ -178,7 +178,7 @@ public sealed class EnvironmentTests
             Ingress = new Actors.Ingress.ProxySettings { HttpPort = 8080 },
             Host = host ?? [],
             Inherited = ["OWN_SETTING"],
-            Accounts = name => name == "ann" ? new Account("ann", "/home/ann", "/bin/sh") : null,
+            FindAccount = name => name == "ann" ? new Account("ann", "/home/ann", "/bin/sh") : null,
         });
     }
 }

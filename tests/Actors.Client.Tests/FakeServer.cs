@@ -52,7 +52,6 @@ internal sealed class FakeServer : IAsyncDisposable
     /// <summary>The variables that tasks may read, by path.</summary>
     public ConcurrentDictionary<string, TaskVariable> Variables { get; } = new();
 
-    /// <summary>Paths that no task may read.</summary>
     public IReadOnlyList<string> ForbiddenVariables { get; set; } = [];
 
     /// <summary>How long the tokens of identities are valid.</summary>

@@ -88,7 +88,7 @@ internal sealed record Need(Func<ApiRequest, Requirement> Of)
 
     public static Need NodePool(string capability) => new(request => new Requirement(AccessKinds.NodePool, request.Id, [capability]));
 
-    public static Need Variable(string capability) => new(request => new Requirement(AccessKinds.Variable, Rights.VariableName(request.Query.Namespace, request.Id), [capability]));
+    public static Need Variable(string capability) => new(request => Requirement.OfVariable(request.Query.Namespace, request.Id, capability));
 
     public static Need Quota(string capability) => new(_ => Requirement.Of(AccessKinds.Quota, capability));
 

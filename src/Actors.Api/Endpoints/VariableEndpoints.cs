@@ -148,8 +148,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private static TimeSpan Or(TimeSpan? duration) => duration is null || duration == TimeSpan.Zero ? DefaultLockTime : duration.Value;
 
-    private static bool May(ApiRequest request, string home, string path, string capability) =>
-        request.Caller.Rights.IsManagement || new Requirement(AccessKinds.Variable, Rights.VariableName(home, path), [capability]).IsMetBy(request.Caller.Rights);
+    private static bool May(ApiRequest request, string home, string path, string capability) => Requirement.OfVariable(home, path, capability).IsMetBy(request.Caller.Rights);
 
     private bool IsSame(ApiRequest request, StoredVariable known, VariableModel body, ulong? expected)
     {

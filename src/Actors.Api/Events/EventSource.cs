@@ -34,24 +34,26 @@ internal static class EventSource
                 yield return told;
         }
 
-        var types = changes.Entries.ToDictionary(entry => entry.Index, entry => TypeOf(entry.Event));
+        var causes = changes.Entries.ToDictionary(entry => entry.Index, entry => entry.Event);
+        string TypeAt(ulong changedAt, string otherwise) => (causes.TryGetValue(changedAt, out var cause) ? TypeOf(cause) : null) ?? otherwise;
+
         foreach (var job in topics.Wants("Job") ? changes.Jobs.Select(state.FindJob).OfType<JobState>().Select(job => job.Job) : [])
         {
             // Its status changed. Events of the job itself are told above.
-            if (changes.Entries.FirstOrDefault(entry => entry.Index == job.ModifyIndex)?.Event is { } cause and not IJobEvent)
-                yield return Of(job, TypeOf(cause) ?? EvaluationUpdated, job.ModifyIndex);
+            if (causes.TryGetValue(job.ModifyIndex, out var cause) && cause is not IJobEvent)
+                yield return Of(job, TypeAt(job.ModifyIndex, EvaluationUpdated), job.ModifyIndex);
         }
 
         foreach (var evaluation in topics.Wants("Evaluation") ? changes.Evaluations.Select(state.FindEvaluation).OfType<Evaluation>() : [])
-            yield return Of(evaluation, types.GetValueOrDefault(evaluation.ModifyIndex) ?? EvaluationUpdated);
+            yield return Of(evaluation, TypeAt(evaluation.ModifyIndex, EvaluationUpdated));
         foreach (var deployment in topics.Wants("Deployment") ? changes.Deployments.Select(state.FindDeployment).OfType<Deployment>() : [])
-            yield return Of(deployment, types.GetValueOrDefault(deployment.ModifyIndex) ?? DeploymentStatusUpdate);
+            yield return Of(deployment, TypeAt(deployment.ModifyIndex, DeploymentStatusUpdate));
         foreach (var change in topics.Wants("Service") ? changes.Services : [])
             yield return Of(state, change);
         foreach (var change in topics.Wants("Allocation") ? changes.Allocations : [])
         {
             if (state.FindAllocation(change.Id) is { } allocation)
-                yield return Of(state, allocation, types.GetValueOrDefault(allocation.ModifyIndex) ?? AllocationUpdated);
+                yield return Of(state, allocation, TypeAt(allocation.ModifyIndex, AllocationUpdated));
         }
     }
 

@@ -31,7 +31,6 @@ internal static class HelpWriter
         return text.ToString();
     }
 
-    /// <summary>All commands by topic.</summary>
     public static string Overview(IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> topics)
     {
         var list = topics.Select(topic => (topic.Title, Commands: topic.Commands.ToList())).ToList();
@@ -49,7 +48,6 @@ internal static class HelpWriter
         return text.ToString();
     }
 
-    /// <summary>The commands of one group.</summary>
     public static string List(string group, IReadOnlyList<(string Name, string Summary)> commands)
     {
         var text = new StringBuilder();

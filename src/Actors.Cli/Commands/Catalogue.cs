@@ -211,6 +211,8 @@ internal static class Catalogue
     /// <summary>Every first word of a command.</summary>
     public static IEnumerable<string> FirstWords => Entries.Select(entry => entry.Name.Split(' ')[0]).Distinct();
 
+    public static IEnumerable<Entry> WithAliases => Entries;
+
     /// <summary>Every command that has a name of its own.</summary>
     public static IEnumerable<Entry> All => Entries.Where(entry => !entry.IsAlias);
 

@@ -10,7 +10,7 @@ internal static class CompletionCommand
         "completion",
         "",
         """
-        Print the code that lets bash complete commands and options.
+        Print shell completion code for bash and zsh.
 
           source <(pbm completion)                                          # in ~/.bashrc
           autoload -Uz bashcompinit && bashcompinit && source <(pbm completion)   # in ~/.zshrc
@@ -55,10 +55,10 @@ internal static class CompletionCommand
     // What may follow each beginning of a command line: the next words of commands, or a command's options.
     private static IEnumerable<(string Name, IEnumerable<string> Words)> Words()
     {
-        var names = Catalogue.All.Select(entry => entry.Name).ToList();
+        var names = Catalogue.WithAliases.Select(entry => entry.Name).ToList();
         var groups = names.SelectMany(Beginnings).Distinct().Except(names);
         foreach (var group in groups) yield return (group, NextWords(names, group));
-        foreach (var entry in Catalogue.All) yield return (entry.Name, NextWords(names, entry.Name).Concat(entry.Make().AllFlags.Select(flag => $"-{flag.Name}")));
+        foreach (var entry in Catalogue.WithAliases) yield return (entry.Name, NextWords(names, entry.Name).Concat(entry.Make().AllFlags.Select(flag => $"-{flag.Name}")));
     }
 
     private static IEnumerable<string> Beginnings(string name)

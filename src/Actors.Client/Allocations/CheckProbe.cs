@@ -70,10 +70,9 @@ internal static class CheckProbe
         }
     }
 
-    // Some services refuse callers without a name.
     private static HttpClient NewClient(SslClientAuthenticationOptions tls) => new(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(30), SslOptions = tls })
     {
-        DefaultRequestHeaders = { UserAgent = { new("Actors", typeof(CheckProbe).Assembly.GetName().Version?.ToString(2)) } },
+        DefaultRequestHeaders = { UserAgent = { UserAgent.Value } },
     };
 
     private static string From(ResolvedCheck check) => check.Check.Type == "script" ? "" : $" from {check.Host()}:{check.Port}";

@@ -98,7 +98,6 @@ internal static class HttpGetter
     })
     {
         Timeout = Timeout.InfiniteTimeSpan,
-        // Some servers, such as GitHub's, refuse who gives no name.
-        DefaultRequestHeaders = { UserAgent = { new("Actors", typeof(HttpGetter).Assembly.GetName().Version?.ToString(2)) } },
+        DefaultRequestHeaders = { UserAgent = { UserAgent.Value } },
     };
 }

@@ -43,8 +43,7 @@ internal sealed record EnvironmentInput
     /// <summary>The agent's own environment.</summary>
     public IReadOnlyDictionary<string, string> Host { get; init; } = new Dictionary<string, string>();
 
-    /// <summary>Finds users of the node.</summary>
-    public Func<string, Account?> Accounts { get; init; } = _ => null;
+    public Func<string, Account?> FindAccount { get; init; } = _ => null;
 
     /// <summary>Variables of <see cref="Host"/> that tasks inherit, besides common ones.</summary>
     public IReadOnlyList<string> Inherited { get; init; } = [];
@@ -180,7 +179,7 @@ internal static class EnvironmentBuilder
     /// <summary>A process of the host that runs as another user than the agent must not look for its files in the agent's home.</summary>
     private static void AddAccount(Dictionary<string, string> env, EnvironmentInput input, IReadOnlyDictionary<string, string> node)
     {
-        if (input.Isolation != FileSystemIsolation.None || input.Task.User.Length == 0 || input.Accounts(Interpolation.Replace(input.Task.User, env, node)) is not { } account) return;
+        if (input.Isolation != FileSystemIsolation.None || input.Task.User.Length == 0 || input.FindAccount(Interpolation.Replace(input.Task.User, env, node)) is not { } account) return;
         env["HOME"] = account.Home;
         env["USER"] = account.Name;
         env["LOGNAME"] = account.Name;

@@ -25,8 +25,6 @@ internal sealed class VaultSecrets(TaskStart start)
     /// <summary>Changes with every secret that has changed.</summary>
     public int Version => Volatile.Read(ref _version);
 
-    public bool IsUsed => !_held.IsEmpty;
-
     private DateTimeOffset Now => start.Client.Time.GetUtcNow();
 
     /// <summary>What Vault has at a path, as it was last read; null: it was not read yet.</summary>

@@ -10,7 +10,7 @@ namespace Actors.Scheduling.Reconciliation;
 internal sealed class AllocationSets
 {
     private readonly IEnumerable<Allocation> _all;
-    private ulong _sameWorkSince;
+    private ulong? _sameWorkSince;
 
     private AllocationSets(IEnumerable<Allocation> all) => _all = all;
 
@@ -55,8 +55,6 @@ internal sealed class AllocationSets
         var sets = new AllocationSets(allocations);
         var batch = job.Type is JobTypes.Batch or JobTypes.SysBatch;
         var policy = RescheduleRules.PolicyOf(job, group);
-        if (batch && allocations.Any(a => a.Terminal && a.JobVersion < job.Version)) sets._sameWorkSince = FirstVersionWithSameWork(input, job);
-        else sets._sameWorkSince = job.Version;
         sets.Keep.EnsureCapacity(allocations.Count);
         if (allocations is Allocation[] all)
         {
@@ -117,7 +115,7 @@ internal sealed class AllocationSets
         if (batch)
         {
             // A new version of a batch job runs again what an older one has done. A changed count is none.
-            if (allocation.Terminal && allocation.JobVersion < _sameWorkSince) return;
+            if (allocation.Terminal && allocation.JobVersion < job.Version && allocation.JobVersion < (_sameWorkSince ??= FirstVersionWithSameWork(input, job))) return;
             // Nor does one fill a place whose work another one took over.
             if (allocation is { Terminal: true, NextAllocation: not null }) return;
             if (Succeeded(allocation))

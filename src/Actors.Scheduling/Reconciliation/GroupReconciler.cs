@@ -330,7 +330,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         {
             // Where the working version had a place, the new one takes its turn as with other replacements. What is added waits for nothing.
             var added = Math.Max(missing - vacant, 0);
-            var turns = Math.Min(Math.Min(vacant, Math.Max(_count - _current - added, 0)), Math.Max(_steps, 0));
+            var turns = Math.Max(Math.Min(Math.Min(vacant, _count - _current - added), _steps), 0);
             var fresh = 0;
             _slots.EnsureCapacity(_slots.Count + added + turns);
             for (; fresh < added + turns; fresh++)

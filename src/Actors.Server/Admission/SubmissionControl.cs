@@ -16,7 +16,6 @@ internal sealed class SubmissionControl : IDisposable
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>While nobody submits anything.</summary>
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>The share of the last measured delay that still counts at the next check: a busy server is busy between two checks, too.</summary>

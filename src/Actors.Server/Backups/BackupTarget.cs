@@ -74,11 +74,9 @@ internal sealed class S3Target : BackupTarget
     private static readonly HttpClient Http = new() { Timeout = Deadline, MaxResponseContentBufferSize = MaxAnswerBytes };
     private readonly S3Options _options;
     private readonly TimeProvider _time;
-    private readonly Uri _bucket;
     private readonly string _prefix;
 
-    /// <summary>Where the bucket's objects are.</summary>
-    internal Uri Bucket => _bucket;
+    internal Uri Bucket { get; }
 
     public S3Target(string target, S3Options options, TimeProvider time)
     {
@@ -88,7 +86,7 @@ internal sealed class S3Target : BackupTarget
             throw new ArgumentException($"\"{target}\" names no bucket: expected s3://bucket/prefix");
 
         // The certificate of *.s3.region.amazonaws.com does not cover a bucket with dots in its name.
-        _bucket = options.Endpoint is { } endpoint ? new Uri($"{endpoint.TrimEnd('/')}/{parts[0]}/")
+        Bucket = options.Endpoint is { } endpoint ? new Uri($"{endpoint.TrimEnd('/')}/{parts[0]}/")
             : parts[0].Contains('.', StringComparison.Ordinal) ? new Uri($"https://s3.{options.Region}.amazonaws.com/{parts[0]}/")
             : new Uri($"https://{parts[0]}.s3.{options.Region}.amazonaws.com/");
         _prefix = parts.Length == 2 && parts[1].Trim('/') is { Length: > 0 } prefix ? prefix + "/" : "";
@@ -101,7 +99,7 @@ internal sealed class S3Target : BackupTarget
         do
         {
             var query = $"list-type=2&prefix={Uri.EscapeDataString(_prefix)}{(next is null ? "" : $"&continuation-token={Uri.EscapeDataString(next)}")}";
-            using var response = await SendAsync(HttpMethod.Get, new Uri(_bucket, "?" + query), null, cancellationToken).ConfigureAwait(false);
+            using var response = await SendAsync(HttpMethod.Get, new Uri(Bucket, "?" + query), null, cancellationToken).ConfigureAwait(false);
             await using var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
             using var reader = XmlReader.Create(body, new XmlReaderSettings { Async = true, DtdProcessing = DtdProcessing.Prohibit, MaxCharactersInDocument = MaxAnswerBytes });
             var page = await XElement.LoadAsync(reader, LoadOptions.None, cancellationToken).ConfigureAwait(false);
@@ -120,7 +118,7 @@ internal sealed class S3Target : BackupTarget
 
     private static string? Value(XElement parent, string name) => parent.Elements().FirstOrDefault(e => e.Name.LocalName == name)?.Value;
 
-    private Uri AddressOf(string name) => new(_bucket, string.Join('/', (_prefix + name).Split('/').Select(Uri.EscapeDataString)));
+    private Uri AddressOf(string name) => new(Bucket, string.Join('/', (_prefix + name).Split('/').Select(Uri.EscapeDataString)));
 
     /// <exception cref="IOException">The store refused it.</exception>
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, Uri address, StateBackup? body, CancellationToken cancellationToken)

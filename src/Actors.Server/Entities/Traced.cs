@@ -33,11 +33,11 @@ internal static class Traced
     // Nomad's names, for dashboards that were made for it. Its counters have no "_total" at their end, which Prometheus' exporter appends to those of a Counter.
     private static readonly Histogram<double> Planning = Meter.CreateHistogram<double>("nomad.nomad.plan.evaluate", description: "Duration of the search for nodes, in milliseconds.");
 
-    private static readonly Histogram<double> Submitting = Meter.CreateHistogram<double>("nomad.nomad.plan.submit", description: "How long it took to write a plan to the region's log, in milliseconds.");
+    private static readonly Histogram<double> Submitting = Meter.CreateHistogram<double>("nomad.nomad.plan.submit", description: "Duration of writing a plan to the region's log, in milliseconds.");
 
     private static readonly Dictionary<string, Histogram<double>> Scheduling = ((string[])[JobTypes.Service, JobTypes.Batch, JobTypes.System, JobTypes.SysBatch]).ToDictionary(
         type => type,
-        type => Meter.CreateHistogram<double>($"nomad.nomad.worker.invoke_scheduler.{type}", description: "How long the turn of an evaluation took, in milliseconds."));
+        type => Meter.CreateHistogram<double>($"nomad.nomad.worker.invoke_scheduler.{type}", description: "Duration of processing an evaluation, in milliseconds."));
 
     private static readonly UpDownCounter<long> Applied = Meter.CreateUpDownCounter<long>("nomad.raft.apply", description: "Events written to the region's log.");
 

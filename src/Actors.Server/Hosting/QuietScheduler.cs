@@ -15,7 +15,7 @@ internal sealed class QuietScheduler : SchedulerBase, IDateTimeOffsetNowTimeProv
 {
     private const long Awake = long.MinValue;
 
-    // Timers of some length may be that late, so that many of them share a wake-up.
+    // Timers of 100 ms and longer fire up to 10 ms late, so that several share a wake-up.
     private static readonly long Step = TimeSpan.FromMilliseconds(10).Ticks;
     private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(5);
 
@@ -28,7 +28,7 @@ internal sealed class QuietScheduler : SchedulerBase, IDateTimeOffsetNowTimeProv
     private long _wakeAt = Awake;
     private volatile bool _isStopped;
 
-    /// <summary>Akka makes schedulers with these parameters.</summary>
+    /// <summary>Akka.NET creates schedulers with these parameters.</summary>
     public QuietScheduler(Config scheduler, ILoggingAdapter log)
         : base(scheduler, log)
     {

@@ -97,7 +97,7 @@ internal static class ServerConfig
 
           cluster {
             roles = [{{Role}}]
-            # A handful of servers: they can afford to talk often, and so agree within a fraction of a second. A server that is alone for good has nobody to agree with.
+            # A handful of servers: they can afford to talk often, and so agree within a fraction of a second. A single server with SQLite has no peers.
             periodic-tasks-initial-delay = 50ms
             gossip-interval = {{(isAlone ? "1s" : "200ms")}}
             leader-actions-interval = {{(isAlone ? "1s" : "200ms")}}

@@ -314,13 +314,13 @@ internal sealed class ServerSystem
     /// <summary>A first server is a member at once, and alone: it waits for the majority before it decides anything.</summary>
     private async Task FormedAsync(IActorRef directory, CancellationToken cancellationToken)
     {
-        var inTime = _time.GetTimestamp();
+        var leftOutSince = _time.GetTimestamp();
         while (_cluster.SelfMember.Status != MemberStatus.Up || _cluster.UpServers().Count() < Majority())
         {
             if (!_discovery.IsLeftOut())
-                inTime = _time.GetTimestamp();
+                leftOutSince = _time.GetTimestamp();
             _waitingFor = $"a majority: {_cluster.UpServers().Count()} of {Majority()} servers are in the cluster";
-            if (_discovery.IsLeftBehind([.. _cluster.State.Members.Select(m => m.Address)]) || _time.GetElapsedTime(inTime) > LetInWithin)
+            if (_discovery.IsLeftBehind([.. _cluster.State.Members.Select(m => m.Address)]) || _time.GetElapsedTime(leftOutSince) > LetInWithin)
                 throw new RegionUnavailableException("the other servers have a cluster without this one");
 
             await AskOthersAsync(directory, cancellationToken).ConfigureAwait(false);

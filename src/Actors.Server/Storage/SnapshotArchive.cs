@@ -4,6 +4,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Actors.Machine;
 using Actors.Server.Storage.Raft;
 
 namespace Actors.Server.Storage;
@@ -18,8 +19,6 @@ internal static class SnapshotArchive
 
     private static readonly byte[] GzipHead = [0x1f, 0x8b];
 
-    /// <summary>Packs a state.</summary>
-    /// <param name="target">Where the archive is written.</param>
     /// <param name="state">What <see cref="SnapshotFile"/> wrote. It is read from its beginning.</param>
     /// <param name="saved">What it is.</param>
     /// <param name="term">The region's term.</param>
@@ -64,9 +63,7 @@ internal static class SnapshotArchive
     // Into a file, because it is read by positions and may be larger than the memory.
     private static FileStream Unpack(Stream backup, long limit)
     {
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.ReadWrite, Share = FileShare.None, Options = FileOptions.DeleteOnClose };
-        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        var file = new FileStream(Path.Combine(Path.GetTempPath(), $"actors-state-{Guid.NewGuid():N}"), options);
+        var file = PrivateFiles.Create(Path.Combine(Path.GetTempPath(), $"actors-state-{Guid.NewGuid():N}"), FileMode.CreateNew, FileOptions.DeleteOnClose);
         try
         {
             var expected = "";

@@ -45,7 +45,7 @@ public sealed class TaskVariables(Keyring keyring, AccessControl access, AuditLo
         return new TaskVariablesAnswer(variables.Find(home, query.Path) is { } found ? [ToTask(found, keyring.Decrypt(variables, found))] : []);
     }
 
-    private static bool May(Rights rights, string home, string path, string capability) => new Requirement(AccessKinds.Variable, Rights.VariableName(home, path), [capability]).IsMetBy(rights);
+    private static bool May(Rights rights, string home, string path, string capability) => Requirement.OfVariable(home, path, capability).IsMetBy(rights);
 
     private static TaskVariable ToTask(StoredVariable variable, IReadOnlyDictionary<string, string>? items) => new()
     {

@@ -35,8 +35,8 @@ public static class MessageRequirements
         ApplyHostVolume c => [Requirement.InNamespace(state.Operator.HostVolumes.GetValueOrDefault(c.Volume.Id)?.Namespace ?? c.Volume.Namespace, c.IsRegistration ? Capabilities.HostVolumeRegister : Capabilities.HostVolumeCreate)],
         DeleteHostVolume c => [Requirement.InNamespace(state.Operator.HostVolumes.GetValueOrDefault(c.Id)?.Namespace ?? JobId.DefaultNamespace, Capabilities.HostVolumeDelete)],
 
-        WriteVariable { Variable: var variable } => [new Requirement(AccessKinds.Variable, Rights.VariableName(variable.Namespace, variable.Path), [Capabilities.Write])],
-        DeleteVariable c => [new Requirement(AccessKinds.Variable, Rights.VariableName(c.Namespace, c.Path), [Capabilities.Destroy])],
+        WriteVariable { Variable: var variable } => [Requirement.OfVariable(variable.Namespace, variable.Path, Capabilities.Write)],
+        DeleteVariable c => [Requirement.OfVariable(c.Namespace, c.Path, Capabilities.Destroy)],
         PushImage c => [Requirement.InNamespace(c.Image.Namespace, Capabilities.SubmitJob)],
         ApplyQuota or DeleteQuota => [Requirement.Of(AccessKinds.Quota, Capabilities.Write)],
         AddEncryptionKey => [Requirement.Of(AccessKinds.Operator, "keyring-rotate")],

@@ -16,13 +16,11 @@ public static class StartOrder
     /// </remarks>
     public static Allocation? Blocker(RegionState state, Allocation allocation)
     {
-        if (allocation.ServerTerminal || allocation.ClientStatus != AllocationClientStatus.Pending) return null;
-        var previous = allocation.PreviousAllocation;
-        while (previous is { } id && state.FindAllocation(id) is { } before)
+        if (!IsWaiting(allocation) || allocation.PreviousAllocation is null) return null;
+        foreach (var before in Predecessors(state, allocation))
         {
-            var isLeftToClient = id == allocation.PreviousAllocation && before.NodeId == allocation.NodeId;
+            var isLeftToClient = before.Id == allocation.PreviousAllocation && before.NodeId == allocation.NodeId;
             if (!isLeftToClient && IsStopping(before) && Answers(before)) return before;
-            previous = before.PreviousAllocation;
         }
 
         return TookOtherName(state, allocation) ? state.AllocationsOfJob(allocation.JobId).FirstOrDefault(other => IsSameInstance(other, allocation) && IsStopping(other) && Answers(other)) : null;
@@ -35,38 +33,38 @@ public static class StartOrder
     {
         var ended = changes.Allocations.Where(a => a.Ended).Select(a => a.Allocation);
         var silent = changes.Nodes.Where(id => state.FindNode(id) is not { Status: NodeStatus.Ready }).SelectMany(state.AllocationsOfNode).Where(IsStopping);
+        HashSet<JobId>? jobs = null;
         foreach (var before in ended.Concat(silent))
         {
+            if (before.ServerTerminal) (jobs ??= []).Add(before.JobId);
             var next = before.NextAllocation;
             while (next is { } id && state.FindAllocation(id) is { } successor)
             {
-                if (successor is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Pending }) yield return successor;
+                if (IsWaiting(successor)) yield return successor;
                 next = successor.NextAllocation;
             }
         }
 
-        foreach (var job in changes.Allocations.Where(a => a is { Ended: true, Allocation.ServerTerminal: true }).Select(a => a.Allocation.JobId).Distinct())
+        foreach (var job in jobs ?? [])
         {
             if (state.FindJob(job) is not { Job.Stop: not true }) continue;
             foreach (var waiting in state.AllocationsOfJob(job))
             {
-                if (waiting is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Pending } && TookOtherName(state, waiting)) yield return waiting;
+                if (IsWaiting(waiting) && TookOtherName(state, waiting)) yield return waiting;
             }
         }
     }
 
-    // A version with a lower count replaces the allocations with the highest names as well, under names that are free or about to be.
-    private static bool TookOtherName(RegionState state, Allocation allocation)
-    {
-        var previous = allocation.PreviousAllocation;
-        while (previous is { } id && state.FindAllocation(id) is { } before)
-        {
-            if (before.NameIndex != allocation.NameIndex) return true;
-            previous = before.PreviousAllocation;
-        }
+    private static bool IsWaiting(Allocation allocation) => allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Pending };
 
-        return false;
+    private static IEnumerable<Allocation> Predecessors(RegionState state, Allocation allocation)
+    {
+        for (var previous = allocation.PreviousAllocation; previous is { } id && state.FindAllocation(id) is { } before; previous = before.PreviousAllocation)
+            yield return before;
     }
+
+    // A version with a lower count replaces the allocations with the highest names as well, under names that are free or about to be.
+    private static bool TookOtherName(RegionState state, Allocation allocation) => Predecessors(state, allocation).Any(before => before.NameIndex != allocation.NameIndex);
 
     private static bool IsSameInstance(Allocation one, Allocation other) => one.Id != other.Id && one.NameIndex == other.NameIndex && one.TaskGroup == other.TaskGroup;
 

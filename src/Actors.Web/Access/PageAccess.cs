@@ -44,6 +44,12 @@ public sealed class PageAccess(RegionState state, Rights rights)
     /// <summary>Whether the visitor may read the logs of an allocation.</summary>
     public bool ReadsLogs(AllocationId allocation) => InAllocation(allocation.ToString(), Capabilities.ReadLogs, Capabilities.ReadFs).IsMetBy(rights);
 
+    /// <summary>Whether the visitor may know that a variable exists.</summary>
+    public bool SeesVariable(string ofNamespace, string path) => Requirement.OfVariable(ofNamespace, path, Capabilities.List).IsMetBy(rights);
+
+    /// <summary>Whether the visitor may read the items of a variable.</summary>
+    public bool ReadsVariable(string ofNamespace, string path) => Requirement.OfVariable(ofNamespace, path, Capabilities.Read).IsMetBy(rights);
+
     /// <summary>Whether the visitor may see the jobs of a namespace.</summary>
     public bool Sees(string ofNamespace) => Requirement.InNamespace(ofNamespace, Capabilities.ReadJob).IsMetBy(rights);
 
@@ -111,7 +117,7 @@ public sealed class PageAccess(RegionState state, Rights rights)
     private static Requirement OfVariable(string[] segments)
     {
         var (home, path) = Links.VariableOf(segments);
-        return new Requirement(AccessKinds.Variable, Rights.VariableName(home, path), [Capabilities.List]);
+        return Requirement.OfVariable(home, path, Capabilities.List);
     }
 
     private static Requirement InJob(string part, params IReadOnlyList<string> anyOf) => Requirement.InNamespace(Links.JobOf(part).Namespace, anyOf);

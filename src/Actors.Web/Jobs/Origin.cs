@@ -4,7 +4,7 @@ using Actors.State.Jobs;
 
 namespace Actors.Web.Jobs;
 
-/// <summary>From what a version of a job was made.</summary>
+/// <summary>Images, commit and author of a job version.</summary>
 /// <param name="Images">Its container images.</param>
 /// <param name="Commit">The commit and its subject, or "".</param>
 /// <param name="By">Who deployed it, or "".</param>

@@ -14,7 +14,6 @@ public sealed record ServiceRow(string Name, JobId Job, IReadOnlyList<string> Ur
 {
     private const int ShownAddresses = 3;
 
-    /// <summary>Unique on a page.</summary>
     public string Key => Job.Namespace == JobId.DefaultNamespace ? Name : $"{Name}@{Job.Namespace}";
 
     /// <param name="withTags">Tags for Traefik and Fabio give services public addresses.</param>

@@ -20,7 +20,7 @@ public sealed record VariableModel(VariableRow Row, IReadOnlyList<KeyValuePair<s
         var variables = visit.State.Operator.Variables;
         var variable = variables.Find(home, name) ?? throw ApiException.NotFound($"There is no variable {name}{(home == JobId.DefaultNamespace ? "" : $" in namespace {home}")}.");
         var shows = visit.Query("values") == "show";
-        var items = new VariableAccess(visit.Api.Caller.Rights).Reads(home, name) ? visit.Api.Http.RequestServices.GetRequiredService<Keyring>().Decrypt(variables, variable) : null;
+        var items = visit.May.ReadsVariable(home, name) ? visit.Api.Http.RequestServices.GetRequiredService<Keyring>().Decrypt(variables, variable) : null;
         return new VariableModel(VariableRow.Of(visit.State, visit.May, variable), items is null ? null : [.. items.Select(item => KeyValuePair.Create(item.Key, shows ? item.Value : ""))], shows, visit.Now);
     }
 }

@@ -14,10 +14,10 @@ public sealed record VariablesModel(string Text, IReadOnlyList<VariableRow> Rows
     private const int PageSize = 100;
 
     /// <param name="after">The <see cref="VariableRow.Key"/> of the last variable of the previous page, or "".</param>
-    public static VariablesModel Of(RegionState state, PageAccess may, VariableAccess variables, string text, string after, DateTimeOffset now)
+    public static VariablesModel Of(RegionState state, PageAccess may, string text, string after, DateTimeOffset now)
     {
         var rows = state.Operator.Variables.Variables.Values
-            .Where(variable => variable.Path.Contains(text, StringComparison.OrdinalIgnoreCase) && variables.Sees(variable.Namespace, variable.Path))
+            .Where(variable => variable.Path.Contains(text, StringComparison.OrdinalIgnoreCase) && may.SeesVariable(variable.Namespace, variable.Path))
             .Select(variable => VariableRow.Of(state, may, variable))
             .OrderBy(row => row.Key, StringComparer.Ordinal)
             .Where(row => string.CompareOrdinal(row.Key, after) > 0)
@@ -32,7 +32,6 @@ public sealed record VariableRow(string Namespace, string Path, DateTimeOffset M
 {
     private const string OfJobs = "nomad/jobs/";
 
-    /// <summary>Unique in the region.</summary>
     public string Key => $"{Path}@{Namespace}";
 
     internal static VariableRow Of(RegionState state, PageAccess may, StoredVariable variable)

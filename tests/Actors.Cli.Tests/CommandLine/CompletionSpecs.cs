@@ -2,11 +2,12 @@ using System.Diagnostics;
 
 namespace Actors.Cli.Tests.CommandLine;
 
-/// <summary>The Tab key in bash.</summary>
 public class CompletionSpecs
 {
     [Theory]
     [InlineData("pbm qui", "quickstart")]
+    [InlineData("pbm exe", "exec")]
+    [InlineData("pbm exec -ta", "-task")]
     [InlineData("pbm job sca", "scaling-events scale")]
     [InlineData("pbm node pool l", "list")]
     [InlineData("pbm -no-color job run -che", "-check-index")]

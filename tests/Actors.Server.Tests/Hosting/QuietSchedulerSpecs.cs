@@ -8,7 +8,6 @@ using Xunit;
 
 namespace Actors.Server.Tests.Hosting;
 
-/// <summary>The timers of actor systems.</summary>
 public sealed class QuietSchedulerSpecs : IDisposable
 {
     private readonly QuietScheduler _scheduler = new(Config.Empty, NoLogger.Instance);

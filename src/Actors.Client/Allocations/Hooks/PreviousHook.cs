@@ -25,8 +25,14 @@ internal sealed class PreviousHook : IAllocationHook
             using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, scope.Unwanted);
             var registered = scope.Client.Registry.Find(scope.Allocation.Id);
             registered?.IsMigrating = true;
-            if (await DiskTransfer.FetchAsync(scope, previous, fetched, either.Token).ConfigureAwait(false)) from = fetched;
-            registered?.IsMigrating = false;
+            try
+            {
+                if (await DiskTransfer.FetchAsync(scope, previous, fetched, either.Token).ConfigureAwait(false)) from = fetched;
+            }
+            finally
+            {
+                registered?.IsMigrating = false;
+            }
         }
 
         Move(Path.Combine(from, "alloc", "data"), Path.Combine(scope.Directory, "alloc", "data"));

@@ -141,7 +141,7 @@ internal sealed class TaskStart
             PortMap = driver.Schema.Fields.Any(f => f.Name == "port_map") ? reader.IntegerMap("port_map") ?? NoPorts : NoPorts,
             Network = origin.Scope.Facts.Network?.Status,
             Host = origin.Scope.Client.HostEnvironment,
-            Accounts = Account.Find,
+            FindAccount = Account.Find,
             Inherited = origin.Scope.Client.Options.TaskEnvironment,
             Ingress = origin.Scope.Client.Options.Services.Ingress is { Enabled: true } ingress ? ingress.Proxy : null,
         });

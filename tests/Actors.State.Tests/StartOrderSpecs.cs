@@ -1,0 +1,36 @@
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Evaluations;
+using Actors.Contracts.Nodes;
+using Actors.State.Jobs;
+using Xunit;
+
+namespace Actors.State.Tests;
+
+public class StartOrderSpecs
+{
+    private readonly TestRegion region = new();
+
+    [Fact]
+    public void A_replacement_that_took_another_name_starts_once_the_node_of_that_name_is_silent()
+    {
+        var (first, second) = (region.AddNode("n1"), region.AddNode("n2"));
+        var old = region.Run(TestRegion.NewJob(count: 2), first, second);
+        foreach (var allocation in old) region.Report(allocation, AllocationClientStatus.Running);
+
+        // The new version replaces web[1] under the name web[0], whose holder has not stopped yet.
+        var evaluation = region.Register(TestRegion.NewJob(count: 1)).EvaluationId!.Value;
+        region.Write(region.PlanFor(evaluation) with
+        {
+            Stops = [.. old.Select(allocation => new AllocationStop(allocation.Id, "replaced"))],
+            Placements = [region.Placement(second) with { Previous = old[1].Id }],
+        });
+        region.Report(old[1], AllocationClientStatus.Complete);
+        var replacement = Assert.Single(region.State.AllocationsOfEvaluation(evaluation));
+        Assert.Equal(old[0].Id, StartOrder.Blocker(region.State, replacement)?.Id);
+
+        region.Send(new UpdateNodeStatus(region.Context(), first, NodeStatus.Down, "no heartbeat"));
+
+        Assert.Null(StartOrder.Blocker(region.State, replacement));
+        Assert.Contains(replacement.Id, StartOrder.Freed(region.State, region.Changes).Select(allocation => allocation.Id));
+    }
+}
