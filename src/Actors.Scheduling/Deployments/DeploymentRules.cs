@@ -36,8 +36,14 @@ public static class DeploymentRules
         if (deployment.Status == DeploymentStatus.Paused) return [DeploymentWait.Paused];
         if (deployment.Status is DeploymentStatus.Pending or DeploymentStatus.Blocked) return [DeploymentWait.OfRegions(deployment.StatusDetails ?? "it waits for other regions")];
         var unplaced = BlockedPlacements.Of(state, deployment.JobId).Where(g => deployment.TaskGroups.ContainsKey(g.Key));
-        return [.. Progress.Of(state, deployment).WaitsFor(deployment), .. unplaced.OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => DeploymentWait.OfRoom(g.Key, g.Value))];
+        var gate = OrderGate.Of(state, deployment);
+        var ordered = gate is null ? [] : gate.Unstarted.Where(group => gate.WaitsFor(group).Any()).Select(group => DeploymentWait.OfOrder(group.Name, gate.WaitsFor(group))).ToList();
+        var started = Progress.Of(state, deployment).WaitsFor(deployment).Where(wait => !ordered.Exists(other => other.Group == wait.Group));
+        return [.. started, .. ordered, .. unplaced.OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => DeploymentWait.OfRoom(g.Key, g.Value))];
     }
+
+    /// <summary>Whether a group of a deployment has yet to start after others. Then a change of any service or allocation may let it go on.</summary>
+    public static bool HasUnstartedGroups(RegionState state, Deployment deployment) => deployment.Active && OrderGate.Of(state, deployment)?.Unstarted.Any() == true;
 
     private static DeploymentChange? Change(RegionState state, Job job, Deployment deployment, Progress progress, DateTimeOffset now)
     {
@@ -77,7 +83,8 @@ public static class DeploymentRules
     // Something became healthy (or a promotion came) that no evaluation has seen, and there is more to roll out.
     private static bool NeedsTurn(RegionState state, Deployment deployment, Progress progress, DateTimeOffset now)
     {
-        if (progress.LatestHealthIndex == 0 || !progress.HasMore(deployment)) return false;
+        var changed = Math.Max(progress.HasMore(deployment) ? progress.LatestHealthIndex : 0, OrderGate.Of(state, deployment)?.OpenedIndex ?? 0);
+        if (changed == 0) return false;
         // What was evaluated during the pause between two sets could not go on.
         var paused = progress.PausedUntil;
         if (paused > now) return false;
@@ -90,6 +97,6 @@ public static class DeploymentRules
             else if (evaluation.Status == EvaluationStatus.Blocked) seen = Math.Max(seen, evaluation.SnapshotIndex);
         }
 
-        return progress.LatestHealthIndex > seen;
+        return changed > seen;
     }
 }

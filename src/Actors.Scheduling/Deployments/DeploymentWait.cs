@@ -32,6 +32,11 @@ public sealed record DeploymentWait(string? Group, DeploymentWaitKind For, strin
     /// <param name="missing">Which, for people.</param>
     public static DeploymentWait OfHealth(string name, string missing) => new(name, DeploymentWaitKind.Health, $"group {name}: {missing}");
 
+    /// <summary>A group starts after other groups or services.</summary>
+    /// <param name="name">The group's name.</param>
+    /// <param name="conditions">What is not true yet.</param>
+    public static DeploymentWait OfOrder(string name, IEnumerable<string> conditions) => new(name, DeploymentWaitKind.Order, $"group {name} starts when {string.Join(" and ", conditions)}");
+
     /// <summary>Allocations of a group fit on no node.</summary>
     /// <param name="name">The group's name.</param>
     /// <param name="failure">Why.</param>
@@ -64,4 +69,7 @@ public enum DeploymentWaitKind
 
     /// <summary>Somebody who resumes it.</summary>
     Somebody,
+
+    /// <summary>The groups and services that <c>meta.after</c> names.</summary>
+    Order,
 }

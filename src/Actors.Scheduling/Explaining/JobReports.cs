@@ -4,6 +4,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
+using Actors.Scheduling.Deployments;
 using Actors.State;
 using Actors.State.Jobs;
 
@@ -31,6 +32,8 @@ public static class JobReports
             return (JobHealth.Stopped, "Job is stopped");
         if (!JobDecisions.IsEvaluated(job))
             return BlockedLaunches.Find(state, job) is { } blocking ? (JobHealth.Pending, $"Launches are skipped while {blocking.Id} is waiting for resources") : (JobHealth.Healthy, "");
+        if (deployment is not null && DeploymentRules.HasUnstartedGroups(state, deployment) && DeploymentRules.WaitsFor(state, deployment).FirstOrDefault(w => w.For == DeploymentWaitKind.Order) is { } wait)
+            return (JobHealth.Pending, $"{deployment.StatusDescription}: {wait.Text}");
         if (deployment is { Status: not DeploymentStatus.Successful } && deployment.JobVersion == job.Version)
             return (deployment.Active ? JobHealth.Pending : JobHealth.Failed, deployment.StatusDetails is { } details ? $"{deployment.StatusDescription}: {details}" : deployment.StatusDescription);
 

@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
+using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Feasibility;
 using Actors.State.Jobs;
 
@@ -17,15 +18,17 @@ internal sealed class DeploymentContext
     private readonly Deployment? _current;
     private readonly bool _succeeded;
     private readonly bool _countsChanged;
+    private readonly bool _hasOrder;
     private readonly Dictionary<string, DeploymentGroup> _beginning = new(StringComparer.Ordinal);
     private readonly Dictionary<string, DeploymentGroup> _adjusted = new(StringComparer.Ordinal);
     private readonly Dictionary<string, GroupRequirements> _requirements = new(StringComparer.Ordinal);
     private readonly Dictionary<(ulong Version, string Group), bool> _outdated = [];
     private DeploymentId? _beginningId;
+    private OrderGate? _order;
 
     public DeploymentContext(ReconcileInput input, Job job, Draft draft)
     {
-        (_input, _job) = (input, job);
+        (_input, _job, _hasOrder) = (input, job, OrderGate.Applies(job));
         if (input.Deployment is not { } latest) return;
 
         var sameVersion = latest.JobVersion == job.Version && job.Stop != true;
@@ -76,6 +79,14 @@ internal sealed class DeploymentContext
         return _current is { Active: true } && _current.TaskGroups.ContainsKey(group) ? _current.Id : null;
     }
 
+    /// <summary>Whether the rollout of a group waits for what its <c>meta.after</c> names.</summary>
+    public bool WaitsForOthers(TaskGroup group)
+    {
+        if (!_hasOrder || IdFor(group.Name) is null) return false;
+        _order ??= new OrderGate(_job, _current, _input.Allocations, IsOutdated, _input.ReadySince);
+        return _order.WaitsFor(group).Any();
+    }
+
     /// <summary>Canaries of the group run (or are to run) and wait to be promoted.</summary>
     public bool IsCanarying(string group) => GroupOf(group) is { DesiredCanaries: > 0, Promoted: false };
 
@@ -104,7 +115,7 @@ internal sealed class DeploymentContext
         if (version == _job.Version) return false;
         if (!_outdated.TryGetValue((version, group.Name), out var outdated))
         {
-            outdated = _input.FindVersion(version) is not { } before || TasksUpdated.Reason(before, _job, group.Name) is not null;
+            outdated = WorkingVersion.IsOutdated(_input.FindVersion(version), _job, group);
             _outdated[(version, group.Name)] = outdated;
         }
 
@@ -183,11 +194,11 @@ internal sealed class DeploymentContext
     /// <summary>How many more allocations may take the job's version now: <c>max_parallel</c> less those that have it and are not healthy (yet).</summary>
     /// <param name="updated">Allocations that have the version, or take it in place.</param>
     /// <param name="changing">How many others want a place; 0: there is nothing to limit.</param>
-    /// <param name="canarying">The rollout waits for its canaries.</param>
-    public int Limit(TaskGroup group, IEnumerable<Allocation> updated, int changing, bool canarying)
+    /// <param name="isWaiting">The rollout waits for its canaries, or for other groups.</param>
+    public int Limit(TaskGroup group, IEnumerable<Allocation> updated, int changing, bool isWaiting)
     {
         if (!UsesDeployment(group) || changing == 0) return int.MaxValue;
-        if (IsHeld || canarying) return 0;
+        if (IsHeld || isWaiting) return 0;
         var limit = group.Update!.MaxParallel ?? 1;
         var pause = PauseOf(group.Update) - RescheduleRules.Window;
         foreach (var allocation in updated)

@@ -60,9 +60,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         canarying = deployments.Begin(group, allocations, _destructive.Count, _inPlace, _count - sets.Keep.Count(a => a.JobVersion == job.Version)) || canarying;
         _deployment = deployments.IdFor(group.Name);
         var running = canaries is null ? 0 : KeepCanaries(canaries);
-        if (deployments.CanariesToPlace(group, running, _destructive.Count) is > 0 and var wanted) PlaceCanaries(wanted, names);
+        var waits = deployments.WaitsForOthers(group);
+        if (!waits && deployments.CanariesToPlace(group, running, _destructive.Count) is > 0 and var wanted) PlaceCanaries(wanted, names);
 
-        PlaceMissing(sets, lost, names, canarying);
+        PlaceMissing(sets, lost, names, isHeld: canarying || waits);
         draft.RescheduleLater(sets.RescheduleLater);
         Finish(sets);
     }
@@ -294,12 +295,12 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         _canaries = wanted;
     }
 
-    private void PlaceMissing(AllocationSets sets, List<(Allocation Allocation, string Reason)> lost, NameIndexes names, bool canarying)
+    private void PlaceMissing(AllocationSets sets, List<(Allocation Allocation, string Reason)> lost, NameIndexes names, bool isHeld)
     {
         var vacant = Math.Max((_working is null ? 0 : Math.Min(CountOf(_working), _kept)) - Filled(sets) - lost.Count, 0);
         var missing = Math.Max(_count - Filled(sets) - lost.Count, 0);
         var changing = _destructive.Count + sets.Migrate.Count + sets.RescheduleNow.Count + lost.Count + missing + vacant;
-        _steps = deployments.Limit(group, _destructive.Count == 0 ? sets.Keep : sets.Keep.Where(a => !IsOutdated(a)), changing, canarying);
+        _steps = deployments.Limit(group, _destructive.Count == 0 ? sets.Keep : sets.Keep.Where(a => !IsOutdated(a)), changing, isHeld);
         foreach (var gone in sets.RescheduleNow.Concat(sets.Migrate).Concat(lost.Select(l => l.Allocation)))
         {
             if (!IsOutdated(gone)) _steps--;
@@ -325,8 +326,8 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             StopMoving(moving);
         }
 
-        // A deployment that is held, has failed or waits for its promotion brings nothing new; what was lost is another matter.
-        if (deployments.MayAdd && !canarying)
+        // A deployment that is held, has failed or waits for its promotion or for other groups brings nothing new; what was lost is another matter.
+        if (deployments.MayAdd && !isHeld)
         {
             // Where the working version had a place, the new one takes its turn as with other replacements. What is added waits for nothing.
             var added = Math.Max(missing - vacant, 0);
@@ -345,6 +346,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
             // What the next steps place counts as well: a plan tells the total.
             _placed += Math.Max(fresh, missing - Math.Max(vacant, 0));
+        }
+        else if (deployments.MayAdd && !deployments.IsCanarying(group.Name))
+        {
+            _placed += Math.Max(missing - vacant, 0);
         }
 
         for (; vacant > 0; vacant--)

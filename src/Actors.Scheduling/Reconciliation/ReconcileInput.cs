@@ -33,6 +33,9 @@ public sealed record ReconcileInput
 
     public Func<DeploymentId, Deployment?> FindDeployment { get; init; } = _ => null;
 
+    /// <summary>The index since which a service of the job's namespace has a ready instance; null: it has none.</summary>
+    public Func<string, ulong?> ReadySince { get; init; } = _ => null;
+
     /// <summary>The job's latest deployment, or null.</summary>
     public Deployment? Deployment { get; init; }
 

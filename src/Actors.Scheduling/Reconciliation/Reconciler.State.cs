@@ -4,6 +4,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Scheduling.Deployments;
 using Actors.State;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -31,6 +32,7 @@ public static partial class Reconciler
             FindNode = Remembering(state),
             FindVersion = version => state.FindJobVersion(evaluation.JobId, version),
             FindDeployment = state.FindDeployment,
+            ReadySince = service => OrderGate.ReadySince(state, evaluation.JobId, service),
             Deployment = state.LatestDeployment(evaluation.JobId),
             Nodes = evaluation.Type is JobTypes.System or JobTypes.SysBatch ? state.Nodes.ToArray() : [],
             SnapshotIndex = state.Index,

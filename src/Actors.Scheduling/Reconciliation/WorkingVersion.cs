@@ -1,4 +1,5 @@
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -20,6 +21,10 @@ internal static class WorkingVersion
 
         return healthy.Count == 0 ? null : healthy.MaxBy(v => (v.Value, v.Key)).Key;
     }
+
+    /// <summary>Whether allocations of an earlier version must be replaced to take the job's.</summary>
+    /// <param name="before">The earlier version; null: it is no longer known.</param>
+    public static bool IsOutdated(Job? before, Job job, TaskGroup group) => before is null || TasksUpdated.Reason(before, job, group.Name) is not null;
 
     /// <summary>Whether an allocation became healthy, or ran where nothing asks for its health.</summary>
     public static bool HasWorked(Allocation allocation) => allocation.Health is { } health

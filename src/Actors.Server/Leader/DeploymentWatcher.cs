@@ -23,6 +23,7 @@ internal sealed class DeploymentWatcher(LeaderTerm term) : LeaderWorker(term)
 
     private readonly Dictionary<DeploymentId, bool> _changing = [];
     private readonly HashSet<DeploymentId> _touched = [];
+    private readonly HashSet<DeploymentId> _ordered = [];
 
     protected override void Handle(object message)
     {
@@ -62,6 +63,8 @@ internal sealed class DeploymentWatcher(LeaderTerm term) : LeaderWorker(term)
         }
 
         _touched.UnionWith(changes.Deployments);
+        if (changes.Services.Count > 0 || changes.Allocations.Count > 0)
+            _touched.UnionWith(_ordered);
         foreach (var change in changes.Allocations)
         {
             // That an allocation runs brings its deployment no further, until its health is decided.
@@ -75,8 +78,12 @@ internal sealed class DeploymentWatcher(LeaderTerm term) : LeaderWorker(term)
         var begun = Term.Time.GetTimestamp();
         foreach (var id in _touched)
         {
-            if (State.FindDeployment(id) is { } deployment)
-                Look(deployment);
+            _ordered.Remove(id);
+            if (State.FindDeployment(id) is not { } deployment)
+                continue;
+            if (DeploymentRules.HasUnstartedGroups(State, deployment))
+                _ordered.Add(id);
+            Look(deployment);
         }
 
         _touched.Clear();

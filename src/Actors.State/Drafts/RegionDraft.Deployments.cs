@@ -21,7 +21,10 @@ internal sealed partial class RegionDraft
         {
             deployments.Set(id, draft.Close(index, at));
             Touched(draft.Deployment.JobId, id);
-            if (draft.Deployment.IsMultiregion) Unsettle(Open(draft.Deployment.JobId));
+
+            // These jobs are pending while their deployment waits without allocations.
+            var job = Open(draft.Deployment.JobId);
+            if (draft.Deployment.IsMultiregion || (job.Counts.Live == 0 && job.State is { } state && GroupOrder.IsUsed(state.Job))) Unsettle(job);
         }
 
         openDeployments.Clear();

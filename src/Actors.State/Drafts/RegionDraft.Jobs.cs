@@ -169,6 +169,7 @@ internal sealed partial class RegionDraft
         if (draft.Counts.Live > 0) return JobStatuses.Running;
         if (draft.Counts.OpenEvaluations > 0) return JobStatuses.Pending;
         if (!stopped && job.Multiregion is not null && draft.Deployments.Any(id => deployments.TryGet(id, out var deployment) && deployment.Status == DeploymentStatus.Pending)) return JobStatuses.Pending;
+        if (!stopped && GroupOrder.IsUsed(job) && draft.Deployments.Any(id => deployments.TryGet(id, out var deployment) && deployment.Active)) return JobStatuses.Pending;
         return stopped || draft.Counts.Evaluated || draft.Allocations.Count > 0 ? JobStatuses.Dead : JobStatuses.Pending;
     }
 }
