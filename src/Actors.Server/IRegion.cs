@@ -24,6 +24,9 @@ public interface IRegion
     /// <returns>The aggregate's own reply, or a <see cref="CommandRefused"/> (also for no leader and for a passed deadline).</returns>
     Task<ICommandReply> SendAsync(IRegionCommand command, CancellationToken cancellationToken);
 
+    /// <summary>Asks other registries for the digests of a job's images, as <see cref="SendAsync"/> does for a job to register.</summary>
+    Task<Images.ResolvedJob> ResolveImagesAsync(JobId id, Contracts.Jobs.Job job, CancellationToken cancellationToken);
+
     /// <summary>Asks the scheduler where it would put something, reserving nothing.</summary>
     /// <exception cref="RegionUnavailableException">There is no leader.</exception>
     /// <exception cref="RegionBusyException">Too much is to be placed already.</exception>

@@ -27,7 +27,7 @@ internal sealed class RegistryAgent : IAsyncDisposable
         var agent = new RegistryAgent();
         await File.WriteAllTextAsync(agent._folder.At("agent.hocon"), $"actors {{ client.cloud-metadata = \"\"\n{settings}\n}}");
         agent._process = PbmProcess.Start([
-            "agent", "-dev", "-config", agent._folder.At("agent.hocon"),
+            "agent", "-dev", "-config", agent._folder.At("agent.hocon"), "-data-dir", agent._folder.At("data"), "-resolve-tags",
             "-http-port", $"{agent._ports[0]}", "-rpc-port", $"{agent._ports[1]}", "-cluster-port", $"{agent._ports[2]}"]);
         agent.Api = new AgentApi(agent.Address);
         return agent;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Api.Http;
 using Actors.Contracts.Images;
+using Actors.Server.Images;
 using Actors.State;
 using Actors.State.Access;
 using Microsoft.AspNetCore.Http;
@@ -14,13 +15,26 @@ internal sealed partial class RegistryEndpoints
     {
         // Who asks only whether it is there would upload it.
         var isUpload = HttpMethods.IsHead(request.Http.Request.Method);
-        var file = await FindAsync(request, path.Namespace, path.Item)
-            ?? throw (!isUpload && IsInImage(region.State, path.Namespace, path.Item) ? RegistryException.MissingPart(path.Repository, path.Item) : RegistryException.UnknownBlob(path.Repository, path.Item));
+        var file = await (isUpload ? FindForUploadAsync(request, path) : FindAsync(request, path.Namespace, path.Item))
+            ?? throw (!isUpload && region.State.Operator.Images.HasPart(path.Namespace, path.Item) ? RegistryException.MissingPart(path.Repository, path.Item) : RegistryException.UnknownBlob(path.Repository, path.Item));
 
         // The caller relies on it from now on.
         if (isUpload)
             store.KeepRecent(path.Namespace, path.Item);
         await SendAsync(request, file, path.Item, "application/octet-stream");
+    }
+
+    // The answer to HEAD has no room for a reason. The push learns it when it stores its manifest.
+    private async Task<FileInfo?> FindForUploadAsync(ApiRequest request, RegistryPath path)
+    {
+        try
+        {
+            return await FindAsync(request, path.Namespace, path.Item);
+        }
+        catch (ImageException e) when (e.Problem == ImageProblem.BucketUnavailable)
+        {
+            return null;
+        }
     }
 
     /// <summary>Finds a part that the images of a namespace may use, here or on another server.</summary>
@@ -40,10 +54,7 @@ internal sealed partial class RegistryEndpoints
     }
 
     private bool IsVisible(RegionState state, string ofNamespace, string digest) =>
-        store.IsRecent(ofNamespace, digest) || IsInImage(state, ofNamespace, digest);
-
-    private static bool IsInImage(RegionState state, string ofNamespace, string digest) =>
-        state.Operator.Images.Images.Values.Any(image => image.Namespace == ofNamespace && image.Blobs.Any(blob => blob.Digest == digest));
+        store.IsRecent(ofNamespace, digest) || state.Operator.Images.HasPart(ofNamespace, digest);
 
     private async Task StartUploadAsync(ApiRequest request, RegistryPath path)
     {

@@ -189,7 +189,7 @@ internal sealed partial class RegistryEndpoints(IRegion region, ApiOptions optio
                     ImageProblem.UnknownUpload => (404, "BLOB_UPLOAD_UNKNOWN", e.Message),
                     ImageProblem.WrongRange => (416, "BLOB_UPLOAD_INVALID", e.Message),
                     ImageProblem.WrongDigest => (400, "DIGEST_INVALID", e.Message),
-                    ImageProblem.TooFewServers => (409, "UNAVAILABLE", e.Message),
+                    ImageProblem.TooFewServers or ImageProblem.BucketUnavailable => (409, "UNAVAILABLE", e.Message),
 
                     // Docker shows the reason only of errors below 500, and repeats the upload unless it is denied.
                     _ => (413, "DENIED", e.Message),

@@ -29,8 +29,9 @@ internal static class JobPlanner
     /// <exception cref="ApiException">It could not be registered: as registering would answer.</exception>
     public static async Task<JobPlanResponse> PlanAsync(ApiRequest request, JobId id, Job job, bool withDiff)
     {
+        var resolved = await request.Region.ResolveImagesAsync(id, job, request.Aborted);
         var state = await request.Region.Replica.ReadConsistentAsync(request.Aborted);
-        var admitted = request.Admission.Admit(state, id, job);
+        var admitted = request.Admission.Admit(state, id, resolved.Job);
         if (admitted.Refusal is { } unfit)
             throw ApiRequest.Refusal(unfit);
 
@@ -57,7 +58,7 @@ internal static class JobPlanner
             CreatedEvals = evaluation is null ? null : [EvaluationMapping.ToModel(evaluation)],
             Diff = withDiff ? JobDiffs.Between(registered, after.FindJob(id)?.Job ?? job, annotations) : null,
             NextPeriodicLaunch = job.IsScheduled() ? PeriodicSchedule.Of(job.Periodic!)?.Next(now) : null,
-            Warnings = JobMapping.Warnings(admitted.Warnings),
+            Warnings = JobMapping.Warnings([.. admitted.Warnings, .. resolved.Warnings]),
             Index = state.Index,
             KnownLeader = true,
         };

@@ -40,6 +40,7 @@ internal static class AgentCommand
             new("join-token", FlagKind.Text, "Token to join an encrypted region, created by \"pbm server token\" or \"pbm node token\". Only needed for the first start.", "token", "ACTORS_JOIN_TOKEN"),
             Flag.Number("bootstrap-expect", "count", "Number of servers in the region. A leader is elected when a majority of them is connected. Default: 1."),
             Flag.Switch("accept-data-loss", "Start a server even if its database has lost acknowledged changes, for example after restoring an old backup. The lost changes are listed in server/data-loss.log in the data directory. Use it for one start only."),
+            new("resolve-tags", FlagKind.Switch, "Ask container registries for the digests of image tags when a job is registered. Default: true.", Variable: "ACTORS_RESOLVE_TAGS"),
             Flag.Text("log-level", "level", "Log level: trace, debug, info, warn or error. Default: info."),
         ],
         0,
@@ -113,6 +114,8 @@ internal static class AgentCommand
         if (flags.Text("plugin-dir") is { } plugins) settings = settings with { Client = settings.Client with { PluginDir = plugins } };
         if (flags.Number("bootstrap-expect") is { } expect)
             settings = settings with { Server = settings.Server with { BootstrapExpect = expect is >= 1 and <= 9 ? (int)expect : throw new UsageException($"-bootstrap-expect: found {expect}, expected 1 to 9") } };
+        if (invocation.Setting("resolve-tags") is { } resolves)
+            settings = settings with { Server = settings.Server with { Images = settings.Server.Images with { ResolvesTags = resolves == "true" } } };
         if (flags.IsOn("accept-data-loss"))
             settings = settings with { Server = settings.Server with { Storage = settings.Server.Storage with { AcceptDataLoss = true } } };
         if (Addresses(flags, "servers") is { Count: > 0 } servers)

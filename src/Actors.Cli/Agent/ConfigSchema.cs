@@ -10,6 +10,7 @@ using Actors.Client.Networks;
 using Actors.Client.Vault;
 using Actors.Contracts.Text;
 using Actors.Ingress;
+using Actors.ObjectStore;
 using Actors.Server.Access;
 using Actors.Server.Backups;
 using Actors.Server.Hosting;
@@ -97,10 +98,7 @@ internal static class ConfigSchema
         new("server.backups.target", "an absolute path, or s3://bucket/prefix", (s, node, _) => node is HoconScalar text && (text.Text.StartsWith('/') || text.Text.StartsWith("s3://", StringComparison.Ordinal)) ? Backups(s, o => o with { Target = text.Text }) : null),
         ConfigKey.Duration("server.backups.interval", TimeSpan.FromMinutes(1), (s, value) => Backups(s, o => o with { Interval = value })),
         ConfigKey.Whole("server.backups.keep", 1, 10_000, (s, value) => Backups(s, o => o with { Keep = value })),
-        new("server.backups.s3.endpoint", "a URL such as https://minio.example.com:9000", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? ObjectStore(s, o => o with { Endpoint = text.Text }) : null),
-        ConfigKey.Text("server.backups.s3.region", (s, value) => ObjectStore(s, o => o with { Region = value })),
-        ConfigKey.Text("server.backups.s3.access-key-id", (s, value) => ObjectStore(s, o => o with { AccessKeyId = value })),
-        ConfigKey.Text("server.backups.s3.secret-access-key", (s, value) => ObjectStore(s, o => o with { SecretAccessKey = value })),
+        .. ObjectStoreKeys("server.backups.s3", (s, change) => Backups(s, o => o with { S3 = change(o.S3) })),
         ConfigKey.Duration("server.min-heartbeat-ttl", TimeSpan.FromSeconds(1), (s, value) => Server(s, o => o with { HeartbeatTtl = value })),
         ConfigKey.Real("server.max-heartbeats-per-second", 1, 1e6, (s, value) => Server(s, o => o with { MaxHeartbeatsPerSecond = value })),
         ConfigKey.Duration("server.heartbeat-grace", TimeSpan.Zero, (s, value) => Server(s, o => o with { HeartbeatGrace = value })),
@@ -111,6 +109,10 @@ internal static class ConfigSchema
         ConfigKey.Whole("server.images.max-size-mb", 1, int.MaxValue, (s, value) => Images(s, o => o with { MaxImageBytes = value * Megabyte })),
         ConfigKey.Whole("server.images.max-namespace-size-mb", 1, int.MaxValue, (s, value) => Images(s, o => o with { MaxNamespaceBytes = value * Megabyte })),
         ConfigKey.Whole("server.images.reserved-disk-mb", 0, int.MaxValue, (s, value) => Images(s, o => o with { ReservedBytes = value * Megabyte })),
+        new("server.images.bucket", "s3://bucket/prefix", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Host.Length > 0 && text.Text.StartsWith(S3Bucket.Scheme, StringComparison.Ordinal) ? Images(s, o => o with { Bucket = text.Text }) : null),
+        .. ObjectStoreKeys("server.images.s3", (s, change) => Images(s, o => o with { S3 = change(o.S3) })),
+        ConfigKey.Whole("server.images.cache-size-mb", 0, int.MaxValue, (s, value) => Images(s, o => o with { CacheBytes = value * Megabyte })),
+        ConfigKey.Flag("server.images.resolve-tags", (s, value) => Images(s, o => o with { ResolvesTags = value })),
         ConfigKey.Duration("server.gc.interval", TimeSpan.FromSeconds(1), (s, value) => Server(s, o => o with { GcInterval = value })),
         ConfigKey.Duration("server.gc.jobs", TimeSpan.Zero, (s, value) => Gc(s, o => o with { Jobs = value })),
         ConfigKey.Duration("server.gc.evaluations", TimeSpan.Zero, (s, value) => Gc(s, o => o with { Evaluations = value })),
@@ -211,7 +213,13 @@ internal static class ConfigSchema
 
     private static AgentSettings Backups(AgentSettings settings, Func<BackupOptions, BackupOptions> change) => Server(settings, server => server with { Backups = change(server.Backups) });
 
-    private static AgentSettings ObjectStore(AgentSettings settings, Func<S3Options, S3Options> change) => Backups(settings, backups => backups with { S3 = change(backups.S3) });
+    private static IEnumerable<ConfigKey> ObjectStoreKeys(string path, Func<AgentSettings, Func<S3Options, S3Options>, AgentSettings> apply) =>
+    [
+        new($"{path}.endpoint", "a URL such as https://minio.example.com:9000", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? apply(s, o => o with { Endpoint = text.Text }) : null),
+        ConfigKey.Text($"{path}.region", (s, value) => apply(s, o => o with { Region = value })),
+        ConfigKey.Text($"{path}.access-key-id", (s, value) => apply(s, o => o with { AccessKeyId = value })),
+        ConfigKey.Text($"{path}.secret-access-key", (s, value) => apply(s, o => o with { SecretAccessKey = value })),
+    ];
 
     private static AgentSettings Images(AgentSettings settings, Func<ImageOptions, ImageOptions> change) => Server(settings, o => o with { Images = change(o.Images) });
 

@@ -1,3 +1,5 @@
+using Actors.ObjectStore;
+
 namespace Actors.Server.Backups;
 
 /// <summary>When and where the region's state is saved by itself.</summary>
@@ -12,17 +14,4 @@ public sealed record BackupOptions
     public int Keep { get; init; } = 28;
 
     public S3Options S3 { get; init; } = new();
-}
-
-/// <summary>How an object store is reached that speaks S3.</summary>
-public sealed record S3Options
-{
-    /// <summary>Its URL; null: Amazon's.</summary>
-    public string? Endpoint { get; init; }
-
-    public string Region { get; init; } = "us-east-1";
-
-    public string AccessKeyId { get; init; } = "";
-
-    public string SecretAccessKey { get; init; } = "";
 }

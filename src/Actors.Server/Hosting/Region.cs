@@ -4,6 +4,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
 using Actors.Server.Admission;
 using Actors.Server.Entities;
+using Actors.Server.Images;
 using Actors.Server.Link;
 using Akka.Actor;
 
@@ -57,9 +58,23 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
             return early;
         if (server.Current?.Commands is not { } commands)
             return new CommandRefused(RefusalKind.Unavailable, $"server {ServerName} is not ready yet: there is no leader, or its log is still being read");
-        var reply = await commands.SendAsync(command, cancellationToken).ConfigureAwait(false);
-        return reply is CommandRefused { Kind: RefusalKind.Unavailable } ? FindJobErrors(command) ?? reply : reply;
+        ResolvedJob? resolved = null;
+        if (command is RegisterJob { Job: { } job } register)
+        {
+            resolved = await ResolveImagesAsync(register.JobId, job, cancellationToken).ConfigureAwait(false);
+            command = register with { Job = resolved.Job };
+        }
+
+        return await commands.SendAsync(command, cancellationToken).ConfigureAwait(false) switch
+        {
+            CommandRefused { Kind: RefusalKind.Unavailable } refused => FindJobErrors(command) ?? refused,
+            JobChanged changed when resolved is { Warnings.Count: > 0 } => changed with { Warnings = [.. changed.Warnings, .. resolved.Warnings] },
+            var reply => reply,
+        };
     }
+
+    public Task<ResolvedJob> ResolveImagesAsync(JobId id, Job job, CancellationToken cancellationToken) =>
+        server.Options.Images.ResolvesTags ? RegistryTags.ResolveAsync(job, Replica.State.FindJob(id)?.Job, time, cancellationToken) : Task.FromResult(new ResolvedJob(job, []));
 
     /// <summary>A server that starts may not know all namespaces and node pools yet: those that are missing are no error of the job.</summary>
     private CommandRefused? FindJobErrors(IRegionCommand command) =>

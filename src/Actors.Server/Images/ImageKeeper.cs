@@ -8,12 +8,12 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Images;
 
-/// <summary>Copies what this server lacks of the region's images, and deletes what nothing needs. The leader decides which images the region forgets.</summary>
+/// <summary>Copies what this server or the bucket lacks of the region's images, and deletes what nothing needs. The leader decides which images the region forgets.</summary>
 internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readiness, ImageStore store, ImageTransfers transfers, TimeProvider time, ILogger<ImageKeeper> log) : BackgroundService
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>The pause before parts are looked for again that no server had.</summary>
+    /// <summary>The pause before parts are looked for again that no server had, and after an error.</summary>
     private static readonly TimeSpan PauseAfterMissing = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan CollectInterval = TimeSpan.FromHours(1);
@@ -35,20 +35,25 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
             {
                 try
                 {
+                    if (time.GetUtcNow() < _nextLook)
+                        continue;
                     await CopyMissingAsync(stoppingToken).ConfigureAwait(false);
+                    if (transfers.Bucket is { } bucket)
+                        await bucket.TrimCacheAsync(region.State.Operator.Images, stoppingToken).ConfigureAwait(false);
                     if (time.GetElapsedTime(collected) < CollectInterval)
                         continue;
                     collected = time.GetTimestamp();
                     await CollectAsync(stoppingToken).ConfigureAwait(false);
                 }
-                catch (Exception e) when (e is ImageException or RegionUnavailableException or IOException or UnauthorizedAccessException)
+                catch (Exception e) when (e is ImageException or UnauthorizedAccessException || (ImageTransfers.IsOutage(e) && !stoppingToken.IsCancellationRequested))
                 {
+                    _nextLook = time.GetUtcNow() + PauseAfterMissing;
                     LogProblem(e.Message);
                 }
             }
             while (await timer.WaitForNextTickAsync(stoppingToken).ConfigureAwait(false));
         }
-        catch (Exception e) when (e is OperationCanceledException or RegionUnavailableException)
+        catch (Exception e) when (stoppingToken.IsCancellationRequested || e is OperationCanceledException or RegionUnavailableException)
         {
             // The server stops, or could not start.
         }
@@ -57,15 +62,23 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
     private async Task CopyMissingAsync(CancellationToken cancellationToken)
     {
         var images = region.State.Operator.Images;
-        if (ReferenceEquals(images, _complete) || time.GetUtcNow() < _nextLook)
+        if (ReferenceEquals(images, _complete) || images.Images.Count == 0)
             return;
+        var inBucket = transfers.Bucket is { } bucket ? await bucket.ListAsync(images, cancellationToken).ConfigureAwait(false) : null;
         var isComplete = true;
         foreach (var image in images.Images.Values)
         {
             foreach (var blob in image.Blobs)
             {
-                if (await transfers.FetchAsync(image.Namespace, blob.Digest, cancellationToken).ConfigureAwait(false))
+                if (inBucket?.Contains(blob.Digest) == true)
                     continue;
+                if (await transfers.FetchAsync(image.Namespace, blob.Digest, cancellationToken).ConfigureAwait(false))
+                {
+                    if (inBucket is not null)
+                        await transfers.SpreadAsync(image.Namespace, [blob.Digest], cancellationToken).ConfigureAwait(false);
+                    continue;
+                }
+
                 isComplete = false;
                 if (_reported.Add($"{ImageState.KeyOf(image)} {blob.Digest}"))
                     LogMissing(ImageState.KeyOf(image), blob.Digest);
@@ -90,12 +103,14 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
             state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
         }
 
-        store.RemoveUnused(state.Operator.Images.Images.Values.SelectMany(image => image.Blobs).Select(blob => blob.Digest).ToHashSet());
+        store.RemoveUnused(state.Operator.Images.Digests());
+        if (region.Leader?.Name == region.ServerName && transfers.Bucket is { } bucket)
+            await bucket.RemoveUnusedAsync(state.Operator.Images, cancellationToken).ConfigureAwait(false);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Image {Image} is incomplete: no server that answers has its part {Digest}. Push the image again")]
     private partial void LogMissing(string image, string digest);
 
-    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot clean up the images of the region: {Reason}")]
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot copy or clean up the images of the region: {Reason}")]
     private partial void LogProblem(string reason);
 }

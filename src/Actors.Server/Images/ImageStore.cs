@@ -22,6 +22,9 @@ public enum ImageProblem
 
     /// <summary>Not enough servers have it.</summary>
     TooFewServers,
+
+    /// <summary>The bucket does not answer, or refuses.</summary>
+    BucketUnavailable,
 }
 
 /// <summary>A server does not take or give a part of an image.</summary>
@@ -57,6 +60,24 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
 
     /// <summary>The file of a part; null: this server does not have it.</summary>
     public FileInfo? Find(string digest) => new FileInfo(PathOf(digest)) is { Exists: true } file ? file : null;
+
+    /// <summary>All parts that this server has.</summary>
+    public IEnumerable<(string Digest, FileInfo File)> Blobs() => FilesIn(Path.Combine(_root, "blobs")).Select(file => ($"sha256:{file.Name}", file));
+
+    /// <summary>Notes that a part is needed now, so that a cache keeps it.</summary>
+    /// <returns>False: this server does not have it.</returns>
+    public bool TryUse(string digest)
+    {
+        try
+        {
+            File.SetLastAccessTimeUtc(PathOf(digest), time.GetUtcNow().UtcDateTime);
+            return true;
+        }
+        catch (IOException)
+        {
+            return Find(digest) is not null;
+        }
+    }
 
     /// <summary>Whether a part was uploaded to a namespace in the last day.</summary>
     public bool IsRecent(string ofNamespace, string digest) => File.Exists(RecentPath(ofNamespace, digest));
@@ -189,8 +210,8 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
                 recent.Add(mark.Name);
         }
 
-        foreach (var blob in FilesIn(Path.Combine(_root, "blobs")).Where(file => file.LastWriteTimeUtc < end && !recent.Contains(file.Name) && !needed.Contains($"sha256:{file.Name}")))
-            blob.Delete();
+        foreach (var (_, file) in Blobs().Where(blob => blob.File.LastWriteTimeUtc < end && !recent.Contains(blob.File.Name) && !needed.Contains(blob.Digest)))
+            file.Delete();
     }
 
     private static List<FileInfo> FilesIn(string folder) => Directory.Exists(folder) ? [.. new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)] : [];

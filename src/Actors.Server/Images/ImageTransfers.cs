@@ -3,13 +3,14 @@ using System.Net;
 using System.Security.Cryptography;
 using Actors.Contracts;
 using Actors.Contracts.Images;
+using Actors.ObjectStore;
 using Actors.Server.Hosting;
 using Actors.Tls;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Images;
 
-/// <summary>Copies parts of images between the servers of a region, each once at a time.</summary>
+/// <summary>Copies parts of images between the servers of a region and its bucket, each once at a time.</summary>
 public sealed partial class ImageTransfers(ServerOptions options, IRegion region, ImageStore store, TimeProvider time, ILogger<ImageTransfers> log) : IDisposable
 {
     /// <summary>Marks a request of a server: it is answered with what is there, and not passed on.</summary>
@@ -41,17 +42,20 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
         SslOptions = tls,
     }));
 
+    /// <summary>Null: the region has none.</summary>
+    internal ImageBucket? Bucket { get; } = options.Images.Bucket is { } target ? new ImageBucket(new S3Bucket(target, options.Images.S3, time), store, time) : null;
+
     private IReadOnlyList<ServerMember> Others => [.. region.Members.Where(member => member.Name != region.ServerName && member.Status != "left")];
 
-    /// <summary>Makes sure that this server has a part, which it may have to copy from another one.</summary>
+    /// <summary>Makes sure that this server has a part, which it may have to copy from another one or from the bucket.</summary>
     /// <param name="ofNamespace">The namespace whose images have it.</param>
     /// <returns>False: no server that answers has it.</returns>
-    /// <exception cref="ImageException">This server has no space for it.</exception>
+    /// <exception cref="ImageException">This server has no space for it, or the bucket is unavailable.</exception>
     public async Task<bool> FetchAsync(string ofNamespace, string digest, CancellationToken cancellationToken)
     {
-        if (store.Find(digest) is not null)
+        if (Bucket is null ? store.Find(digest) is not null : store.TryUse(digest))
             return true;
-        if (Others.Count == 0)
+        if (Others.Count == 0 && Bucket is null)
             return false;
         var key = $"{ofNamespace}/{digest}";
         var copy = _running.GetOrAdd(key, _ => new Lazy<Task<bool>>(() => CopyAsync(ofNamespace, digest)));
@@ -66,10 +70,16 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
         }
     }
 
-    /// <summary>Lets the other servers copy parts, and waits until a majority of all servers has them.</summary>
-    /// <exception cref="ImageException">Too few servers could copy them.</exception>
+    /// <summary>Lets the other servers copy parts, and waits until a majority of all servers has them. With a bucket, stores them there instead.</summary>
+    /// <exception cref="ImageException">Too few servers could copy them, or the bucket is unavailable.</exception>
     public async Task SpreadAsync(string ofNamespace, IReadOnlyCollection<string> digests, CancellationToken cancellationToken)
     {
+        if (Bucket is not null)
+        {
+            await StoreInBucketAsync(Bucket, ofNamespace, digests, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
         var others = Others;
         var missing = (others.Count + 1) / 2;
         var copies = others.Select(server => AskAsync(server, ofNamespace, digests)).ToList();
@@ -92,6 +102,27 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
     {
         _http.Dispose();
         _turns.Dispose();
+    }
+
+    private async Task StoreInBucketAsync(ImageBucket bucket, string ofNamespace, IEnumerable<string> digests, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await GetKeyAsync(cancellationToken).ConfigureAwait(false);
+            var images = region.State.Operator.Images;
+            foreach (var digest in digests)
+            {
+                // A part that no image has is stored again even if it is there: its new time keeps it from being deleted meanwhile.
+                if (images.HasPart(ofNamespace, digest) && await bucket.HasAsync(images, digest, cancellationToken).ConfigureAwait(false))
+                    continue;
+                await FetchAsync(ofNamespace, digest, cancellationToken).ConfigureAwait(false);
+                await bucket.PutAsync(images, digest, cancellationToken).ConfigureAwait(false);
+            }
+        }
+        catch (Exception e) when (IsOutage(e) && !cancellationToken.IsCancellationRequested)
+        {
+            throw new ImageException(ImageProblem.BucketUnavailable, $"Cannot store the image in the region's bucket: {e.Message}");
+        }
     }
 
     /// <summary>Has another server copy parts.</summary>
@@ -121,13 +152,31 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
         await _turns.WaitAsync().ConfigureAwait(false);
         try
         {
+            Exception? failure = null;
+            try
+            {
+                // The bucket does not know to which namespace a part belongs.
+                var images = region.State.Operator.Images;
+                if (Bucket is not null && images.HasPart(ofNamespace, digest) && await Bucket.FetchAsync(images, ofNamespace, digest).ConfigureAwait(false))
+                    return store.TryUse(digest);
+            }
+            catch (Exception e) when (IsOutage(e))
+            {
+                failure = e;
+            }
+            catch (ImageException e) when (e.Problem == ImageProblem.WrongDigest)
+            {
+                // It counts as missing, so that the next push uploads it again.
+                await Bucket!.RemoveAsync(region.State.Operator.Images, digest, CancellationToken.None).ConfigureAwait(false);
+            }
+
             foreach (var server in Others.OrderBy(server => server.Status != "alive").ThenBy(_ => Random.Shared.Next()))
             {
                 if (await TryCopyAsync(server, ofNamespace, digest).ConfigureAwait(false))
                     return true;
             }
 
-            return false;
+            return failure is null ? false : throw new ImageException(ImageProblem.BucketUnavailable, $"Cannot read {digest} from the region's bucket: {failure.Message}");
         }
         finally
         {
@@ -173,7 +222,7 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
         return reply is CommandRefused refused ? throw new HttpRequestException(refused.Message) : region.State.Operator.Images.Key;
     }
 
-    private static bool IsOutage(Exception e) => e is HttpRequestException or IOException or OperationCanceledException or RegionUnavailableException;
+    internal static bool IsOutage(Exception e) => e is HttpRequestException or IOException or OperationCanceledException or RegionUnavailableException;
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Part {Digest} of an image could not be copied from server {Server}: {Reason}")]
     private partial void LogFailed(string digest, string server, string reason);

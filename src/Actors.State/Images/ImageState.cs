@@ -51,4 +51,10 @@ public sealed record ImageState
         Images = Images.Where(image => !collected.Contains(image.Key)).ToEquatableMap(),
         Tags = Tags.Where(tag => !collected.Contains(KeyOf(tag.Key[..tag.Key.LastIndexOf(':')], tag.Value.Digest))).ToEquatableMap(),
     };
+
+    /// <summary>The digests of all parts of all images.</summary>
+    public IReadOnlySet<string> Digests() => Images.Values.SelectMany(image => image.Blobs).Select(blob => blob.Digest).ToHashSet();
+
+    /// <summary>Whether an image of a namespace has a part.</summary>
+    public bool HasPart(string ofNamespace, string digest) => Images.Values.Any(image => image.Namespace == ofNamespace && image.Blobs.Any(blob => blob.Digest == digest));
 }

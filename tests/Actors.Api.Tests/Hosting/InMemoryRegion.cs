@@ -186,6 +186,8 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
         }
     }
 
+    public Task<Server.Images.ResolvedJob> ResolveImagesAsync(JobId id, Job job, CancellationToken cancellationToken) => Task.FromResult(new Server.Images.ResolvedJob(job, []));
+
     public Task<PlaceResult> PlanAsync(PlaceRequest request, CancellationToken cancellationToken) => Leader is null
         ? throw new RegionUnavailableException("no server leads")
         : Task.FromResult(Scheduler(request));

@@ -1,12 +1,7 @@
-using System.Collections.Concurrent;
-using System.Net;
 using System.Security.Cryptography;
+using Actors.ObjectStore;
 using Actors.Server.Backups;
 using Actors.Testing;
-using Microsoft.AspNetCore.Builder;
-using Microsoft.AspNetCore.Hosting;
-using Microsoft.AspNetCore.Http;
-using Microsoft.Extensions.Logging;
 using Xunit;
 
 namespace Actors.Server.Tests.Backups;
@@ -57,7 +52,7 @@ public sealed class BackupScheduleTests : IDisposable
     [Fact]
     public async Task A_bucket_keeps_what_is_stored_in_it()
     {
-        await using var store = await ObjectStore.StartAsync();
+        await using var store = await FakeBucket.StartAsync();
         var options = new BackupOptions { Target = "s3://bucket/some where", S3 = new S3Options { Endpoint = store.Address, AccessKeyId = "key", SecretAccessKey = "secret" } };
         var target = BackupTarget.Of(options, TimeProvider.System);
 
@@ -113,61 +108,5 @@ public sealed class BackupScheduleTests : IDisposable
         await target.DeleteAsync("a.snap", CancellationToken.None);
 
         Assert.Equal([("b.snap", 3L)], await target.ListAsync(CancellationToken.None));
-    }
-
-    /// <summary>As much of S3 as backups need. It checks the hash of each body, and that requests are signed with the key.</summary>
-    private sealed class ObjectStore : IAsyncDisposable
-    {
-        private readonly ConcurrentDictionary<string, byte[]> _objects = new();
-        private readonly WebApplication _app;
-
-        private ObjectStore(WebApplication app) => _app = app;
-
-        public bool Refuses { get; set; }
-
-        public string Address => _app.Urls.First();
-
-        public static async Task<ObjectStore> StartAsync()
-        {
-            var builder = WebApplication.CreateSlimBuilder();
-            builder.Logging.ClearProviders();
-            builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
-            var store = new ObjectStore(builder.Build());
-            store._app.Run(store.AnswerAsync);
-            await store._app.StartAsync();
-            return store;
-        }
-
-        public ValueTask DisposeAsync() => _app.DisposeAsync();
-
-        private async Task AnswerAsync(HttpContext context)
-        {
-            var body = new MemoryStream();
-            await context.Request.Body.CopyToAsync(body);
-            var isSigned = context.Request.Headers.Authorization.ToString().StartsWith("AWS4-HMAC-SHA256 Credential=key/", StringComparison.Ordinal)
-                && context.Request.Headers["x-amz-content-sha256"] == Convert.ToHexStringLower(SHA256.HashData(body.ToArray()));
-            if (Refuses || !isSigned)
-            {
-                context.Response.StatusCode = 403;
-                await context.Response.WriteAsync("<Error><Code>AccessDenied</Code></Error>");
-                return;
-            }
-
-            var path = context.Request.Path.Value!;
-            switch (context.Request.Method)
-            {
-                case "PUT":
-                    _objects[path] = body.ToArray();
-                    break;
-                case "DELETE":
-                    context.Response.StatusCode = _objects.TryRemove(path, out _) ? 204 : 404;
-                    break;
-                default:
-                    var prefix = "/bucket/" + context.Request.Query["prefix"];
-                    var found = _objects.Where(o => o.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(o => $"<Contents><Key>{o.Key["/bucket/".Length..]}</Key><Size>{o.Value.Length}</Size></Contents>");
-                    await context.Response.WriteAsync($"<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">{string.Concat(found)}</ListBucketResult>");
-                    break;
-            }
-        }
     }
 }

@@ -1,3 +1,4 @@
+using Actors.ObjectStore;
 using Actors.Server.Backups;
 using Xunit;
 
