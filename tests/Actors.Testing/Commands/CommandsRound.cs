@@ -182,10 +182,10 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
     // Whether clients have judged the health of all allocations that run.
     private static async Task<bool> IsJudgedAsync(AgentApi api) => (await api.GetAsync("/v1/allocations?namespace=*")).AsArray().All(a => IsJudged(a!));
 
-    // Nothing asks for the health of some: they never have one.
+    // Nothing asks for the health of some: they never have one. An allocation may start long after it was created.
     private static bool IsJudged(JsonNode allocation) =>
         (string?)allocation["ClientStatus"] != "running"
         || (string?)allocation["JobType"] is "batch" or "sysbatch"
         || allocation["DeploymentStatus"]?["Healthy"] is not null
-        || DateTimeOffset.FromUnixTimeMilliseconds((long)allocation["CreateTime"]! / 1_000_000) < DateTimeOffset.UtcNow - LongestJudgement;
+        || DateTimeOffset.FromUnixTimeMilliseconds((long)allocation["ModifyTime"]! / 1_000_000) < DateTimeOffset.UtcNow - LongestJudgement;
 }
