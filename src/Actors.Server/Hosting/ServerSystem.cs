@@ -1,6 +1,3 @@
-using System.Globalization;
-using System.Net;
-using System.Net.Sockets;
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
 using Actors.Server.Admission;
@@ -35,11 +32,6 @@ internal sealed class ServerSystem
 {
     /// <summary>How often a server that starts asks for a leader that can't answer yet.</summary>
     private static readonly TimeSpan LeaderInterval = TimeSpan.FromMilliseconds(100);
-    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan LetInWithin = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan ListenFirst = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(15);
 
     private readonly ServerOptions _options;
     private readonly JobAdmission _admission;
@@ -49,15 +41,11 @@ internal sealed class ServerSystem
     private readonly Cluster _cluster;
     private readonly LogWitness _witness;
     private readonly CoordinatedShutdown _shutdown;
-    private readonly IReadOnlyList<Address> _known;
-    private readonly ClusterDiscovery _discovery;
+    private readonly StartProgress _progress;
+    private readonly ClusterFormation _formation;
     private readonly RaftNode? _raft;
     private readonly RegionDirectory _regions;
     private readonly TaskCompletionSource _removed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private readonly List<string> _steps = [];
-    private long _checkedAt;
-    private long _stepAt;
-    private volatile string _waitingFor = "the other servers";
 
     /// <summary>Creates the actor system, with nothing in it yet.</summary>
     /// <param name="options">The server's options.</param>
@@ -84,12 +72,8 @@ internal sealed class ServerSystem
         _cluster = Cluster.Get(System);
         ClusterMetrics.Follow(_cluster);
         System.ActorOf(Props.Create(() => new DeadLetterCounter()), DeadLetterCounter.ActorName);
-
-        // One that was removed from a cluster must not begin another one alone, however it is configured: the others may have continued.
-        _known = [.. directory.Peers.Keys];
-        _ = options.Seeds.Select(s => AddressOf(s, _cluster.SelfAddress)).ToList();
-        _checkedAt = time.GetTimestamp();
-        _discovery = new ClusterDiscovery(_cluster.SelfAddress, Majority, time);
+        _progress = new StartProgress(time, _ended.Token);
+        _formation = new ClusterFormation(System, options, directory, raft, region, _progress, time);
         _shutdown = CoordinatedShutdown.Get(System);
         Log = RegionLogExtension.For(System);
         Log.StartReplica(LogOptions(options, time) with { Raft = raft, Probe = StorageProbe.Of(options.Storage), Witness = _witness, ReachesMajority = ReachesMajority, MissingFeatures = () => directory.MissingFeatures }, region);
@@ -104,12 +88,6 @@ internal sealed class ServerSystem
             },
             TaskScheduler.Default);
     }
-
-    /// <summary>The servers that are to join a region of one get in only when it works: it waits for nobody.</summary>
-    private int Majority() => IsOnlyMember ? 1 : ServerConfig.Expected(_options, _directory.Peers.Count + 1);
-
-    /// <summary>The region has this server alone, whatever size it is to have: its log was migrated, or restored from a backup.</summary>
-    private bool IsOnlyMember => _raft?.Status is { Members: [var only] } status && only == status.Address;
 
     private void JoinAgain() => _shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
 
@@ -190,10 +168,10 @@ internal sealed class ServerSystem
     public Task Removed => _removed.Task;
 
     /// <summary>What <see cref="StartAsync"/> is waiting for, for the log.</summary>
-    public string WaitingFor => _waitingFor;
+    public string WaitingFor => _progress.WaitingFor;
 
     /// <summary>How long each step of <see cref="StartAsync"/> took, for the log.</summary>
-    public string Steps => string.Join(", ", _steps);
+    public string Steps => _progress.Steps;
 
     /// <summary>
     /// Starts everything, and waits until it is in the cluster, there is a leader, and the replica is there. There is no time limit: as long as
@@ -203,17 +181,22 @@ internal sealed class ServerSystem
     public async Task StartAsync(CancellationToken cancellationToken)
     {
         var replica = Log.Replica;
-        var directory = System.ActorOf(Props.Create(() => new ServerDirectoryActor(Describe, _discovery, _directory, Majority)), ServerDirectoryActor.ActorName);
+        var directory = System.ActorOf(Props.Create(() => new ServerDirectoryActor(Describe, _formation.Discovery, _directory, _formation.Majority)), ServerDirectoryActor.ActorName);
         System.ActorOf(Props.Create(() => new DeadServerDetector()), DeadServerDetector.ActorName);
         System.ActorOf(Props.Create(() => new ServerClocksActor(_directory.Clocks, _time)), ServerClocksActor.ActorName);
-        _stepAt = _time.GetTimestamp();
-        await JoinAsync(directory, cancellationToken).ConfigureAwait(false);
-        EndStep("finding the cluster");
-        await FormedAsync(directory, cancellationToken).ConfigureAwait(false);
-        EndStep("majority");
-        if (_raft is not null)
-            await TakePartAsync(_raft, directory, cancellationToken).ConfigureAwait(false);
-        EndStep("log");
+        _progress.BeginStep();
+        await _formation.JoinAsync(directory, cancellationToken).ConfigureAwait(false);
+        _progress.EndStep("finding the cluster");
+        await _formation.WaitForMajorityAsync(directory, cancellationToken).ConfigureAwait(false);
+        _progress.EndStep("majority");
+        if (_raft is { } raft)
+        {
+            System.ActorOf(Props.Create(() => new SnapshotTransferActor(raft)), SnapshotTransferActor.ActorName);
+            System.ActorOf(Props.Create(() => new RaftMembershipActor(raft, _directory, Math.Max(_options.BootstrapExpect, _options.Seeds.Count), () => Log.Replica.State.Operator.Autopilot, KnowRemoved, StepBack, _time)), RaftMembershipActor.ActorName);
+            await _formation.JoinLogAsync(raft, directory, cancellationToken).ConfigureAwait(false);
+        }
+
+        _progress.EndStep("log");
 
         var leader = _raft is not null ? Log.ElectedLeader : System.ActorOf(ClusterSingletonProxy.Props($"/user/{LeaderActor.ActorName}", ClusterSingletonProxySettings.Create(System)), $"{LeaderActor.ActorName}-proxy");
         var entity = new EntityContext(Log, _time, RandomIds.Next) { LeaderOffset = () => _directory.LeaderOffset };
@@ -231,30 +214,23 @@ internal sealed class ServerSystem
         System.ActorOf(Props.Create(() => new SharedServicesActor(Log.Replica, _regions, link.Services, _time)), SharedServicesActor.ActorName);
         var clientLink = System.ActorOf(Props.Create(() => new ClientLinkActor(link, () => Links(false))), ClientLinkActor.ActorName);
 
-        EndStep("entities");
-        _waitingFor = "the leader to load the region's log";
+        _progress.EndStep("entities");
+        _progress.WaitingFor = "the leader to load the region's log";
         var index = await LeaderIndexAsync(cancellationToken).ConfigureAwait(false);
-        EndStep("leader");
-        _waitingFor = $"its replica to reach index {index} of the region's log";
-        await UntilAsync(() => Log.Replica.Fault is not null || Log.Replica.State.Index >= index, cancellationToken).ConfigureAwait(false);
+        _progress.EndStep("leader");
+        _progress.WaitingFor = $"its replica to reach index {index} of the region's log";
+        await _progress.UntilAsync(() => Log.Replica.Fault is not null || Log.Replica.State.Index >= index, cancellationToken).ConfigureAwait(false);
         if (Log.Replica.Fault is { } fault)
             throw new RegionUnavailableException(fault);
         await KnowSelfAsync(cancellationToken).ConfigureAwait(false);
-        EndStep("replica");
+        _progress.EndStep("replica");
         (Submissions, Commands, Leader, ClientLink, Link) = (submissions, commands, leader, clientLink, link);
-        System.ActorOf(Props.Create(() => new SplitClusterDetector(_directory, Majority, JoinAgain)), SplitClusterDetector.ActorName);
+        System.ActorOf(Props.Create(() => new SplitClusterDetector(_directory, _formation.Majority, JoinAgain)), SplitClusterDetector.ActorName);
         string[] singletons = [.. ClusterSharding.Get(System).ShardTypeNames.Select(type => $"/system/sharding/{type}Coordinator"), .. _raft is null ? [$"/user/{LeaderActor.ActorName}"] : Array.Empty<string>()];
         System.ActorOf(Props.Create(() => new SingletonWatcher(singletons, JoinAgain)), SingletonWatcher.ActorName);
 
         // Last: the leader judges clients by their silence from the first message on, and they can connect only now.
         System.ActorOf(Props.Create(() => new HeartbeatForwarder(link, leader, _directory)).WithDispatcher(ServerConfig.LivenessDispatcher), HeartbeatForwarder.ActorName);
-    }
-
-    private void EndStep(string name)
-    {
-        var now = _time.GetTimestamp();
-        _steps.Add(string.Create(CultureInfo.InvariantCulture, $"{name} {_time.GetElapsedTime(_stepAt, now).TotalSeconds:0.0} s"));
-        _stepAt = now;
     }
 
     /// <summary>Leaves the cluster in order, then ends.</summary>
@@ -269,187 +245,9 @@ internal sealed class ServerSystem
             .Select(m => System.ActorSelection(new RootActorPath(m.Address) / "user" / ClientLinkActor.ActorName)),
     ];
 
-    /// <summary>Asks the others until one of them can be joined, or this server is to begin.</summary>
-    private async Task JoinAsync(IActorRef directory, CancellationToken cancellationToken)
-    {
-        JoinDecision.Join? joining = null;
-        var asked = 0L;
-        var begun = _time.GetTimestamp();
-        while (_cluster.State.Members.All(m => m.UniqueAddress != _cluster.SelfUniqueAddress))
-        {
-            // Akka goes on without its cluster actor when that fails, and nobody lets this server in.
-            if ((await System.ActorSelection("/system/cluster").Ask<ActorIdentity>(new Identify(null), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false)).Subject is null)
-                throw new RegionUnavailableException("Akka's cluster actor has failed");
-
-            var servers = await AskOthersAsync(directory, cancellationToken).ConfigureAwait(false);
-
-            // It needs no majority, but the servers that are to join it may have found each other already.
-            if (IsOnlyMember && _options.Seeds.Count > 1 && _time.GetElapsedTime(begun) < ListenFirst)
-            {
-                await DelayAsync(AskInterval, cancellationToken).ConfigureAwait(false);
-                continue;
-            }
-
-            switch (_discovery.Decide(servers))
-            {
-                case JoinDecision.Begin:
-                    _cluster.Join(_cluster.SelfAddress);
-                    break;
-
-                // Akka repeats the question by itself; after a while those who were asked may be gone.
-                case JoinDecision.Join join when joining is null || _time.GetElapsedTime(asked) > JoinWithin:
-                    (joining, asked) = (join, _time.GetTimestamp());
-                    _waitingFor = $"{string.Join(", ", join.Members.Select(m => m.HostAndPort()))} to accept it into the cluster";
-                    _cluster.JoinSeedNodes(join.Members);
-                    break;
-                case JoinDecision.Wait wait:
-                    _waitingFor = wait.Reason;
-                    break;
-            }
-
-            await DelayAsync(AskInterval, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>A first server is a member at once, and alone: it waits for the majority before it decides anything.</summary>
-    private async Task FormedAsync(IActorRef directory, CancellationToken cancellationToken)
-    {
-        var leftOutSince = _time.GetTimestamp();
-        while (_cluster.SelfMember.Status != MemberStatus.Up || _cluster.UpServers().Count() < Majority())
-        {
-            if (!_discovery.IsLeftOut())
-                leftOutSince = _time.GetTimestamp();
-            _waitingFor = $"a majority: {_cluster.UpServers().Count()} of {Majority()} servers are in the cluster";
-            if (_discovery.IsLeftBehind([.. _cluster.State.Members.Select(m => m.Address)]) || _time.GetElapsedTime(leftOutSince) > LetInWithin)
-                throw new RegionUnavailableException("the other servers have a cluster without this one");
-
-            await AskOthersAsync(directory, cancellationToken).ConfigureAwait(false);
-            await DelayAsync(AskInterval, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>How many servers begin the region. One that only knows whom to join never does.</summary>
-    private int FirstServers => _options.BootstrapExpect > 1 || _options.Seeds.Count == 0 ? _options.BootstrapExpect : _options.Seeds.Count > 1 ? _options.Seeds.Count : int.MaxValue;
-
-    /// <summary>Gets this server into the replicated log: as one of those that begin the region, as one that is added later, or as the member that it was before.</summary>
-    private async Task TakePartAsync(RaftNode raft, IActorRef directory, CancellationToken cancellationToken)
-    {
-        System.ActorOf(Props.Create(() => new SnapshotTransferActor(raft)), SnapshotTransferActor.ActorName);
-        System.ActorOf(Props.Create(() => new RaftMembershipActor(raft, _directory, Math.Max(_options.BootstrapExpect, _options.Seeds.Count), () => Log.Replica.State.Operator.Autopilot, KnowRemoved, StepBack, _time)), RaftMembershipActor.ActorName);
-        while (!raft.Started.IsCompleted)
-        {
-            // Its log is being read. If it turns out to be damaged, this server joins as a new one.
-            if (raft.WasMember)
-            {
-                _waitingFor = "its log to load";
-                await Task.WhenAny(raft.Started, DelayAsync(AskInterval, cancellationToken)).ConfigureAwait(false);
-                cancellationToken.ThrowIfCancellationRequested();
-                continue;
-            }
-
-            // What one that has not answered knows may decide.
-            var others = _directory.RaftServers;
-            var step = others.Count + 1 < _cluster.UpServers().Count()
-                ? new FormationStep.Wait("an answer of the other servers")
-                : RaftRules.Decide(raft.Status, others, FirstServers);
-            switch (step)
-            {
-                case FormationStep.Form form:
-                    await raft.StartAsync(form.Members, cancellationToken).ConfigureAwait(false);
-                    break;
-                case FormationStep.Join:
-                    await raft.StartAsync(null, cancellationToken).ConfigureAwait(false);
-                    break;
-                case FormationStep.Agree agree:
-                    raft.Formation.Agree(agree.Proposal);
-                    break;
-                case FormationStep.Wait wait:
-                    _waitingFor = wait.Reason;
-                    await AskOthersAsync(directory, cancellationToken).ConfigureAwait(false);
-                    await DelayAsync(AskInterval, cancellationToken).ConfigureAwait(false);
-                    break;
-            }
-        }
-
-        await raft.ResumeAsync(cancellationToken).ConfigureAwait(false);
-
-        // As soon as it starts sharding, this server hosts its share of the entities. Without the region's log, they could not answer.
-        var row = RaftRules.LastCommitted(_directory.RaftServers);
-        while (!RaftRules.Follows(raft.Status, row))
-        {
-            _waitingFor = raft.Fault is { } fault ? $"its disk: {fault}" : $"the region's log up to row {row}";
-            await DelayAsync(AskInterval, cancellationToken).ConfigureAwait(false);
-        }
-    }
-
-    /// <summary>Asks the seeds, and whom an earlier incarnation knew.</summary>
-    /// <returns>Those that may begin a cluster.</returns>
-    private async Task<IEnumerable<Address>> AskOthersAsync(IActorRef directory, CancellationToken cancellationToken)
-    {
-        var self = _cluster.SelfAddress;
-        var seeds = new List<Address>();
-        foreach (var seed in _options.Seeds)
-            seeds.Add(await ResolveAsync(AddressOf(seed, self), self, cancellationToken).ConfigureAwait(false));
-        var others = seeds.Concat(_known).Distinct().Where(s => s != self).ToList();
-        await ThrowIfIgnoredAsync(others).ConfigureAwait(false);
-        foreach (var other in others)
-            System.ActorSelection(new RootActorPath(other) / "user" / ServerDirectoryActor.ActorName).Tell(new WhoAreYou(), directory);
-        return _known.Count == 0 ? seeds : [.. seeds, .. _known, self];
-    }
-
-    /// <summary>
-    /// After a handshake that timed out on a busy machine, Akka.Remote may never again deliver messages in one direction. Only a new actor system
-    /// helps; it waits until the log is read, so that no work is lost.
-    /// </summary>
-    private async Task ThrowIfIgnoredAsync(IReadOnlyList<Address> others)
-    {
-        if (_time.GetElapsedTime(_checkedAt) < LongestSilence || !Log.Replica.Started.IsCompleted)
-            return;
-
-        _checkedAt = _time.GetTimestamp();
-        foreach (var silent in others.Where(_discovery.IsSilent))
-        {
-            if (await DeadServerDetector.IsListeningAsync(silent).ConfigureAwait(false))
-                throw new RegionUnavailableException($"{silent.HostAndPort()} accepts connections but does not answer");
-        }
-    }
-
-    /// <summary>
-    /// Akka takes messages only under the address that a server advertises, which is an IP address unless configured otherwise; seeds are often
-    /// given by name. A name may be unknown until its machine has started.
-    /// </summary>
-    public static async Task<Address> ResolveAsync(Address seed, Address self, CancellationToken cancellationToken)
-    {
-        if (!IPAddress.TryParse(self.Host, out var own) || IPAddress.TryParse(seed.Host, out _))
-            return seed;
-
-        try
-        {
-            var found = await Dns.GetHostAddressesAsync(seed.Host!, own.AddressFamily, cancellationToken).ConfigureAwait(false);
-            return found.Contains(own) && seed.Port == self.Port ? self : found.Length > 0 ? seed.WithHost(found[0].ToString()) : seed;
-        }
-        catch (SocketException)
-        {
-            return seed;
-        }
-    }
-
-    private async Task DelayAsync(TimeSpan delay, CancellationToken cancellationToken)
-    {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Ended);
-        await Task.Delay(delay, _time, either.Token).ConfigureAwait(false);
-    }
-
     /// <summary>Clients are told where the servers are: this one must be among them.</summary>
     private Task KnowSelfAsync(CancellationToken cancellationToken) =>
-        UntilAsync(() => _directory.Members.Any(m => m.ClusterAddress == _cluster.SelfAddress.ToString()), cancellationToken);
-
-    private async Task UntilAsync(Func<bool> isSo, CancellationToken cancellationToken)
-    {
-        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, Ended);
-        while (!isSo())
-            await Task.Delay(TimeSpan.FromMilliseconds(10), _time, either.Token).ConfigureAwait(false);
-    }
+        _progress.UntilAsync(() => _directory.Members.Any(m => m.ClusterAddress == _cluster.SelfAddress.ToString()), cancellationToken);
 
     /// <summary>Asks until there is a leader.</summary>
     private async Task<ulong> LeaderIndexAsync(CancellationToken cancellationToken)
@@ -468,17 +266,6 @@ internal sealed class ServerSystem
                 await Task.Delay(LeaderInterval, _time, either.Token).ConfigureAwait(false);
             }
         }
-    }
-
-    /// <summary>The Akka address of a server.</summary>
-    /// <param name="seed">As people write it: <c>host:port</c>.</param>
-    /// <exception cref="ArgumentException">It is no such address.</exception>
-    public static Address AddressOf(string seed, Address self)
-    {
-        var colon = seed.LastIndexOf(':');
-        return colon > 0 && int.TryParse(seed.AsSpan(colon + 1), out var port) && port is > 0 and < 65536
-            ? new Address(self.Protocol, self.System, seed[..colon], port)
-            : throw new ArgumentException($"expected a seed as host:port, found \"{seed}\"");
     }
 
     private ServerInfo Describe() => new(

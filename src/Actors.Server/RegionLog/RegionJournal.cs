@@ -43,7 +43,7 @@ public sealed class RegionJournal : AsyncWriteJournal
     public override async Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
     {
         _rejected.TryRemove(persistenceId, out _);
-        if (_extension.TakeRecovered(persistenceId) is { } recovered)
+        if (_extension.Indexes.TakeRecovered(persistenceId) is { } recovered)
             return recovered;
 
         var (sequenceNr, index) = await _extension.Client.PositionAsync(persistenceId).ConfigureAwait(false);
@@ -92,7 +92,7 @@ public sealed class RegionJournal : AsyncWriteJournal
         switch (answer.Outcome)
         {
             case LogOutcome.Done:
-                _extension.Remember(write.PersistenceId, write.LowestSequenceNr, events.Length, answer.Index);
+                _extension.Indexes.Remember(write.PersistenceId, write.LowestSequenceNr, events.Length, answer.Index);
                 return null;
             case LogOutcome.Rejected:
                 return LogClient.ErrorOf(answer);

@@ -1,4 +1,3 @@
-using System.Collections.Concurrent;
 using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Serialization;
@@ -21,16 +20,9 @@ public sealed class RegionLogExtension : IExtension
     /// <summary>The name of the replica's actor below <c>/user</c>.</summary>
     public const string ReplicaName = "region-replica";
 
-    private const int RememberedIndexes = 1 << 17;
-
     private readonly ExtendedActorSystem _system;
     private readonly CancellationTokenSource _ended = new();
-    private readonly ConcurrentDictionary<(string PersistenceId, long SequenceNr), ulong> _indexes = new();
-    private readonly ConcurrentQueue<(string PersistenceId, long SequenceNr)> _order = new();
-    private readonly ConcurrentDictionary<string, long> _recovered = new();
-    private readonly Lock _asking = new();
-    private Task<ulong>? _nextCommitted;
-    private Task<ulong>? _committed;
+    private readonly CommittedIndexRequests _committed;
     private RegionReplica? _replica;
     private ILogStorage? _storage;
     private RegionLogOptions? _options;
@@ -41,6 +33,7 @@ public sealed class RegionLogExtension : IExtension
     internal RegionLogExtension(ExtendedActorSystem system)
     {
         _system = system;
+        _committed = new CommittedIndexRequests(() => Client.CommittedAsync());
         system.WhenTerminated.ContinueWith(_ => _ended.Cancel(), TaskScheduler.Default);
     }
 
@@ -69,6 +62,8 @@ public sealed class RegionLogExtension : IExtension
     internal LogClient Client => _client ?? throw NotStarted(nameof(StartLeader));
 
     internal IActorRef ReplicaActor { get; private set; } = ActorRefs.Nobody;
+
+    internal EventIndexes Indexes { get; } = new();
 
     internal ILogStorage Storage => _storage ?? throw NotStarted(nameof(StartReplica));
 
@@ -160,13 +155,13 @@ public sealed class RegionLogExtension : IExtension
     /// <exception cref="InvalidOperationException">It was not written by this server, or long ago.</exception>
     public ulong IndexOf(string persistenceId, long sequenceNr)
     {
-        if (_indexes.TryGetValue((persistenceId, sequenceNr), out var index))
+        if (Indexes.TryFind(persistenceId, sequenceNr, out var index))
             return index;
 
         var position = Replica.State.PositionOf(persistenceId);
         return position.SequenceNr == sequenceNr
             ? position.Index
-            : throw new InvalidOperationException($"the index of event {sequenceNr} of {persistenceId} is not known here: only the last {RememberedIndexes} events that this server wrote are remembered");
+            : throw new InvalidOperationException($"the index of event {sequenceNr} of {persistenceId} is not known here: only the last {EventIndexes.Capacity} events that this server wrote are remembered");
     }
 
     /// <summary>
@@ -175,7 +170,7 @@ public sealed class RegionLogExtension : IExtension
     /// </summary>
     /// <exception cref="RegionLogException">There is no leader that answers.</exception>
     public Task<ulong> CommittedIndexAsync(CancellationToken cancellationToken = default) =>
-        _writer is { } writer && Options.Time.GetElapsedTime(writer.ConfirmedAt) < Options.LeaderLease ? Task.FromResult(writer.Index) : AskCommitted().WaitAsync(cancellationToken);
+        _writer is { } writer && Options.Time.GetElapsedTime(writer.ConfirmedAt) < Options.LeaderLease ? Task.FromResult(writer.Index) : _committed.AskAsync().WaitAsync(cancellationToken);
 
     /// <summary>Writes an event of the log itself, such as <see cref="StateCollected"/>. Repeating it must do no harm: when it fails, nobody may know whether it was written.</summary>
     /// <param name="happened">The event; its persistence id is <see cref="TermStarted.LogPersistenceId"/>.</param>
@@ -222,49 +217,6 @@ public sealed class RegionLogExtension : IExtension
         if (PersistenceIds.OwnerOf(happened) is var owner and not TermStarted.LogPersistenceId)
             throw new ArgumentException($"{happened.GetType().Name} belongs to {owner}, not to the log", nameof(happened));
     }
-
-    // A question that is already under way may have been answered before this caller's own write: only the next one counts.
-    private Task<ulong> AskCommitted()
-    {
-        lock (_asking)
-        {
-            if (_committed is null or { IsCompleted: true })
-                return _committed = Client.CommittedAsync();
-            if (_nextCommitted is null or { IsCompleted: true })
-                _nextCommitted = AskAfter(_committed);
-            return _nextCommitted;
-        }
-    }
-
-    private async Task<ulong> AskAfter(Task<ulong> before)
-    {
-        await ((Task)before).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ForceYielding);
-        Task<ulong> asked;
-        lock (_asking)
-        {
-            asked = _committed = Client.CommittedAsync();
-            _nextCommitted = null;
-        }
-
-        return await asked.ConfigureAwait(false);
-    }
-
-    internal void Remember(string persistenceId, long firstSequenceNr, int count, ulong firstIndex)
-    {
-        for (var i = 0; i < count; i++)
-        {
-            var key = (persistenceId, firstSequenceNr + i);
-            _indexes[key] = firstIndex + (ulong)i;
-            _order.Enqueue(key);
-        }
-
-        while (_order.Count > RememberedIndexes && _order.TryDequeue(out var oldest))
-            _indexes.TryRemove(oldest, out _);
-    }
-
-    internal void RememberRecovered(string persistenceId, long sequenceNr) => _recovered[persistenceId] = sequenceNr;
-
-    internal long? TakeRecovered(string persistenceId) => _recovered.TryRemove(persistenceId, out var sequenceNr) ? sequenceNr : null;
 
     private static InvalidOperationException NotStarted(string by) => new($"the region's log is not started in this actor system: call {nameof(RegionLogExtension)}.{by} first");
 }

@@ -26,13 +26,13 @@ public sealed class RegionSnapshotStore : SnapshotStore
         catch (RegionLogException e)
         {
             // A recovery that fails stops the entity, and its commands would never be answered.
-            _extension.RememberRecovered(persistenceId, 0);
+            _extension.Indexes.RememberRecovered(persistenceId, 0);
             return new SelectedSnapshot(new SnapshotMetadata(persistenceId, 0, _extension.Options.Time.GetUtcNow().UtcDateTime), new RecoveryRefused(e.Kind, e.Message));
         }
 
         var state = await _extension.Replica.WaitForIndexAsync(position.Index, cancellationToken).ConfigureAwait(false);
         var (sequenceNr, _) = state.PositionOf(persistenceId);
-        _extension.RememberRecovered(persistenceId, sequenceNr);
+        _extension.Indexes.RememberRecovered(persistenceId, sequenceNr);
         return sequenceNr > 0 && _extension.Options.Resolver.Resolve(state, persistenceId) is { } found
             ? new SelectedSnapshot(new SnapshotMetadata(persistenceId, sequenceNr, _extension.Options.Time.GetUtcNow().UtcDateTime), found)
             : null!;

@@ -209,7 +209,7 @@ internal sealed class RegionDirectory(IDirectoryOwner node, TimeProvider time, I
     private async Task<RegionFound> FindAsync(string address, CancellationToken cancellationToken)
     {
         var system = node.ActorSystem ?? throw new RegionUnavailableException("this server is still starting");
-        var target = await ServerSystem.ResolveAsync(ServerSystem.AddressOf(address, AddressOf(system)), AddressOf(system), cancellationToken).ConfigureAwait(false);
+        var target = await SeedAddresses.ResolveAsync(SeedAddresses.Parse(address, AddressOf(system)), AddressOf(system), cancellationToken).ConfigureAwait(false);
         try
         {
             return await system.ActorSelection(new RootActorPath(target) / "user" / GreetingActor.ActorName).Ask<RegionFound>(new FindRegion(), FindWithin, cancellationToken).ConfigureAwait(false);

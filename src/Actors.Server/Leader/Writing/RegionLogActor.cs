@@ -17,18 +17,6 @@ namespace Actors.Server.Leader.Writing;
 /// </summary>
 internal sealed class RegionLogActor : UntypedActor, IWithTimers
 {
-    /// <summary>Writes take milliseconds: after this long, the database is probed.</summary>
-    private static readonly TimeSpan SlowWrite = TimeSpan.FromMilliseconds(500);
-
-    /// <summary>What even a slow disk stores in a second.</summary>
-    private const double BytesPerSecond = 1 << 20;
-
-    /// <summary>How long the database may take to answer while a write waits.</summary>
-    private static readonly TimeSpan ProbeWithin = TimeSpan.FromMilliseconds(750);
-
-    /// <summary>The same while nothing waits: enough for the second attempt when the first packet is lost.</summary>
-    private static readonly TimeSpan IdleProbeWithin = TimeSpan.FromMilliseconds(2500);
-
     private readonly RegionLogExtension _extension;
     private readonly RegionLogOptions _options;
     private readonly ILoggingAdapter _logger = Context.GetLogger();
@@ -38,8 +26,8 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private readonly List<(LogRequest Request, IActorRef Asker, LogAnswer? Answer)> _inFlight = [];
     private readonly RowBudget _position;
     private readonly CancellationTokenSource _stopped = new();
-    private readonly List<(LogRequest Request, IActorRef Asker)> _unconfirmed = [];
-    private readonly List<(LogRequest Request, IActorRef Asker)> _confirming = [];
+    private readonly ReadConfirmations _reads;
+    private readonly StorageWatch _watch;
     private readonly ILogStorage _storage;
 
     private LogSequencer? _sequencer;
@@ -48,17 +36,8 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private IActorRef _replicas = ActorRefs.Nobody;
     private IActorRef _snapshots = ActorRefs.Nobody;
     private long _term;
-    private bool _open;
-    private bool _writing;
-    private long _writingSince;
-    private TimeSpan _writeWithin;
-    private long _beatAt;
-    private bool _stalled;
-    private bool _probing;
-    private long _probedAt;
-    private bool _stopping;
-    private bool _overtaken;
-    private string? _refusal;
+    private LogPhase _phase = new LogPhase.Starting();
+    private bool _isStopping;
     private string? _reported;
     private WitnessedRow? _witnessed;
     private ulong _lostIndex;
@@ -66,8 +45,6 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private TimeSpan _pause;
     private int _writers;
     private long _rowNr;
-    private long _confirmedAt;
-    private long? _confirmingSince;
 
     /// <summary>The log's actor of a server.</summary>
     public RegionLogActor(RegionLogExtension extension, RegionLogOptions options)
@@ -79,9 +56,15 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         _position = new RowBudget(options.PositionEveryRows, options.PositionEveryBytes);
         _pause = options.MinRetryPause;
         _storage = extension.Storage;
+        _reads = new ReadConfirmations(options, _answers);
+        _watch = new StorageWatch(options);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
+
+    private bool IsOpen => _phase is LogPhase.Open;
+
+    private bool IsStalled => _phase is LogPhase.Closed { Cause: CloseCause.Stalled };
 
     /// <summary>Ends after the row that is being stored.</summary>
     internal sealed record Stop : INoSerializationVerificationNeeded, IDeadLetterSuppression;
@@ -135,7 +118,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
                 break;
             case LogRequestPart:
                 break;
-            case LogHello when _open || _refusal is not null:
+            case LogHello when _phase is not LogPhase.Starting:
                 Sender.Tell(new LogReady(_term));
                 break;
             case LogHello:
@@ -145,8 +128,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
                 WatchStorage();
                 break;
             case Probed probed:
-                _probing = false;
-                _probedAt = _options.Time.GetTimestamp();
+                _watch.EndProbe();
                 if (probed.Problem is { } problem)
                     Unreachable(problem);
                 break;
@@ -163,8 +145,8 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
                 Confirmed();
                 break;
             case ReplayMessagesFailure failure:
-                _confirmingSince = null;
-                RefuseReads($"the storage of region {_options.Region} cannot be read: {StorageFault.Describe(failure.Cause)}");
+                _reads.FailLook($"the storage of region {_options.Region} cannot be read: {StorageFault.Describe(failure.Cause)}");
+                _answers.Send(Self);
                 break;
             case RegionLogWriter.Written written when Sender.Equals(_writer):
                 Written(written);
@@ -187,8 +169,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
             case RegionLogWriter.Failed failed when Sender.Equals(_writer) && StorageFault.IsCollision(failed.Cause):
                 // After a leader was cut off, it writes until it knows that it was removed, and its successor has begun by then. Whose row came second has to read the log again.
                 _logger.Info("Another server wrote to the log of region {Region} at the same time", _options.Region);
-                _overtaken = true;
-                Close("another server has written to its log", _options.MinRetryPause);
+                Close("another server has written to its log", CloseCause.Overtaken, _options.MinRetryPause);
                 break;
             case RegionLogWriter.Failed failed when Sender.Equals(_writer):
                 Fail($"its storage cannot be {(failed.WhileReading ? "read" : "written")}: {StorageFault.Describe(failed.Cause)}", failed.Cause);
@@ -203,8 +184,8 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
                 _writer.Tell(new RegionLogWriter.Compact(stored.Manifest.RowNr - _options.KeepRows));
                 break;
             case Stop:
-                _stopping = true;
-                if (!_writing || _stalled)
+                _isStopping = true;
+                if (!_watch.IsWriting || IsStalled)
                     Context.Stop(Self);
                 break;
             default:
@@ -217,78 +198,44 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     {
         foreach (var request in requests.Requests)
         {
-            if (!_open && _refusal is null)
+            if (_phase is LogPhase.Starting)
             {
                 Sender.Tell(new LogNotReady());
                 return;
             }
 
-            if (!_open)
-                _answers.Add(Sender, LogAnswer.Reject(request.Id, RefusalKind.Unavailable, _refusal!));
+            if (_phase is LogPhase.Closed closed)
+                _answers.Add(Sender, LogAnswer.Reject(request.Id, RefusalKind.Unavailable, closed.Refusal));
             else if (request is CommittedRequest)
-                _unconfirmed.Add((request, Sender));
+                _reads.Add(request, Sender);
             else if (request is AppendRequest append && append.Bytes > _options.MaxAppendBytes)
                 _answers.Add(Sender, LogAnswer.Reject(request.Id, RefusalKind.Invalid, RegionJournal.TooLarge(append.Events[0], append.Bytes, _options)));
             else if (_queue.Add(request, Sender) is { } refusal)
                 _answers.Add(Sender, refusal);
         }
 
-        _answers.Send(Self);
-        if (_unconfirmed.Count > 0)
-            Confirm();
+        AnswerReads();
         Next();
     }
 
-    /// <summary>
-    /// Answers where the log is, once it is sure that no other server leads: this one may have been paused, and the others may have gone on
-    /// without it. A look at the log tells, unless a write did so a moment ago.
-    /// </summary>
-    private void Confirm()
+    private void AnswerReads()
     {
-        if (_options.Time.GetElapsedTime(_confirmedAt) < _options.LeaderLease)
-        {
-            AnswerReads(_unconfirmed);
-        }
-        else if (_confirmingSince is null)
-        {
-            _confirmingSince = _options.Time.GetTimestamp();
-            _confirming.AddRange(_unconfirmed);
-            _unconfirmed.Clear();
+        if (_reads.AnswerOrLook(() => _sequencer!.Index))
             _storage.ReadAfter(_rowNr, Self);
-        }
+        _answers.Send(Self);
     }
 
     private void Confirmed()
     {
-        _confirmedAt = Math.Max(_confirmedAt, _confirmingSince ?? 0);
-        _confirmingSince = null;
+        _reads.Confirm(() => _sequencer!.Index);
         if (_extension.Writer is { } writer)
-            _extension.Writer = writer with { ConfirmedAt = _confirmedAt };
-        AnswerReads(_confirming);
-        if (_unconfirmed.Count > 0)
-            Confirm();
-    }
-
-    private void AnswerReads(List<(LogRequest Request, IActorRef Asker)> reads)
-    {
-        foreach (var (request, asker) in reads)
-            _answers.Add(asker, new LogAnswer(request.Id, LogOutcome.Done, _sequencer!.Index));
-        reads.Clear();
-        _answers.Send(Self);
-    }
-
-    private void RefuseReads(string reason)
-    {
-        foreach (var (request, asker) in _confirming.Concat(_unconfirmed))
-            _answers.Add(asker, LogAnswer.Reject(request.Id, RefusalKind.Unavailable, reason));
-        _confirming.Clear();
-        _unconfirmed.Clear();
-        _answers.Send(Self);
+            _extension.Writer = writer with { ConfirmedAt = _reads.ConfirmedAt };
+        AnswerReads();
     }
 
     private void Next()
     {
-        if (!_open || _writing)
+        if (!IsOpen || _watch.IsWriting)
             return;
 
         while (!_sequencer!.EndsTerm && _queue.TryPeek(out var next) && HasRoomFor(next.Request))
@@ -316,37 +263,34 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
 
     private void Store(LogBatch batch)
     {
-        _writing = true;
-        _writingSince = _options.Time.GetTimestamp();
-        var enough = _options.SmallWriteTime + TimeSpan.FromSeconds(AppendRequest.Size(batch.Events) / BytesPerSecond);
-        _writeWithin = enough < _options.MaxWriteTime ? enough : _options.MaxWriteTime;
+        _watch.BeginWrite(AppendRequest.Size(batch.Events));
         _rehearsal!.Prepare(batch);
         _writer.Tell(new RegionLogWriter.Write(batch));
     }
 
     private void Written(RegionLogWriter.Written written)
     {
-        _writing = false;
-        Traced.LogWritten(_options.Time.GetElapsedTime(_writingSince), written.Batch.Events.Count);
+        var begun = _watch.EndWrite();
+        Traced.LogWritten(_options.Time.GetElapsedTime(begun), written.Batch.Events.Count);
         _pause = _options.MinRetryPause;
         var endsTerm = _sequencer!.EndsTerm;
         _sequencer.Commit(written.Batch);
         _rehearsal!.Commit();
         if (!_storage.FeedsReplicas)
             _replicas.Tell(new LogPush(written.RowNr, written.Batch));
-        (_rowNr, _confirmedAt) = (written.RowNr, _writingSince);
-        if (!_open && SkipLost())
+        (_rowNr, _reads.ConfirmedAt) = (written.RowNr, begun);
+        if (!IsOpen && SkipLost())
             return;
-        if (!_open)
+        if (!IsOpen)
             Timers.StartSingleTimer("accept", new Accept(written.Batch.LastIndex), _options.LeaderLease);
 
-        _extension.Writer = new LocalWriter(Self, _term, _sequencer.Index, _confirmedAt);
+        _extension.Writer = new LocalWriter(Self, _term, _sequencer.Index, begun);
         AnswerInFlight();
         _snapshots.Tell(written);
         _sequencer.Forget(_extension.Replica.State.Index);
         if (_position.Spend(AppendRequest.Size(written.Batch.Events)))
             _writer.Tell(new RegionLogWriter.SavePosition(_sequencer.Position));
-        if (_stopping)
+        if (_isStopping)
             Context.Stop(Self);
         else if (endsTerm)
             BeginAnew();
@@ -358,8 +302,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private void BeginAnew()
     {
         _logger.Info("The state of region {Region} was restored at index {Index}", _options.Region, _sequencer!.Index);
-        _overtaken = true;
-        Close("its state was restored", _options.MinRetryPause);
+        Close("its state was restored", CloseCause.Overtaken, _options.MinRetryPause);
     }
 
     /// <summary>Clients remember indexes whose loss was accepted, and would take what happens under them again for old news: empty events take their place.</summary>
@@ -411,7 +354,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         _rowNr = recovered.RowNr;
 
         // Nobody may have told the replica of the last rows: their writer is gone.
-        _extension.ReplicaActor.Tell(_refusal is null || _overtaken ? new LogBeat(position.Term, position.Index) : new LogClosed(position.Index, _refusal));
+        _extension.ReplicaActor.Tell(_phase is LogPhase.Closed { Cause: not CloseCause.Overtaken } closed ? new LogClosed(position.Index, closed.Refusal) : new LogBeat(position.Term, position.Index));
         _extension.Replica.WaitForIndexAsync(position.Index, _stopped.Token)
             .PipeTo(Self, Self, _ => new ReplicaReached(recovered), cause => new ReplicaFailed(cause));
     }
@@ -419,8 +362,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private void Overtaken(long term, ulong index)
     {
         _overtakenAt = index;
-        _overtaken = true;
-        Close($"another server has begun term {term}", _options.DeposedPause);
+        Close($"another server has begun term {term}", CloseCause.Overtaken, _options.DeposedPause);
         _logger.Warning("Term {Term} was replaced by term {NewTerm}. This writer waits until the other one is silent", _term, term);
     }
 
@@ -429,8 +371,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         var state = _extension.Replica.State;
         if (state.Index != recovered.Position.Index)
         {
-            _overtaken = true;
-            Close("another server has written to its log", _options.MinRetryPause);
+            Close("another server has written to its log", CloseCause.Overtaken, _options.MinRetryPause);
             return;
         }
 
@@ -443,7 +384,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
 
     private void Fail(string reason, Exception? cause)
     {
-        if (_stopping)
+        if (_isStopping)
         {
             Context.Stop(Self);
             return;
@@ -451,51 +392,47 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
 
         Report(reason);
         _logger.Debug(cause, "Region log failure");
-        _overtaken = false;
-        Close(reason, _pause);
+        Close(reason, CloseCause.Failed, _pause);
         TellReplicas();
         _pause = _pause * 2 < _options.MaxRetryPause ? _pause * 2 : _options.MaxRetryPause;
     }
 
-    private void Close(string reason, TimeSpan pause)
+    private void Close(string reason, CloseCause cause, TimeSpan pause)
     {
         Context.Unwatch(_writer);
         Context.Stop(_writer);
         _writer = ActorRefs.Nobody;
-        _writing = false;
-        _stalled = false;
-        RefuseAll(reason);
+        _watch.EndWrite();
+        RefuseAll(reason, cause);
         _sequencer?.Abandon();
         Timers.StartSingleTimer("start-writer", new StartWriter(), pause);
     }
 
-    private void RefuseAll(string reason)
+    private void RefuseAll(string reason, CloseCause cause)
     {
         Timers.Cancel("accept");
-        if (_open)
+        if (IsOpen)
             Context.Parent.Tell(new TermEnded());
-        _open = false;
+        var refusal = $"Region {_options.Region} does not accept changes now, because {reason}";
+        _phase = new LogPhase.Closed(refusal, cause);
         _extension.Writer = null;
-        _refusal = $"Region {_options.Region} does not accept changes now, because {reason}";
         foreach (var waiting in _queue.TakeAll())
-            _answers.Add(waiting.Asker, LogAnswer.Reject(waiting.Request.Id, RefusalKind.Unavailable, _refusal));
+            _answers.Add(waiting.Asker, LogAnswer.Reject(waiting.Request.Id, RefusalKind.Unavailable, refusal));
         foreach (var (request, asker, _) in _inFlight)
-            _answers.Add(asker, LogAnswer.Fail(request.Id, RefusalKind.Unavailable, $"{_refusal}. It is not known whether this change was stored"));
+            _answers.Add(asker, LogAnswer.Fail(request.Id, RefusalKind.Unavailable, $"{refusal}. It is not known whether this change was stored"));
         _inFlight.Clear();
-        RefuseReads(_refusal);
+        _reads.RefuseAll(refusal);
+        _answers.Send(Self);
     }
 
     private void Open(ulong index)
     {
         if (_reported is not null)
             _logger.Info("Region {Region} accepts changes again", _options.Region);
-        if (!_stalled)
+        if (!IsStalled)
             _logger.Info("Term {Term} of region {Region} begins at index {Index}", _term, _options.Region, index);
         _reported = null;
-        _refusal = null;
-        _stalled = false;
-        _overtaken = false;
-        _open = true;
+        _phase = new LogPhase.Open();
         Context.Parent.Tell(new TermBegan(_term, index));
     }
 
@@ -510,37 +447,27 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
 
     private void TellReplicas()
     {
-        if (_open)
+        if (IsOpen)
             _replicas.Tell(new LogBeat(_term, _sequencer!.Index));
-        else if (_refusal is not null && !_overtaken)
-            _replicas.Tell(new LogClosed(_sequencer?.Index ?? 0, _refusal));
+        else if (_phase is LogPhase.Closed { Cause: not CloseCause.Overtaken } closed)
+            _replicas.Tell(new LogClosed(_sequencer?.Index ?? 0, closed.Refusal));
     }
 
     private void WatchStorage()
     {
-        var time = _options.Time;
-
-        // A process that was starved or suspended may have the write's result in its mailbox.
-        var isLate = time.GetElapsedTime(_beatAt) > 2 * _options.BeatInterval;
-        _beatAt = time.GetTimestamp();
-        if (isLate)
+        if (!_watch.CheckInTime() || IsStalled)
             return;
-
-        var writing = _writing && !_stalled ? time.GetElapsedTime(_writingSince) : TimeSpan.Zero;
-        if (writing > _writeWithin)
-            Stall($"its storage has not finished a write for {writing.TotalSeconds:0} s: check the disk of the database");
-        else if (!_probing && _options.Probe is { } probe && (writing > SlowWrite || (_open && !_writing && time.GetElapsedTime(_probedAt) > _options.ProbeInterval)))
-        {
-            _probing = true;
-            probe(_writing ? ProbeWithin : IdleProbeWithin).PipeTo(Self, Self, problem => new Probed(problem), cause => new Probed(StorageFault.Describe(cause)));
-        }
+        if (_watch.IsWriteOverdue)
+            Stall($"its storage has not finished a write for {_watch.WriteTime.TotalSeconds:0} s: check the disk of the database");
+        else
+            _watch.ProbeIfDue(IsOpen)?.PipeTo(Self, Self, problem => new Probed(problem), cause => new Probed(StorageFault.Describe(cause)));
     }
 
     private void Unreachable(string problem)
     {
-        if (_writing && !_stalled && _options.Time.GetElapsedTime(_writingSince) > SlowWrite)
+        if (_watch.IsWriteSlow && !IsStalled)
             Stall(problem);
-        else if (_open && !_writing)
+        else if (IsOpen && !_watch.IsWriting)
             Fail(problem, null);
     }
 
@@ -548,9 +475,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
     private void Stall(string reason)
     {
         Report(reason);
-        _stalled = true;
-        _overtaken = false;
-        RefuseAll(reason);
+        RefuseAll(reason, CloseCause.Stalled);
         TellReplicas();
     }
 }
