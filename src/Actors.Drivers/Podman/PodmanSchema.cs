@@ -25,48 +25,24 @@ internal static class PodmanSchema
         new ConfigField("driver", ConfigKind.Text),
         new ConfigField("options", ConfigKind.TextMap));
 
-    public static ConfigSchema Task { get; } = new(
-        new ConfigField("image", ConfigKind.Text) { Required = true },
-        new ConfigField("args", ConfigKind.TextList),
+    /// <summary>Keys that mean the same as in a Docker task.</summary>
+    private static readonly string[] Shared =
+    [
+        "image", "args", "auth_soft_fail", "cap_add", "cap_drop", "command", "cpu_cfs_period", "cpu_hard_limit", "devices", "dns_options", "dns_search_domains",
+        "dns_servers", "entrypoint", "extra_hosts", "force_pull", "hostname", "image_pull_timeout", "init", "ipc_mode", "labels", "network_mode", "pid_mode",
+        "pids_limit", "port_map", "ports", "privileged", "readonly_rootfs", "security_opt", "shm_size", "sysctl", "tty", "ulimit", "volumes",
+    ];
+
+    public static ConfigSchema Task { get; } = new([
+        .. DockerSchema.Task.Fields.Where(field => Shared.Contains(field.Name)),
         new ConfigField("apparmor_profile", ConfigKind.Text),
         new ConfigField("auth", ConfigKind.Block) { Fields = Auth },
-        new ConfigField("auth_soft_fail", ConfigKind.Flag),
-        new ConfigField("cap_add", ConfigKind.TextList),
-        new ConfigField("cap_drop", ConfigKind.TextList),
-        new ConfigField("command", ConfigKind.Text),
-        new ConfigField("cpu_cfs_period", ConfigKind.Integer),
-        new ConfigField("cpu_hard_limit", ConfigKind.Flag),
-        new ConfigField("devices", ConfigKind.Blocks) { Fields = DockerSchema.Device },
-        new ConfigField("dns_options", ConfigKind.TextList),
-        new ConfigField("dns_search_domains", ConfigKind.TextList),
-        new ConfigField("dns_servers", ConfigKind.TextList),
-        new ConfigField("entrypoint", ConfigKind.TextList),
-        new ConfigField("extra_hosts", ConfigKind.TextList),
-        new ConfigField("force_pull", ConfigKind.Flag),
-        new ConfigField("hostname", ConfigKind.Text),
-        new ConfigField("image_pull_timeout", ConfigKind.Text),
-        new ConfigField("init", ConfigKind.Flag),
-        new ConfigField("ipc_mode", ConfigKind.Text),
-        new ConfigField("labels", ConfigKind.TextMap),
         new ConfigField("logging", ConfigKind.Block) { Fields = Logging },
         new ConfigField("memory_reservation", ConfigKind.Text),
         new ConfigField("memory_swap", ConfigKind.Text),
         new ConfigField("memory_swappiness", ConfigKind.Integer),
-        new ConfigField("network_mode", ConfigKind.Text),
-        new ConfigField("pid_mode", ConfigKind.Text),
-        new ConfigField("pids_limit", ConfigKind.Integer),
-        new ConfigField("port_map", ConfigKind.IntegerMap),
-        new ConfigField("ports", ConfigKind.TextList),
-        new ConfigField("privileged", ConfigKind.Flag),
-        new ConfigField("readonly_rootfs", ConfigKind.Flag),
-        new ConfigField("security_opt", ConfigKind.TextList),
         new ConfigField("selinux_opts", ConfigKind.TextList),
-        new ConfigField("shm_size", ConfigKind.Integer),
-        new ConfigField("sysctl", ConfigKind.TextMap),
         new ConfigField("tmpfs", ConfigKind.TextList),
-        new ConfigField("tty", ConfigKind.Flag),
-        new ConfigField("ulimit", ConfigKind.TextMap),
         new ConfigField("userns", ConfigKind.Text),
-        new ConfigField("volumes", ConfigKind.TextList),
-        new ConfigField("working_dir", ConfigKind.Text));
+        new ConfigField("working_dir", ConfigKind.Text)]);
 }
