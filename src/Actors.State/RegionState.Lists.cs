@@ -21,6 +21,10 @@ public sealed partial class RegionState
 
     public StateList<DeploymentId, Deployment> Deployments => ListOf(DeploymentTable);
 
+    /// <summary>The jobs that a periodic or parameterized job launched, the latest first.</summary>
+    public IEnumerable<JobState> ChildrenOf(JobId parent) =>
+        JobsOfNamespace(parent.Namespace, parent.Id + "/").Where(child => child.Job.ParentId == parent.Id).OrderByDescending(child => child.Job.CreateIndex);
+
     /// <summary>The jobs of a namespace whose ids begin so.</summary>
     public IEnumerable<JobState> JobsOfNamespace(string jobNamespace, string prefix = "")
     {

@@ -1,8 +1,8 @@
-using Actors.Server.Hosting;
+using Actors.Agent.Runtime;
 using Actors.Benchmarks;
 using Actors.Benchmarks.Drivers;
 using Actors.Benchmarks.Web;
-using Actors.Cli.Agent;
+using Actors.Server.Hosting;
 
 CollectorSettings.Ensure(typeof(SoakCommand).Assembly);
 if (args is [SoakCommand.Name, ..])

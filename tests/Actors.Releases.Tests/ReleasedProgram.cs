@@ -15,7 +15,7 @@ internal sealed class ReleasedProgram(string path)
     public IReadOnlyList<string> ReadSurface()
     {
         var commands = (IEnumerable)_program.GetType("Actors.Cli.Commands.Catalogue", true)!.GetField("Entries", Any)!.GetValue(null)!;
-        var keys = (IEnumerable)_program.GetType("Actors.Cli.Agent.ConfigSchema", true)!.GetProperty("Keys", Any)!.GetValue(null)!;
+        var keys = (IEnumerable)_program.GetType("SettingsSchema", true)!.GetProperty("Keys", Any)!.GetValue(null)!;
         return [.. commands.Cast<object>().SelectMany(Command), .. keys.Cast<object>().Select(key => $"key {Text(key, "Path")}: {Text(key, "Expected")}")];
     }
 

@@ -1,7 +1,6 @@
-using Actors.Cli.Agent;
-using Actors.Cli.Agent.Nomad;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
+using Actors.Cli.Commands.Agents;
 using Actors.Cli.Commands.Allocations;
 using Actors.Cli.Commands.Benches;
 using Actors.Cli.Commands.Deploy;

@@ -1,7 +1,7 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
-using Actors.Cli.Terminal;
 using Actors.JobSpec;
+using Actors.Machine;
 
 namespace Actors.Cli.Commands;
 

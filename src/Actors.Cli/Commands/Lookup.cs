@@ -12,7 +12,13 @@ internal static class Lookup
     /// <summary>The job whose id is (or, when there is none, the only one whose id begins with) what was written.</summary>
     /// <returns>Its id and namespace.</returns>
     /// <exception cref="CommandFailedException">There is none, or there are several; the message names them.</exception>
-    public static async Task<(string Id, string Namespace)> JobAsync(ApiClient api, string prefix, CancellationToken cancellation)
+    public static async Task<(string Id, string Namespace)> JobAsync(ApiClient api, string prefix, CancellationToken cancellation) =>
+        await FindJobAsync(api, prefix, cancellation).ConfigureAwait(false)
+        ?? throw new CommandFailedException($"No job(s) with prefix or ID \"{prefix}\" found{await OtherNamespaces.SuggestAsync(api, prefix, cancellation).ConfigureAwait(false)}");
+
+    /// <summary>The job, or null when no id begins with what was written.</summary>
+    /// <exception cref="CommandFailedException">There are several; the message names them.</exception>
+    public static async Task<(string Id, string Namespace)?> FindJobAsync(ApiClient api, string prefix, CancellationToken cancellation)
     {
         var found = (await api.GetAsync("/v1/jobs", cancellation, ("prefix", prefix)).ConfigureAwait(false)).Body;
         var all = found.ValueKind == JsonValueKind.Array ? found.EnumerateArray().Where(job => job.Text("ID").StartsWith(prefix, StringComparison.Ordinal)).ToList() : [];
@@ -20,19 +26,12 @@ internal static class Lookup
         var matches = exact.Count > 0 ? exact : all;
         return matches.Count switch
         {
-            0 => throw new CommandFailedException($"No job(s) with prefix or ID \"{prefix}\" found"),
+            0 => null,
             1 => (matches[0].Text("ID"), matches[0].Text("Namespace") is { Length: > 0 } ns ? ns : "default"),
             _ => throw new CommandFailedException($"Prefix \"{prefix}\" matched multiple jobs\n\n{Columns.Table([
                 ["ID", "Namespace", "Type", "Priority", "Status"],
                 .. matches.Select(job => Output.Row(job.Text("ID"), job.Text("Namespace"), job.Text("Type"), job.Text("Priority"), job.Text("Status")))])}"),
         };
-    }
-
-    /// <summary>The job, or null when no id begins with what was written.</summary>
-    public static async Task<(string Id, string Namespace)?> FindJobAsync(ApiClient api, string prefix, CancellationToken cancellation)
-    {
-        var found = (await api.GetAsync("/v1/jobs", cancellation, ("prefix", prefix)).ConfigureAwait(false)).Body;
-        return found.ValueKind == JsonValueKind.Array && found.EnumerateArray().Any(job => job.Text("ID").StartsWith(prefix, StringComparison.Ordinal)) ? await JobAsync(api, prefix, cancellation).ConfigureAwait(false) : null;
     }
 
     /// <summary>The id of the only node, allocation, evaluation or deployment whose id begins so (a node's name will do too).</summary>

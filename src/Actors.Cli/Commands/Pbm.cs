@@ -1,9 +1,10 @@
 using System.Net;
-using Actors.Contracts.Text;
+using Actors.Agent;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Petabridge;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Text;
 using Actors.Templates;
 
 namespace Actors.Cli.Commands;
@@ -92,7 +93,7 @@ internal static class Pbm
         {
             return Interrupted;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is AgentException or IOException or UnauthorizedAccessException)
         {
             Complain(cli, e.Message);
             return ErrorCode(command);

@@ -26,8 +26,8 @@ internal static class StatusCommand
             return await JobStatusCommand.RunAsync(invocation).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
         var prefix = invocation.Arguments[0];
-        if (await Lookup.FindJobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false) is not null)
-            return await JobStatusCommand.RunAsync(invocation).ConfigureAwait(false);
+        if (await Lookup.FindJobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false) is var (job, home))
+            return await JobStatusCommand.ShowAsync(invocation, api, job, home).ConfigureAwait(false);
         (ThingKind Kind, Func<Invocation, Task<int>> RunAsync)[] others =
         [
             (ThingKind.Allocation, AllocStatusCommand.RunAsync),
@@ -41,6 +41,6 @@ internal static class StatusCommand
                 return await run(invocation).ConfigureAwait(false);
         }
 
-        throw new CommandFailedException($"no job, allocation, evaluation, deployment or node has the ID or prefix \"{prefix}\"");
+        throw new CommandFailedException($"no job, allocation, evaluation, deployment or node has the ID or prefix \"{prefix}\"{await OtherNamespaces.SuggestAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false)}");
     }
 }

@@ -89,6 +89,9 @@ internal sealed class ApiClient : IDisposable
     /// <summary>Where the agent is.</summary>
     public Uri Address { get; }
 
+    /// <summary>The namespace that requests name unless they have their own; null: the default one.</summary>
+    public string? Namespace => _namespace;
+
     /// <summary>Uses the token of the machine's administrators, if the agent runs on this machine and the user may read it.</summary>
     public void UseTokenOf(CliContext cli)
     {

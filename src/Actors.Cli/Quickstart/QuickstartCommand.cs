@@ -1,6 +1,8 @@
 using System.Net;
 using System.Text.Json;
-using Actors.Cli.Agent;
+using Actors.Agent;
+using Actors.Agent.Configuration;
+using Actors.Agent.Logging;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands;
 using Actors.Cli.Commands.Jobs;
@@ -87,7 +89,7 @@ internal static class QuickstartCommand
             BindAddress = "127.0.0.1",
             DataDir = invocation.Flags.Text("data-dir") is { } folder ? invocation.Cli.FullPath(folder) : null,
             LogLevel = invocation.Flags.Text("log-level") is { } level
-                ? ConfigSchema.LogLevels.TryGetValue(level, out var found) ? found : throw new UsageException($"-log-level: found \"{level}\", expected one of {string.Join(", ", ConfigSchema.LogLevels.Keys)}")
+                ? SettingsSchema.LogLevels.TryGetValue(level, out var found) ? found : throw new UsageException($"-log-level: found \"{level}\", expected one of {string.Join(", ", SettingsSchema.LogLevels.Keys)}")
                 : LogLevel.Error,
         };
         var bind = AgentAddresses.Bind(settings.BindAddress);

@@ -1,5 +1,5 @@
 using System.Net;
-using Actors.Cli.Agent;
+using Actors.Agent;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Quickstart;

@@ -54,9 +54,7 @@ internal sealed class VariableDecoder(DecodeContext context, FileReferences refe
         }
         else
         {
-            IBody? body = text.TrimStart('\uFEFF', ' ', '\t', '\r', '\n').StartsWith('{')
-                ? JsonReader.Read(bag) is JsonObject json ? new JsonBody(json, bag) : null
-                : new NativeBody(Parser.ParseFile(bag));
+            var body = VariableFiles.Read(text, bag);
             var evaluator = context.Evaluator.ForTemplate(bag, 0);
             foreach (var (name, range, isBlock) in body?.Names ?? [])
             {

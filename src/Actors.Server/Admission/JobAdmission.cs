@@ -34,7 +34,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
 
         // A job that ended outlives its namespace, but must not run again without it.
         return known is { Purged: false } && AdmissionRules.IsSubmission(command) && state.Operator.FindNamespace(id.Namespace) is null
-            ? Decision.Refuse(Homeless(state, id.Namespace))
+            ? Decision.Refuse(Homeless(id.Namespace))
             : JobDecisions.Decide(known, state, command, context);
     }
 
@@ -59,7 +59,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
 
         home = job.Namespace is { Length: > 0 } own ? own : home;
         if (state.Operator.FindNamespace(home) is not { } found)
-            return new CheckedJob(job, []) { Misplaced = Homeless(state, home) };
+            return new CheckedJob(job, []) { Misplaced = Homeless(home) };
 
         job = JobCanonicalizer.Canonicalize(job with { Namespace = home, Region = region });
         if (!NodePools.Exists(state, job.NodePool))
@@ -107,8 +107,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
     private static ICommandReply Warn(ICommandReply reply, IReadOnlyList<string> warnings) =>
         reply is JobChanged changed ? changed with { Warnings = [.. warnings, .. changed.Warnings] } : reply;
 
-    private static CommandRefused Homeless(RegionState state, string home) =>
-        new(RefusalKind.Invalid, $"nonexistent namespace \"{home}\": the region has {Listed(state.Operator.AllNamespaces.Select(n => n.Name))}");
+    private static CommandRefused Homeless(string home) => new(RefusalKind.Invalid, OperatorState.MissingNamespace(home));
 
     private static string Listed(IEnumerable<string> names) => string.Join(", ", names.Select(name => $"\"{name}\""));
 

@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Operators;
+using Actors.State.Operators;
 
 namespace Actors.State.Images;
 
@@ -23,7 +24,7 @@ public static class ImageDecisions
     {
         var (image, tag) = (command.Image, command.Tag);
         if (region.Operator.FindNamespace(image.Namespace) is null)
-            return Decision.Refuse(RefusalKind.Invalid, $"nonexistent namespace \"{image.Namespace}\"");
+            return Decision.Refuse(RefusalKind.Invalid, OperatorState.MissingNamespace(image.Namespace));
         if (!RegionImage.IsName(image.Name))
             return Decision.Refuse(RefusalKind.Invalid, $"invalid name \"{image.Name}\" of an image: expected lower-case letters, digits and separators");
         if (!RegionImage.IsDigest(image.Digest) || (tag.Length > 0 && !RegionImage.IsTag(tag)))

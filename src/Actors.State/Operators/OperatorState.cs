@@ -135,4 +135,7 @@ public sealed record OperatorState
     private static EquatableMap<T> With<T>(EquatableMap<T> map, string key, T value) => map.Where(e => e.Key != key).Append(KeyValuePair.Create(key, value)).ToEquatableMap();
 
     private static EquatableMap<T> Without<T>(EquatableMap<T> map, string key) => map.Where(e => e.Key != key).ToEquatableMap();
+
+    /// <summary>The error for a namespace that does not exist. Nomad's clients compare its beginning.</summary>
+    public static string MissingNamespace(string name) => $"nonexistent namespace \"{name}\". Create it with: pbm namespace apply {name}";
 }

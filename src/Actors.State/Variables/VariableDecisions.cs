@@ -50,7 +50,7 @@ public static partial class VariableDecisions
     {
         var (said, variables) = (command.Variable, state.Variables);
         if (ProblemOf(said.Path) is { } problem) return Invalid(problem);
-        if (state.FindNamespace(said.Namespace) is null) return Invalid($"nonexistent namespace \"{said.Namespace}\"");
+        if (state.FindNamespace(said.Namespace) is null) return Invalid(OperatorState.MissingNamespace(said.Namespace));
         var known = variables.Find(said.Namespace, said.Path);
         var held = HeldLock(known, now);
         if (command.Action is VariableAction.Renew or VariableAction.Release)

@@ -1,4 +1,5 @@
-using Actors.Cli.Agent;
+using Actors.Agent.Configuration;
+using Actors.Agent.Security;
 using Actors.Testing;
 using Microsoft.Data.Sqlite;
 

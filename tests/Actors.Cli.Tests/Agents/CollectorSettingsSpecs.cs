@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Actors.Cli.Agent;
+using Actors.Agent.Runtime;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Agents;

@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using Actors.Cli.Agent;
+using Actors.Agent;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Agents;

@@ -1,7 +1,8 @@
 using System.Net;
 using System.Net.Sockets;
-using Actors.Cli.Agent;
-using Actors.Cli.CommandLine;
+using Actors.Agent;
+using Actors.Agent.Configuration;
+using Actors.Agent.Security;
 using Actors.Cli.Http;
 using Actors.Machine;
 using Actors.Testing;
@@ -19,7 +20,7 @@ public sealed class FirstTokenSpecs : IDisposable
     private readonly TemporaryFolder _folder = new("actors-first-token-");
 
     /// <summary>As the Debian package sets up an agent.</summary>
-    private AgentSettings Packaged => ConfigReader.Read(new AgentSettings(), [PackagedConfig], path => path, _ => null, _ => { }) with { DataDir = _folder.At("data") };
+    private AgentSettings Packaged => SettingsReader.Read(new AgentSettings(), [PackagedConfig], path => path, _ => null, _ => { }) with { DataDir = _folder.At("data") };
 
     public void Dispose() => _folder.Dispose();
 
@@ -80,7 +81,7 @@ public sealed class FirstTokenSpecs : IDisposable
         }
 
         var settings = Packaged with { Server = Packaged.Server with { Storage = Packaged.Server.Storage with { ConnectionString = $"Data Source={database}" } } };
-        var refused = await Assert.ThrowsAsync<CommandFailedException>(() => PreparedAsync(settings));
+        var refused = await Assert.ThrowsAsync<AgentException>(() => PreparedAsync(settings));
 
         Assert.Contains("Set acl.enabled to true or false", refused.Message, StringComparison.Ordinal);
     }

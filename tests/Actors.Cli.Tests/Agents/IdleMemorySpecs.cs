@@ -1,4 +1,4 @@
-using Actors.Cli.Agent;
+using Actors.Agent.Runtime;
 
 namespace Actors.Cli.Tests.Agents;
 
@@ -57,7 +57,7 @@ public sealed class IdleMemorySpecs
         Assert.DoesNotContain(true, Looks(5, allocating: MiB, heap: 20 * MiB, code: Code + (23 * MiB)));
 
         Assert.Contains(true, Looks(1, allocating: MiB, heap: 20 * MiB, code: Code + (24 * MiB)));
-        Assert.True(_memory.HasUnusedCode(Sample(20 * MiB, Code + (24 * MiB))));
+        Assert.True(_memory.HasLibraryPages(Sample(20 * MiB, Code + (24 * MiB))));
     }
 
     [Fact]
@@ -65,7 +65,7 @@ public sealed class IdleMemorySpecs
     {
         GivenBack(heap: 20 * MiB);
         Assert.Contains(true, Looks(3, allocating: MiB, heap: 32 * MiB, code: Code + (12 * MiB)));
-        Assert.False(_memory.HasUnusedCode(Sample(32 * MiB, Code + (12 * MiB))));
+        Assert.False(_memory.HasLibraryPages(Sample(32 * MiB, Code + (12 * MiB))));
 
         // What it is compared with is what it was when code was given back last.
         _memory.GivenBack(Sample(20 * MiB, Code + (12 * MiB)), code: false);

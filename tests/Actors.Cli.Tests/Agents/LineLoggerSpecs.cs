@@ -1,4 +1,4 @@
-using Actors.Cli.Agent;
+using Actors.Agent.Logging;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Time.Testing;
 

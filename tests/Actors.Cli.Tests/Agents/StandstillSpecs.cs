@@ -1,4 +1,4 @@
-using Actors.Cli.Agent;
+using Actors.Agent.Runtime;
 
 namespace Actors.Cli.Tests.Agents;
 

@@ -1,6 +1,8 @@
-using Actors.Cli.Agent;
+using Actors.Agent;
+using Actors.Agent.Configuration;
+using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Hocon;
+using Actors.Cli.Commands.Agents;
 using Actors.Cli.Terminal;
 using Actors.Server.Hosting;
 using Actors.Testing;
@@ -14,7 +16,15 @@ public sealed class ConfigSpecs
 
     [Fact]
     public void A_data_folder_that_can_not_be_written_is_refused_with_the_reason() =>
-        Assert.Contains("cannot write to data directory /proc/self", Assert.Throws<CommandFailedException>(() => DataFolder.Hold("/proc/self")).Message, StringComparison.Ordinal);
+        Assert.Contains("cannot write to data directory /proc/self", Assert.Throws<AgentException>(() => DataFolder.Hold("/proc/self")).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void All_problems_of_a_file_are_reported_at_once()
+    {
+        var lines = Assert.Throws<ConfigException>(() => Apply("actors.regoin = a\nactors.server.bootstrap-expect = many\nother = 1")).Message.Split('\n');
+
+        Assert.Collection(lines, line => Assert.Contains("regoin", line), line => Assert.Contains("many", line), line => Assert.Contains("other", line));
+    }
 
     [Theory]
     [InlineData("actors {\n  regoin = eu\n}", "test.hocon:2: unknown key \"actors.regoin\"; did you mean \"actors.region\"?")]
@@ -145,11 +155,11 @@ public sealed class ConfigSpecs
     public void Every_key_is_explained_in_one_of_the_files()
     {
         var text = string.Join('\n', Directory.EnumerateFiles(Folder).Select(File.ReadAllText));
-        foreach (var key in ConfigSchema.Keys.Select(key => key.Path.Split('.').Last(name => name != "*")))
+        foreach (var key in SettingsSchema.Keys.Select(key => key.Path.Split('.').Last(name => name != "*")))
             Assert.Contains(key, text, StringComparison.Ordinal);
     }
 
-    private static AgentSettings Apply(string text) => ConfigReader.Apply(new AgentSettings(), HoconReader.ReadText(text, "test.hocon", _ => null));
+    private static AgentSettings Apply(string text) => SettingsReader.Apply(new AgentSettings(), HoconReader.ReadText(text, "test.hocon", _ => null));
 
     private static AgentSettings Settings(params string[] args)
     {

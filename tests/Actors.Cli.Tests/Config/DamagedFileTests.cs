@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
-using Actors.Cli.Agent.Nomad;
-using Actors.Cli.Hocon;
+using Actors.Agent.Configuration;
+using Actors.Agent.Hocon;
 using Actors.JobSpec;
 using Actors.Templates;
 

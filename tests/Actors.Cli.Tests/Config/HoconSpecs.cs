@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Actors.Cli.Agent;
-using Actors.Cli.Hocon;
+using Actors.Agent.Configuration;
+using Actors.Agent.Hocon;
 using Actors.Testing;
 using CsCheck;
 
@@ -94,7 +94,7 @@ public sealed class HoconSpecs
     public void What_is_rendered_for_Akka_is_read_by_Akka_as_it_was_meant()
     {
         var tree = Read("akka { loglevel = DEBUG\n actor.deployment { \"/a b/*\" { router = \"x\\\"y\" } }\n list = [a, \"b c\"]\n path = \"c:\\\\d\" }");
-        var config = Akka.Configuration.ConfigurationFactory.ParseString(ConfigReader.Render(tree));
+        var config = Akka.Configuration.ConfigurationFactory.ParseString(SettingsReader.Render(tree));
         Assert.Equal("DEBUG", config.GetString("akka.loglevel"));
         Assert.Equal(["a", "b c"], config.GetStringList("akka.list"));
         Assert.Equal("c:\\d", config.GetString("akka.path"));

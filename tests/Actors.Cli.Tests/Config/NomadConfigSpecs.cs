@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Actors.Cli.Agent;
+using Actors.Agent.Configuration;
 using Actors.State.Collection;
 using Actors.Testing;
 using Actors.Tls;
@@ -192,5 +192,5 @@ public sealed class NomadConfigSpecs : IDisposable
         return ReadFiles(_folder.At(name), before);
     }
 
-    private AgentSettings ReadFiles(string path, AgentSettings? before = null) => ConfigReader.Read(before ?? new AgentSettings(), [path], file => file, _ => null, _warnings.Add);
+    private AgentSettings ReadFiles(string path, AgentSettings? before = null) => SettingsReader.Read(before ?? new AgentSettings(), [path], file => file, _ => null, _warnings.Add);
 }

@@ -27,7 +27,7 @@ public sealed class RegistrationJourney
         await server.SendAsync<CommandAccepted>(c => new DeleteNamespace(c, "team"));
         await server.SendAsync<CommandAccepted>(c => new ConfigureScheduler(c, new SchedulerConfiguration()));
 
-        Assert.Equal(new CommandRefused(RefusalKind.Invalid, "nonexistent namespace \"team\": the region has \"default\""), await waiting);
+        Assert.Equal(new CommandRefused(RefusalKind.Invalid, "nonexistent namespace \"team\". Create it with: pbm namespace apply team"), await waiting);
         Assert.Null(server.Region.State.FindJob(Late));
     }
 

@@ -1,5 +1,5 @@
 using Actors.Cli.CommandLine;
-using Actors.Cli.Terminal;
+using Actors.Machine;
 
 namespace Actors.Cli.Commands.Access;
 

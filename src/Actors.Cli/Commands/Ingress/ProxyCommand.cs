@@ -1,4 +1,5 @@
-using Actors.Cli.Agent;
+using Actors.Agent;
+using Actors.Agent.Logging;
 using Actors.Cli.CommandLine;
 using Actors.Proxy;
 
@@ -25,7 +26,7 @@ internal static class ProxyCommand
         using var logs = new LineLoggerProvider(invocation.Cli.Out, invocation.Cli.Time);
         try
         {
-            await using var proxy = await ProxyHost.StartAsync(Path.GetFullPath(directory), VersionCommand.Build, logs, invocation.Cancellation).ConfigureAwait(false);
+            await using var proxy = await ProxyHost.StartAsync(Path.GetFullPath(directory), AgentVersion.Build, logs, invocation.Cancellation).ConfigureAwait(false);
             await proxy.WaitAsync(invocation.Cancellation).ConfigureAwait(false);
             return 0;
         }

@@ -1,10 +1,11 @@
 using System.Collections;
 using System.Text.Json;
-using Actors.Cli.Agent;
+using Actors.Agent;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
+using Actors.Machine;
 using Actors.Server.Admission;
 
 namespace Actors.Cli.Commands.Jobs;
@@ -17,6 +18,9 @@ namespace Actors.Cli.Commands.Jobs;
 /// <param name="Warnings">What is doubtful about the file.</param>
 internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDictionary<string, string> Variables, IReadOnlyList<Diagnostic> Warnings)
 {
+    /// <summary>What the variable files define, as one file.</summary>
+    public string VariableFile { get; init; } = "";
+
     /// <summary>Writes the job as the API takes it.</summary>
     public void WriteJob(Utf8JsonWriter writer) => JsonSerializer.Serialize(writer, Job, JobJson.Default.Job);
 
@@ -30,6 +34,7 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
         foreach (var (name, value) in Variables)
             writer.WriteString(name, value);
         writer.WriteEndObject();
+        writer.WriteString("Variables", VariableFile);
         Output.TextMember(writer, "Commit", origin?.Commit);
         Output.TextMember(writer, "SubmittedBy", origin?.User);
         writer.WriteEndObject();
@@ -156,7 +161,7 @@ internal static class JobSource
         await report(invocation, text, diagnostics).ConfigureAwait(false);
         var errors = diagnostics.Count(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error);
         return errors == 0 && parsed.Job is not null
-            ? new LoadedJob(parsed.Job, text, text.AsSpan().TrimStart("\uFEFF \t\r\n").StartsWith("{"), variables, diagnostics)
+            ? new LoadedJob(parsed.Job, text, text.AsSpan().TrimStart("\uFEFF \t\r\n").StartsWith("{"), variables, diagnostics) { VariableFile = VariableFiles.Merge(files.Select(file => file.Text)) }
             : throw new CommandFailedException($"{name} is invalid: {errors} error{(errors == 1 ? "" : "s")}");
     }
 

@@ -44,6 +44,11 @@ internal static class JobStatusCommand
         }
 
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        return await ShowAsync(invocation, api, id, ns).ConfigureAwait(false);
+    }
+
+    public static async Task<int> ShowAsync(Invocation invocation, ApiClient api, string id, string ns)
+    {
         if (Output.IsRaw(invocation))
         {
             Output.TryRaw(invocation, JsonText.Array([await DataAsync(invocation, api, id, ns).ConfigureAwait(false)]));
@@ -109,6 +114,7 @@ internal static class JobStatusCommand
         await invocation.Cli.Out.WriteLineAsync(jobs.ValueKind != JsonValueKind.Array || jobs.GetArrayLength() == 0
             ? "No running jobs"
             : List(jobs, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
+        await OtherNamespaces.MentionAsync(invocation, api, "/v1/jobs", "jobs").ConfigureAwait(false);
         return 0;
     }
 

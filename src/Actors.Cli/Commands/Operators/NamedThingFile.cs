@@ -1,7 +1,7 @@
 using System.Text.Json;
-using Actors.Cli.Agent.Nomad;
+using Actors.Agent.Configuration;
+using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Hocon;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Operators;

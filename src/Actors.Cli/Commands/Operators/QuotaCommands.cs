@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
-using Actors.Cli.Agent.Nomad;
+using Actors.Agent.Configuration;
+using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
-using Actors.Cli.Hocon;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Text;

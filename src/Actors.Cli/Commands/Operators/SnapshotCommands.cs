@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
-using Actors.Cli.Agent;
+using Actors.Agent;
+using Actors.Agent.Security;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;

@@ -23,6 +23,7 @@ internal static class ServiceListCommand
             .ToList();
         var heading = showNamespace ? Output.Row("Service Name", "Namespace", "Tags") : Output.Row("Service Name", "Tags");
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? ServiceInfoCommand.Nothing : Columns.Table([heading, .. rows])).ConfigureAwait(false);
+        await OtherNamespaces.MentionAsync(invocation, api, "/v1/services", "services").ConfigureAwait(false);
         return 0;
     }
 }

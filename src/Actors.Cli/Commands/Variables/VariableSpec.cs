@@ -1,8 +1,8 @@
 using System.Text.Json;
-using Actors.Cli.Agent.Nomad;
+using Actors.Agent.Configuration;
+using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
-using Actors.Cli.Hocon;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Variables;

@@ -1,0 +1,4 @@
+namespace Actors.Agent;
+
+/// <summary>An agent cannot start. The message says why, and what to do.</summary>
+internal sealed class AgentException(string message, Exception? inner = null) : Exception(message, inner);

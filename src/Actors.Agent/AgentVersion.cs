@@ -1,0 +1,12 @@
+using System.Reflection;
+
+namespace Actors.Agent;
+
+internal static class AgentVersion
+{
+    /// <summary>The version, with the revision it was built from.</summary>
+    public static string Current => typeof(AgentVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown";
+
+    /// <summary>Differs between any two builds that are not the same.</summary>
+    public static string Build => typeof(AgentVersion).Module.ModuleVersionId.ToString();
+}

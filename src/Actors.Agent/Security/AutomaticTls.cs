@@ -1,0 +1,286 @@
+using System.Net;
+using System.Net.NetworkInformation;
+using Actors.Agent.Configuration;
+using Actors.Server.Hosting;
+using Actors.Server.Storage;
+using Actors.Server.Variables;
+using Actors.Tls;
+
+namespace Actors.Agent.Security;
+
+/// <summary>Encrypts a region without certificate files of the operator: the first server creates a CA, gives the servers that begin the region with it their certificates, and later agents join with a token.</summary>
+internal static class AutomaticTls
+{
+    private static readonly TimeSpan RetryEvery = TimeSpan.FromSeconds(1);
+
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(3);
+
+    /// <summary>The first server may still be starting.</summary>
+    private static readonly TimeSpan JoinWithin = TimeSpan.FromMinutes(2);
+
+    /// <summary>Joins a region, or begins one, if the agent has not done so before.</summary>
+    /// <returns>The settings, with the agent's own certificates if it has any.</returns>
+    /// <exception cref="AgentException">The region does not let it in, or does not answer.</exception>
+    public static async Task<AgentSettings> PrepareAsync(AgentSettings settings, string? joinToken, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        if (settings.Tls.IsEnabled || settings.DataDir is null)
+        {
+            return joinToken is null && (settings.Tls.IsEnabled || settings.AutomaticTls != true)
+                ? settings
+                : throw new AgentException("-tls and -join-token need -data-dir, and cannot be combined with your own certificate files");
+        }
+
+        var store = new OwnCertificates(Path.GetFullPath(settings.DataDir), settings.Region, time) { MasterKeyFile = AgentParts.MasterKeyFile(settings) };
+        var access = new AccessDefault(settings.DataDir, settings.Region, time);
+        try
+        {
+            if (joinToken is not null && (!store.Exist || JoinToken.Read(joinToken).Authority != store.Fingerprint))
+                await access.JoinAsync(() => JoinAsync(store, settings, joinToken, output, time, cancellationToken), JoinToken.Read(joinToken).Address, store, cancellationToken).ConfigureAwait(false);
+            else if (!store.Exist && !(settings.AutomaticTls ?? IsEncryptedByDefault(settings)))
+                return await WithoutEncryptionAsync(settings, access, output, time, cancellationToken).ConfigureAwait(false);
+            else if (!store.Exist && !settings.ServerEnabled)
+                throw new AgentException("a client needs a token to join a region for the first time. Run \"pbm node token\" on a server, and start the client with -join-token <token>. If the region is not encrypted, use -tls=false");
+            else if (!store.Exist)
+                await BeginAsync(store, settings, access, output, time, cancellationToken).ConfigureAwait(false);
+
+            if (store.CanSign)
+                store.IssueOwn(settings.Name, AddressOf(settings));
+            using var own = PemFiles.Load(store.Options.CertFile!, store.Options.KeyFile!);
+            if (!settings.IsAccessControlChosen)
+                settings = settings with { Server = settings.Server with { Access = settings.Server.Access with { Enabled = access.IsEnabled } } };
+            return settings with { Tls = store.Options, Certificates = store, Client = settings.Client with { FirstNodeId = CertificateNames.NodeOf(own) } };
+        }
+        catch (Exception e) when (e is TlsException or StorageException)
+        {
+            throw new AgentException(e.Message, e);
+        }
+    }
+
+    /// <summary>Whether a new agent encrypts its connections when nobody says so. One that ran before keeps what it has.</summary>
+    public static bool IsEncryptedByDefault(AgentSettings settings)
+    {
+        if (settings.Dev || (RanBefore(settings) && !Directory.Exists(OwnCertificates.FolderIn(settings.DataDir!))))
+            return false;
+
+        // What stays on this machine needs no encryption.
+        return settings.ServerEnabled ? !IPAddress.IsLoopback(AgentAddresses.Bind(settings.BindAddress)) : !settings.Client.Servers.All(server => IsLoopback(HostOf(server)));
+    }
+
+    /// <summary>Replaces the agent's certificate when half of its life is over.</summary>
+    /// <param name="servers">The client links of servers, <c>host:port</c>.</param>
+    /// <returns>Why it could not be replaced yet; null: nothing is to be done.</returns>
+    public static async Task<string?> RenewAsync(AgentSettings settings, TlsCredentials tls, IEnumerable<string> servers, CancellationToken cancellationToken)
+    {
+        if (settings.Certificates is not { } store || !store.IsRenewalDue(tls.Certificate))
+            return null;
+        if (store.CanSign)
+        {
+            try
+            {
+                store.IssueOwn(settings.Name, AddressOf(settings));
+                return null;
+            }
+            catch (Exception e) when (e is TlsException or IOException or UnauthorizedAccessException)
+            {
+                return e.Message;
+            }
+        }
+
+        var problem = "no server is known";
+        foreach (var server in servers)
+        {
+            try
+            {
+                await CertificateClient.RenewAsync(store, tls, server, settings.Name, cancellationToken).ConfigureAwait(false);
+                return null;
+            }
+            catch (Exception e) when (e is HttpRequestException or TlsException or IOException or UnauthorizedAccessException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+            {
+                problem = $"{server}: {e.Message}";
+            }
+        }
+
+        return problem;
+    }
+
+    /// <summary>Begins a region. The first server in <c>-join</c> creates the CA, and gives the others their certificates.</summary>
+    private static async Task BeginAsync(OwnCertificates store, AgentSettings settings, AccessDefault access, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var seeds = settings.Server.Seeds;
+        if (seeds.Count > 0 && !await IsThisAsync(settings, seeds[0], cancellationToken).ConfigureAwait(false))
+        {
+            var first = $"{HostOf(seeds[0])}:{settings.HttpPort}";
+            await access.JoinAsync(() => JoinFirstAsync(store, settings, first, output, time, cancellationToken), first, store, cancellationToken).ConfigureAwait(false);
+            return;
+        }
+
+        // This may also be a server of an old region that has lost its disk.
+        var others = seeds.Skip(1).Select(seed => $"{HostOf(seed)}:{settings.HttpPort}").ToList();
+        if ((await Task.WhenAll(others.Select(other => FindRegionAsync(other, cancellationToken))).ConfigureAwait(false)).FirstOrDefault(found => found is not null) is { } existing)
+            throw new TlsException(existing);
+
+        // The users of a region that exists must not be locked out.
+        if (!settings.Dev && !RanBefore(settings))
+        {
+            await ThrowIfStoredAsync(
+                settings,
+                $"""
+                The database has region {settings.Region} already, but this server has no certificates in {settings.DataDir}. Choose one:
+                  - If the region is not encrypted, start with -tls=false.
+                  - If it is, run "pbm server token" on another server, and start with -join-token <token>.
+                  - If this was its only server, put the folder {OwnCertificates.FolderIn(settings.DataDir!)} of before back.
+                """,
+                output,
+                time,
+                cancellationToken).ConfigureAwait(false);
+            access.Enable();
+        }
+
+        Keyring.CreateMasterKey(store.MasterKeyFile!);
+        store.CreateAuthority(hasFirstServers: FirstCount(settings.Server) > 1);
+        await output.WriteLineAsync($"==> Created the certificate authority of region {settings.Region}, fingerprint {store.Fingerprint}").ConfigureAwait(false);
+    }
+
+    /// <summary>A database outlives data folders. Nobody but the operator knows how the servers of its region talked to each other.</summary>
+    private static async Task ThrowIfStoredAsync(AgentSettings settings, string problem, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var isFirst = true;
+        bool? stored;
+        while ((stored = await Task.Run(() => StorageSetup.HasRegion(settings.Server.Storage, settings.DataDir!, settings.Region), cancellationToken).ConfigureAwait(false)) is null)
+        {
+            if (isFirst)
+                await output.WriteLineAsync("==> Waiting for the database").ConfigureAwait(false);
+            isFirst = false;
+            await Task.Delay(RetryEvery, time, cancellationToken).ConfigureAwait(false);
+        }
+
+        if (stored == true)
+            throw new TlsException(problem);
+    }
+
+    /// <summary>
+    /// A new region that only its own machine reaches has access control if its server keeps a token for the machine's administrators. Otherwise each account of the
+    /// machine could run programs as the agent, which is mostly root.
+    /// </summary>
+    private static async Task<AgentSettings> WithoutEncryptionAsync(AgentSettings settings, AccessDefault access, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        if (settings.IsAccessControlChosen || settings.Dev || !settings.ServerEnabled)
+            return settings;
+        if (!access.IsAlwaysEnabled)
+        {
+            if (settings.TokenFile is null || RanBefore(settings) || !IPAddress.IsLoopback(AgentAddresses.Bind(settings.BindAddress)))
+                return settings;
+            await ThrowIfStoredAsync(
+                settings,
+                $"The database already contains region {settings.Region}, but {settings.DataDir} is empty, so it is unknown whether callers need access tokens. Set acl.enabled to true or false in the agent's configuration.",
+                output,
+                time,
+                cancellationToken).ConfigureAwait(false);
+            access.Enable(always: true);
+        }
+
+        return settings with { Server = settings.Server with { Access = settings.Server.Access with { Enabled = true } } };
+    }
+
+    private static async Task JoinFirstAsync(OwnCertificates store, AgentSettings settings, string first, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        for (var isFirst = true; ; isFirst = false)
+        {
+            try
+            {
+                await CertificateClient.JoinFirstAsync(store, first, settings.Region, settings.Name, time, cancellationToken).ConfigureAwait(false);
+                await output.WriteLineAsync($"==> Joined region {settings.Region} of {first}. The fingerprint of its certificate authority is {store.Fingerprint}").ConfigureAwait(false);
+                return;
+            }
+            catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
+            {
+                throw new TlsException(Unencrypted(first), e);
+            }
+            catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+            {
+                // It may be started much later than this server.
+                if (isFirst)
+                    await output.WriteLineAsync($"==> Waiting for {first}, the first server in -join, to get a certificate. To join an existing region, start with -join-token instead (\"pbm server token\" creates one)").ConfigureAwait(false);
+                await output.FlushAsync(cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RetryEvery, time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Whether another server belongs to a region already.</summary>
+    /// <returns>What to do then; null: it does not answer, so it is about to begin, too.</returns>
+    private static async Task<string?> FindRegionAsync(string server, CancellationToken cancellationToken)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(AnswerWithin);
+        try
+        {
+            using var authority = await CertificateClient.GetAuthorityAsync(server, patience.Token).ConfigureAwait(false);
+            return $"{server} belongs to an encrypted region already. Run \"pbm server token\" there, and start this server with -join-token <token>.";
+        }
+        catch (HttpRequestException e) when (e.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            return Unencrypted(server);
+        }
+        catch (Exception e) when (e is HttpRequestException or TlsException or OperationCanceledException && !cancellationToken.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private static string Unencrypted(string server) => $"{server} answers without encryption. If its region is not encrypted, start this server with -tls=false, too.";
+
+    /// <summary>Whether an agent used the data folder. Early ones with a database made nothing in it but their lock.</summary>
+    private static bool RanBefore(AgentSettings settings) =>
+        Directory.Exists(Path.Combine(settings.DataDir!, "server")) || Directory.Exists(Path.Combine(settings.DataDir!, "client")) || File.Exists(Path.Combine(settings.DataDir!, DataFolder.LockFile));
+
+    /// <summary>Whether an address in <c>-join</c> is this server's own.</summary>
+    private static async Task<bool> IsThisAsync(AgentSettings settings, string seed, CancellationToken cancellationToken)
+    {
+        var host = HostOf(seed);
+        if (seed != $"{host}:{settings.ClusterPort}" && seed != $"[{host}]:{settings.ClusterPort}")
+            return false;
+        if (host == settings.AdvertiseAddress)
+            return true;
+        var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(address => address.Address).ToHashSet();
+        return (await FirstServers.AddressesOfAsync(host, cancellationToken).ConfigureAwait(false)).Any(address => IPAddress.IsLoopback(address) || own.Contains(address));
+    }
+
+    /// <summary>How many servers begin the region.</summary>
+    public static int FirstCount(ServerOptions server) => server.BootstrapExpect > 1 ? server.BootstrapExpect : Math.Max(1, server.Seeds.Count);
+
+    public static string HostOf(string address) => address[..address.LastIndexOf(':')].Trim('[', ']');
+
+    private static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+
+    private static async Task JoinAsync(OwnCertificates store, AgentSettings settings, string joinToken, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        var token = JoinToken.Read(joinToken);
+        if (token.Region != settings.Region)
+            throw new TlsException($"The join token is for region {token.Region}, and this agent is set up for region {settings.Region}. Set -region.");
+        if (settings.ServerEnabled && token.Role != "server")
+            throw new TlsException("The join token is for clients. \"pbm server token\" creates one for servers.");
+
+        // A client that ran before keeps its ID, which is only known when it has started.
+        var isNew = !File.Exists(Path.Combine(settings.DataDir!, "client", "state.db"));
+        var node = token.Role == "client" && isNew ? Guid.NewGuid().ToString() : null;
+        for (var begun = time.GetTimestamp(); ;)
+        {
+            try
+            {
+                await CertificateClient.JoinAsync(store, joinToken, settings.Name, node, time, cancellationToken).ConfigureAwait(false);
+                await output.WriteLineAsync($"==> Joined region {token.Region}. The certificate is renewed automatically").ConfigureAwait(false);
+                return;
+            }
+            catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellationToken.IsCancellationRequested)
+            {
+                if (time.GetElapsedTime(begun) > JoinWithin)
+                    throw new TlsException($"Cannot reach {token.Address} to join region {token.Region}: {e.GetBaseException().Message}. Start that server, or create a new token on another one.", e);
+                await Task.Delay(RetryEvery, time, cancellationToken).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private static IPAddress AddressOf(AgentSettings settings) =>
+        IPAddress.TryParse(AgentAddresses.Advertise(settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress)), out var ip) ? ip : IPAddress.Loopback;
+}

@@ -1,0 +1,31 @@
+using System.Text;
+
+namespace Actors.Machine;
+
+/// <summary>Text files that people write. Letters in another encoding than UTF-8 are an error, because a guess would destroy them.</summary>
+public static class TextFile
+{
+    private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    /// <summary>Reads a file in UTF-8, or in UTF-16 with a byte order mark.</summary>
+    /// <param name="path">The full path.</param>
+    /// <param name="shown">The path as the user wrote it.</param>
+    /// <exception cref="IOException">It cannot be read, or has another encoding.</exception>
+    public static string Read(string path, string shown) => Decode(File.ReadAllBytes(path), shown);
+
+    private static string Decode(byte[] bytes, string shown)
+    {
+        if (bytes is [0xFF, 0xFE, ..]) return Encoding.Unicode.GetString(bytes, 2, bytes.Length - 2);
+        if (bytes is [0xFE, 0xFF, ..]) return Encoding.BigEndianUnicode.GetString(bytes, 2, bytes.Length - 2);
+        var start = bytes is [0xEF, 0xBB, 0xBF, ..] ? 3 : 0;
+        try
+        {
+            return Strict.GetString(bytes, start, bytes.Length - start);
+        }
+        catch (DecoderFallbackException e)
+        {
+            var line = 1 + bytes.AsSpan(0, Math.Clamp(start + e.Index, 0, bytes.Length)).Count((byte)'\n');
+            throw new IOException($"{shown} is not in UTF-8: line {line} has the byte 0x{e.BytesUnknown?.FirstOrDefault():X2}, as files in Windows-1252 and Latin-1 do. Save it in UTF-8", e);
+        }
+    }
+}
