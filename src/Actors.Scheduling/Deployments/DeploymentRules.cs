@@ -59,6 +59,7 @@ public static class DeploymentRules
             return new DeploymentChange(deployment.Id, null, DeploymentDescriptions.Running, Promote: groups);
         }
 
+        if (Progress.CorrectedDeadlines(deployment, now) is { Count: > 0 } corrected) return new DeploymentChange(deployment.Id, null, "", RequireProgressBy: corrected, Evaluate: false);
         return NeedsTurn(state, deployment, progress, now) ? new DeploymentChange(deployment.Id, null, "") : null;
     }
 

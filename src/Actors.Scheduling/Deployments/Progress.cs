@@ -9,6 +9,9 @@ namespace Actors.Scheduling.Deployments;
 /// <summary>How far a deployment is, counted from the allocations themselves.</summary>
 internal sealed class Progress
 {
+    /// <summary>A time that is further in the future was written by a clock that was ahead.</summary>
+    private static readonly TimeSpan ClockTolerance = TimeSpan.FromMinutes(1);
+
     private readonly Dictionary<string, GroupProgress> _groups = new(StringComparer.Ordinal);
 
     /// <summary>The index at which something of it last became healthy; 0: nothing has.</summary>
@@ -56,7 +59,7 @@ internal sealed class Progress
 
             if (!Waits(wanted, group)) continue;
             if (group.Hopeless is { } hopeless) return new(DeploymentDescriptions.Unhealthy, Why(hopeless.Allocation, $"allocation {hopeless.Allocation.Id.Short} of group {name} {hopeless.Why}"));
-            if (Deadline(wanted, group) is not { } deadline) continue;
+            if (Deadline(wanted, group, now) is not { } deadline) continue;
             if (deadline <= now) return new(DeploymentDescriptions.NoProgress, Why(group.Latest, Stalled(name, wanted, group)));
 
             // Nothing can become healthy until the deadline: there is nothing to wait for.
@@ -68,6 +71,11 @@ internal sealed class Progress
 
         return null;
     }
+
+    /// <summary>New progress deadlines for the groups whose own was set by a clock that was ahead.</summary>
+    public static IReadOnlyDictionary<string, DateTimeOffset> CorrectedDeadlines(Deployment deployment, DateTimeOffset now) => deployment.TaskGroups
+        .Where(g => g.Value.ProgressDeadline > TimeSpan.Zero && g.Value.RequireProgressBy > now + g.Value.ProgressDeadline + ClockTolerance)
+        .ToDictionary(g => g.Key, g => now + g.Value.ProgressDeadline, StringComparer.Ordinal);
 
     /// <summary>All that is wanted is there and healthy.</summary>
     public bool Complete(Deployment deployment)
@@ -103,7 +111,7 @@ internal sealed class Progress
         var next = PausedUntil is { } paused && paused > now ? PausedUntil : null;
         foreach (var (name, wanted) in deployment.TaskGroups)
         {
-            if (Waits(wanted, _groups[name]) && Deadline(wanted, _groups[name]) is { } deadline && (next is null || deadline < next)) next = deadline;
+            if (Waits(wanted, _groups[name]) && Deadline(wanted, _groups[name], now) is { } deadline && (next is null || deadline < next)) next = deadline;
         }
 
         return next;
@@ -203,10 +211,10 @@ internal sealed class Progress
         ? group.HealthyCanaries < wanted.DesiredCanaries
         : group.Healthy < wanted.DesiredTotal;
 
-    private static DateTimeOffset? Deadline(DeploymentGroup wanted, GroupProgress group)
+    private static DateTimeOffset? Deadline(DeploymentGroup wanted, GroupProgress group, DateTimeOffset now)
     {
         if (wanted.ProgressDeadline <= TimeSpan.Zero || wanted.RequireProgressBy is not { } by) return null;
-        return group.HealthyAt + wanted.ProgressDeadline + group.Pause is { } later && later > by ? later : by;
+        return group.HealthyAt <= now + ClockTolerance && group.HealthyAt + wanted.ProgressDeadline + group.Pause is { } later && later > by ? later : by;
     }
 
     private sealed class GroupProgress

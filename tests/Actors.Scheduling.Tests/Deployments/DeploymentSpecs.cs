@@ -46,6 +46,23 @@ public class DeploymentSpecs
     }
 
     [Fact]
+    public void A_deadline_that_was_set_by_a_clock_that_was_ahead_begins_again()
+    {
+        _region.Now = Any.Now.AddYears(8);
+        var job = _region.Register(Updating(Any.Job(count: 2), 1));
+        _region.ProcessAll();
+        _region.Report(AllocationClientStatus.Running, true, _region.Live(job)[0]);
+
+        _region.Now = Any.Now;
+        _region.Settle(clients: false);
+        Assert.Equal(DeploymentStatus.Running, _region.DeploymentOf(job)!.Status);
+
+        _region.Now = Any.Now.AddMinutes(11);
+        _region.Settle(clients: false);
+        Assert.Equal(DeploymentStatus.Failed, _region.DeploymentOf(job)!.Status);
+    }
+
+    [Fact]
     public void A_service_that_finds_no_node_waits_for_one_without_a_deadline()
     {
         var job = _region.Register(Updating(Any.Job(cpu: 6000), 1));
