@@ -21,8 +21,8 @@ public sealed class ActorsOptions
     public string? Token { get; set; } = Environment.GetEnvironmentVariable("NOMAD_TOKEN");
 
     /// <summary>
-    /// A PEM file with the CA of an encrypted region, for <c>https</c>. Default: the environment variable <c>NOMAD_CACERT</c>, or else the CAs that the machine
-    /// trusts.
+    /// A PEM file with the CA of an encrypted region. With it, Akka.NET connects by TLS only; without it, never. Default: the environment variable
+    /// <c>NOMAD_CACERT</c>. Without either, <c>https</c> uses the CAs that the machine trusts.
     /// </summary>
     public string? CaFile { get; set; } = Environment.GetEnvironmentVariable("NOMAD_CACERT");
 

@@ -15,18 +15,18 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(300);
 
     private readonly HttpConnections _http;
-    private readonly AkkaTransport? _akka;
+    private readonly IAkkaTransport? _akka;
     private readonly IRegionTransport _transport;
     private readonly LogReader _logs;
     private readonly ActorsOptions _options;
     private readonly TimeProvider _time;
 
     public RegionClient(ActorsOptions options, TimeProvider time)
-        : this(new HttpConnections(options), ServerAddresses.AreHttp(options.Servers) ? null : new AkkaTransport(ServerAddresses.Akka(options.Servers), options.Token), options.Region, options, time)
+        : this(new HttpConnections(options), AkkaOf(options, time), options.Region, options, time)
     {
     }
 
-    private RegionClient(HttpConnections http, AkkaTransport? akka, string region, ActorsOptions options, TimeProvider time)
+    private RegionClient(HttpConnections http, IAkkaTransport? akka, string region, ActorsOptions options, TimeProvider time)
     {
         (_http, _akka, _options, _time) = (http, akka, options, time);
         var servers = new HttpServers(akka is null ? ServerAddresses.Http(options.Servers) : [], akka);
@@ -82,6 +82,11 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
     }
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
+
+    private static IAkkaTransport? AkkaOf(ActorsOptions options, TimeProvider time) =>
+        ServerAddresses.AreHttp(options.Servers) ? null
+        : ServerAddresses.AreEncryptedAkka(options) ? new EncryptedTransport(ServerAddresses.Akka(options.Servers), options.CaFile!, options.Token, time)
+        : new AkkaTransport(ServerAddresses.Akka(options.Servers), options.Token);
 
     /// <summary>Asks until there is an answer. However often a request is sent, any answer counts.</summary>
     private async Task<object> AskAsync(object request, TimeSpan patience, TimeSpan resendAfter, CancellationToken cancellationToken)

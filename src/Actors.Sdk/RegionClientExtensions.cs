@@ -19,11 +19,10 @@ public static class RegionClientExtensions
     {
         options ??= new RunJobOptions();
         var parsed = await client.ReadAsync(new ParseJob(source, options.Variables), cancellationToken).ConfigureAwait(false);
-        if (parsed.Job.Region.Length > 0)
-            client = client.InRegion(parsed.Job.Region);
+        (client, var job) = Route(client, parsed.Job);
         var submission = new JobSubmission { Source = source, Variables = options.Variables };
-        var id = new JobId(parsed.Job.Namespace, parsed.Job.Id);
-        await client.SendAsync<JobChanged>(new RegisterJob(client.NewContext(), id, parsed.Job, PreserveCounts: options.PreserveCounts, Submission: submission), cancellationToken).ConfigureAwait(false);
+        var id = new JobId(job.Namespace, job.Id);
+        await client.SendAsync<JobChanged>(new RegisterJob(client.NewContext(), id, job, PreserveCounts: options.PreserveCounts, Submission: submission), cancellationToken).ConfigureAwait(false);
         return await client.WaitUntilHealthyAsync(id, cancellationToken).ConfigureAwait(false);
     }
 
@@ -36,8 +35,7 @@ public static class RegionClientExtensions
     {
         if (job.Namespace.Length == 0)
             job = job with { Namespace = JobId.DefaultNamespace };
-        if (job.Region.Length > 0)
-            client = client.InRegion(job.Region);
+        (client, job) = Route(client, job);
         return client.SendAsync<JobChanged>(new RegisterJob(client.NewContext(), new JobId(job.Namespace, job.Id), job), cancellationToken);
     }
 
@@ -84,6 +82,10 @@ public static class RegionClientExtensions
     /// <exception cref="RegionException">There is no such job (<see cref="RefusalKind.NotFound"/>), or the region did not answer in time.</exception>
     public static Task<JobChanged> StopJobAsync(this IRegionClient client, JobId job, bool purge = false, CancellationToken cancellationToken = default) =>
         client.SendAsync<JobChanged>(new DeregisterJob(client.NewContext(), job, purge), cancellationToken);
+
+    // As in the HTTP API, "global" is the default of job files and stands for the region that is asked.
+    private static (IRegionClient Client, Job Job) Route(IRegionClient client, Job job) =>
+        job.Region is "" or "global" ? (client, job with { Region = "" }) : (client.InRegion(job.Region), job);
 }
 
 /// <summary>How <see cref="RegionClientExtensions.RunJobAsync"/> runs a job.</summary>

@@ -14,7 +14,7 @@ namespace Actors.Sdk;
 /// initial contacts are <c>akka.tcp://actors@SERVER:4648/system/receptionist</c>, or to the actor selection <c>akka.tcp://actors@SERVER:4648/user/region</c>.
 /// When the region requires tokens, send a <see cref="RequestWithToken"/> with the command or query in it.
 /// The answer is an <see cref="ICommandReply"/> or an <see cref="IQueryAnswer"/>; a message that is not valid is answered with a <see cref="CommandRefused"/>.
-/// SERVER is the address that the server advertises: its IP address unless it was configured otherwise.
+/// SERVER is the address that the server advertises: its IP address unless it was configured otherwise. For an encrypted region, see <see cref="EncryptedConfiguration"/>.
 /// </summary>
 public static class RegionProtocol
 {
@@ -44,4 +44,15 @@ public static class RegionProtocol
           }
         }
         """).WithFallback(ClusterClientReceptionist.DefaultConfig()).WithFallback(DistributedPubSub.DefaultConfig());
+
+    /// <summary>
+    /// <see cref="Configuration"/> with a transport to the servers of an encrypted region. Send messages to the actor selection
+    /// <c>akka.tls://actors@SERVER:4648/user/region</c>, where SERVER is any name or address of a server. A <see cref="ClusterClient"/> cannot be used.
+    /// A system that also has other connections lists <c>akka.remote.actors-tls</c> in <c>akka.remote.enabled-transports</c>, after its own transport.
+    /// </summary>
+    /// <param name="caFile">A PEM file with the region's CA.</param>
+    /// <exception cref="FileNotFoundException">The file does not exist.</exception>
+    public static Config EncryptedConfiguration(string caFile) => File.Exists(caFile)
+        ? TlsDialer.ConfigFor(caFile).WithFallback(Configuration)
+        : throw new FileNotFoundException($"The CA file {caFile} does not exist. Use a copy of tls/ca.pem of a server.", caFile);
 }

@@ -90,7 +90,15 @@ public sealed class TlsCredentials : IDisposable
         ApplicationProtocols = protocols.Count > 0 ? protocols : null,
     };
 
-    /// <summary>The same for whoever accepts many connections with one object: it gets each new certificate.</summary>
+    /// <summary>As <see cref="Accept"/>, and also callers without a certificate. <see cref="SslStream.IsMutuallyAuthenticated"/> tells them apart.</summary>
+    public SslServerAuthenticationOptions AcceptOrAnonymous(PeerRoles roles, EndPoint caller)
+    {
+        var options = Accept(roles, caller);
+        options.RemoteCertificateValidationCallback = (_, certificate, chain, _) => certificate is null || IsAccepted(AddressOf(caller), isCaller: true, certificate, chain, roles);
+        return options;
+    }
+
+    /// <summary>As <see cref="Accept"/>, for whoever accepts many connections with one object: it gets each new certificate.</summary>
     public SslServerAuthenticationOptions AcceptAll(PeerRoles roles)
     {
         var options = Accept(roles, caller: null);

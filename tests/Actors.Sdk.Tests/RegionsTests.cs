@@ -76,6 +76,12 @@ public sealed class RegionsTests : IAsyncLifetime
         }
 
         await us.StopJobAsync(job.Id, purge: true, _patience.Token);
+
+        // A job file without a region gets "global".
+        var plain = await eu.ReadAsync(new ParseJob("job \"plain\" {\n type = \"batch\"\n task \"t\" {\n driver = \"raw_exec\"\n config { command = \"/bin/true\" }\n}\n}", ""), _patience.Token);
+        await us.RegisterJobAsync(plain.Job, _patience.Token);
+        Assert.Equal("us", (await us.ReadAsync(new FindJob(new JobId("default", "plain")), _patience.Token)).Report!.Job.Region);
+
         var refusal = await Assert.ThrowsAsync<RegionException>(() => eu.InRegion("mars").ReadAsync(new ListServers(), _patience.Token));
         Assert.Equal(RefusalKind.UnknownRegion, refusal.Kind);
         Assert.Contains("eu, us", refusal.Message, StringComparison.Ordinal);

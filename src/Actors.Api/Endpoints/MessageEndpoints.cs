@@ -1,3 +1,4 @@
+using Actors.Api.Access;
 using Actors.Api.Http;
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
@@ -27,7 +28,7 @@ internal static class MessageEndpoints
         var body = await request.ReadBodyAsync(GatewayProtocol.MaxRequestBytes, "a message");
         var message = Read(request, type, body);
         request.Subject = AuditSubject.Of(message);
-        var answer = await gateway.AnswerAsync(message, () => request.Caller, request.Aborted);
+        var answer = await gateway.AnswerAsync(message, RequestAccess.SecretOf(request.Http.Request), request.Aborted);
         if (answer is CommandRefused refused)
             throw ApiRequest.Refusal(refused);
         request.Http.Response.Headers[GatewayProtocol.HttpTypeHeader] = Manifests.Of(answer);

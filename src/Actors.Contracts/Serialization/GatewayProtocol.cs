@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text;
 using System.Text.Json;
 using Actors.Contracts.Queries;
@@ -29,6 +30,9 @@ public static class GatewayProtocol
     /// <summary>The manifest of a message that contains another one with the sender's token.</summary>
     public const string WithToken = "with-token/1";
 
+    /// <summary>As <see cref="WithToken"/>, for tokens of more than 255 bytes, such as those of tasks.</summary>
+    public const string WithLongToken = "with-token/2";
+
     /// <summary>The header that names the type of an answer sent over HTTP.</summary>
     public const string HttpTypeHeader = "X-Actors-Type";
 
@@ -43,8 +47,8 @@ public static class GatewayProtocol
     {
         if (payload.Length > MaxRequestBytes)
             return new UnreadableRequest($"The message has {payload.Length} bytes. The limit is {MaxRequestBytes} bytes.");
-        if (manifest == WithToken)
-            return ReadWithToken(payload);
+        if (manifest is WithToken or WithLongToken)
+            return ReadWithToken(payload, isLong: manifest == WithLongToken);
         if (Manifests.TypeOf(manifest) is not { } type)
             return new UnreadableRequest($"This server does not know messages of type \"{manifest}\". It may be older than the sender.");
         if (!type.IsAssignableTo(typeof(IRegionCommand)) && !type.IsAssignableTo(typeof(RegionQuery)))
@@ -59,32 +63,43 @@ public static class GatewayProtocol
         }
     }
 
+    /// <summary>The manifest of what <see cref="Write"/> writes.</summary>
+    public static string ManifestOf(RequestWithToken request) => Encoding.UTF8.GetByteCount(request.Token) > byte.MaxValue ? WithLongToken : WithToken;
+
     /// <summary>Writes a command or a query with the sender's token.</summary>
     public static byte[] Write(RequestWithToken request)
     {
         var token = Encoding.UTF8.GetBytes(request.Token);
         var type = Encoding.UTF8.GetBytes(Manifests.Of(request.Message));
-        return token.Length > byte.MaxValue
-            ? throw new ArgumentException($"Expected a token of at most {byte.MaxValue} characters, found {token.Length}.", nameof(request))
-            : [(byte)token.Length, .. token, (byte)type.Length, .. type, .. Manifests.Write(request.Message)];
+        byte[] length = token.Length switch
+        {
+            > ushort.MaxValue => throw new ArgumentException($"Expected a token of at most {ushort.MaxValue} characters, found {token.Length}.", nameof(request)),
+            > byte.MaxValue => [(byte)(token.Length >> 8), (byte)token.Length],
+            _ => [(byte)token.Length],
+        };
+        return [.. length, .. token, (byte)type.Length, .. type, .. Manifests.Write(request.Message)];
     }
 
-    // One byte with the length before the token, and one before the manifest of the message.
-    private static object ReadWithToken(ReadOnlySpan<byte> payload)
+    // The token and the manifest of the message each follow their length: one byte, or two for a long token.
+    private static object ReadWithToken(ReadOnlySpan<byte> payload, bool isLong)
     {
-        if (!TryReadText(ref payload, out var token) || !TryReadText(ref payload, out var manifest) || manifest == WithToken)
+        if (!TryReadText(ref payload, isLong, out var token) || !TryReadText(ref payload, isLong: false, out var manifest) || manifest is WithToken or WithLongToken)
             return new UnreadableRequest("The message with a token is not complete.");
         var message = ReadRequest(manifest, payload);
         return message is UnreadableRequest ? message : new RequestWithToken(token, message);
     }
 
-    private static bool TryReadText(ref ReadOnlySpan<byte> payload, out string text)
+    private static bool TryReadText(ref ReadOnlySpan<byte> payload, bool isLong, out string text)
     {
         text = "";
-        if (payload.IsEmpty || payload.Length <= payload[0])
+        var start = isLong ? 2 : 1;
+        if (payload.Length < start)
             return false;
-        text = Encoding.UTF8.GetString(payload.Slice(1, payload[0]));
-        payload = payload[(1 + payload[0])..];
+        var end = start + (isLong ? BinaryPrimitives.ReadUInt16BigEndian(payload) : payload[0]);
+        if (payload.Length < end)
+            return false;
+        text = Encoding.UTF8.GetString(payload[start..end]);
+        payload = payload[end..];
         return true;
     }
 

@@ -5,7 +5,6 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
-using Actors.Server.Serialization;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Akka.Configuration;
@@ -13,7 +12,7 @@ using Akka.Configuration;
 namespace Actors.Sdk.Transport;
 
 /// <summary>Sends messages through a ClusterClient, which stays connected to one server and moves to another when that one is gone.</summary>
-internal sealed class AkkaTransport(IReadOnlyList<(string Host, int Port)> servers, string? token) : IRegionTransport, IAsyncDisposable
+internal sealed class AkkaTransport(IReadOnlyList<(string Host, int Port)> servers, string? token) : IAkkaTransport
 {
     /// <summary>When none of the known servers answers for so long, their names are resolved again.</summary>
     private const string ReconnectTimeout = "20s";
@@ -38,10 +37,10 @@ internal sealed class AkkaTransport(IReadOnlyList<(string Host, int Port)> serve
             return new CommandRefused(RefusalKind.Unavailable, $"Cannot connect to {string.Join(", ", servers.Select(server => $"{server.Host}:{server.Port}"))}: {e.Message}");
         }
 
-        var send = new ClusterClient.Send(GatewayProtocol.ActorPath, string.IsNullOrEmpty(token) ? request : new RequestWithToken(token, request), localAffinity: !isRepeated);
+        var send = new ClusterClient.Send(GatewayProtocol.ActorPath, ServiceSystem.WithToken(request, token), localAffinity: !isRepeated);
         var asked = client.Ask<object>(send, Timeout.InfiniteTimeSpan, cancellationToken);
         if (!_isAnswered && await Task.WhenAny(asked, Task.Delay(Patience, cancellationToken)).ConfigureAwait(false) != asked && await FindEncryptedAsync(cancellationToken).ConfigureAwait(false) is { } encrypted)
-            return new CommandRefused(RefusalKind.Invalid, $"{encrypted} belongs to an encrypted region and accepts connections of servers only. Use the HTTP API of an agent on this machine instead: http://127.0.0.1:4646");
+            return new CommandRefused(RefusalKind.Invalid, $"{encrypted} belongs to an encrypted region. Set ActorsOptions.CaFile or NOMAD_CACERT to the region's CA, a copy of tls/ca.pem of a server.");
         var answer = await asked.ConfigureAwait(false);
         _isAnswered = true;
         return answer;
@@ -139,26 +138,11 @@ internal sealed class AkkaTransport(IReadOnlyList<(string Host, int Port)> serve
 
     private static Config ConfigurationFor(IPAddress own) => ConfigurationFactory.ParseString($$"""
         akka {
-          loglevel = WARNING
-          stdout-loglevel = OFF
-          loggers = []
-          log-dead-letters = off
-          coordinated-shutdown { run-by-clr-shutdown-hook = off, exit-clr = off }
-          actor {
-            provider = remote
-            serialization-settings.allow-unregistered-types = false
-            serializers {
-              json = "{{typeof(ClosedObjectSerializer).AssemblyQualifiedName}}"
-              daemon-create = "{{typeof(ClosedDeploymentSerializer).AssemblyQualifiedName}}"
-            }
-          }
           remote {
-            # Answers arrive over the connections to the servers. Nobody else has anything to say to this system.
-            untrusted-mode = on
             retry-gate-closed-for = 500ms
             dot-netty.tcp { hostname = "{{own}}", port = 0, connection-timeout = 5s }
           }
           cluster.client.reconnect-timeout = {{ReconnectTimeout}}
         }
-        """).WithFallback(RegionProtocol.Configuration);
+        """).WithFallback(ServiceSystem.Configuration).WithFallback(RegionProtocol.Configuration);
 }

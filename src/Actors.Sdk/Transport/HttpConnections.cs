@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Actors.Sdk.Transport;
 
@@ -16,7 +15,9 @@ internal sealed class HttpConnections : IDisposable
         _token = options.Token;
         var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AutomaticDecompression = DecompressionMethods.GZip };
         if (!string.IsNullOrEmpty(options.CaFile))
-            handler.SslOptions.CertificateChainPolicy = TrustOnly(options.CaFile);
+            handler.SslOptions.CertificateChainPolicy = ServerCertificates.TrustOnly(options.CaFile);
+        if (ServerAddresses.AreEncryptedAkka(options))
+            handler.SslOptions.RemoteCertificateValidationCallback = ServerCertificates.Check;
         if (ServerAddresses.SocketOf(options.Servers) is { } path)
             handler.ConnectCallback = async (_, cancellationToken) => await ConnectAsync(path, cancellationToken).ConfigureAwait(false);
         _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan };
@@ -31,13 +32,6 @@ internal sealed class HttpConnections : IDisposable
     }
 
     public void Dispose() => _http.Dispose();
-
-    private static X509ChainPolicy TrustOnly(string caFile)
-    {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        policy.CustomTrustStore.ImportFromPemFile(caFile);
-        return policy;
-    }
 
     private static async Task<Stream> ConnectAsync(string path, CancellationToken cancellationToken)
     {

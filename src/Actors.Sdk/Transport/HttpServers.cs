@@ -11,7 +11,7 @@ internal sealed class HttpServers(IReadOnlyList<Uri> configured, IRegionTranspor
         if (akka is null)
             return configured;
         return await akka.AskAsync(new ListServers(), isRepeated: false, cancellationToken).ConfigureAwait(false) is ServersListed { Servers: var servers } && servers.Any(server => server.Status == "alive")
-            ? [.. servers.Where(server => server.Status == "alive").Select(server => new Uri($"http://{server.HttpAddress}"))]
+            ? [.. servers.Where(server => server.Status == "alive").Select(server => new Uri($"{(akka is EncryptedTransport ? "https" : "http")}://{server.HttpAddress}"))]
             : throw new HttpRequestException("no server is ready");
     }
 }

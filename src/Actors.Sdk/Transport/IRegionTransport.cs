@@ -10,3 +10,6 @@ internal interface IRegionTransport
     /// <returns>The answer. Problems of the connection are answered with a refusal as unavailable.</returns>
     Task<object> AskAsync(object request, bool isRepeated, CancellationToken cancellationToken);
 }
+
+/// <summary>A transport with an actor system of its own.</summary>
+internal interface IAkkaTransport : IRegionTransport, IAsyncDisposable;

@@ -11,7 +11,7 @@ internal sealed class RegionSerializer(ExtendedActorSystem system) : SerializerW
     public override int Identifier => GatewayProtocol.SerializerId;
 
     /// <inheritdoc/>
-    public override string Manifest(object o) => o is RequestWithToken ? GatewayProtocol.WithToken : Manifests.Of(o);
+    public override string Manifest(object o) => o is RequestWithToken request ? GatewayProtocol.ManifestOf(request) : Manifests.Of(o);
 
     /// <inheritdoc/>
     public override byte[] ToBinary(object obj)

@@ -12,6 +12,9 @@ internal static class ServerAddresses
 
     public static bool AreHttp(IList<string> servers) => SocketOf(servers) is not null || servers.Any(IsHttp);
 
+    /// <summary>The service alone decides this, by naming a CA. Were the servers asked, anybody on the way could answer "no" and read the token.</summary>
+    public static bool AreEncryptedAkka(ActorsOptions options) => !AreHttp(options.Servers) && !string.IsNullOrEmpty(options.CaFile);
+
     /// <summary>The path of the socket that is the only server; null: it is none.</summary>
     public static string? SocketOf(IList<string> servers) =>
         servers is [var only] && only.StartsWith(SocketPrefix + "/", StringComparison.Ordinal) ? only[SocketPrefix.Length..] : null;

@@ -16,7 +16,7 @@ internal sealed class GatewaySerializer(ExtendedActorSystem system) : Serializer
 
     public override int Identifier => GatewayProtocol.SerializerId;
 
-    public override string Manifest(object o) => o is RequestWithToken ? GatewayProtocol.WithToken : Manifests.Of(MessageOf(o));
+    public override string Manifest(object o) => o is RequestWithToken request ? GatewayProtocol.ManifestOf(request) : Manifests.Of(MessageOf(o));
 
     public override byte[] ToBinary(object obj)
     {

@@ -21,41 +21,57 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
 
     private int _open;
 
+    /// <summary>The HTTP status of a refusal.</summary>
+    public static int StatusOf(RefusalKind kind) => kind switch
+    {
+        RefusalKind.NotFound => 404,
+        RefusalKind.Invalid => 400,
+        RefusalKind.Conflict => 409,
+        RefusalKind.Forbidden => 403,
+        RefusalKind.Overloaded => 429,
+        RefusalKind.Unavailable => 503,
+        RefusalKind.Timeout => 504,
+        _ => 500,
+    };
+
     /// <summary>Answers one actor message, with the rights of the token that it may contain.</summary>
     /// <param name="request">The command or query as it was received.</param>
     /// <param name="from">The address of the sender, for the audit log.</param>
-    public async Task<object> AnswerAsync(object request, string from)
+    /// <param name="admit">Called before the message is processed, if its token is valid or callers without one have rights.</param>
+    /// <param name="cancellationToken">The sender is gone. A command continues, so that the audit log gets its result.</param>
+    public async Task<object> AnswerAsync(object request, string from, Action? admit, CancellationToken cancellationToken)
     {
         var (message, secret) = request is RequestWithToken { Message: var inner, Token: var token } ? (inner, token) : (request, null);
         Caller? caller;
         try
         {
-            caller = await access.FindAsync(region, secret, CancellationToken.None).ConfigureAwait(false);
+            using var limit = new CancellationTokenSource(ReadTimeout);
+            caller = await access.FindAsync(region, secret, limit.Token).ConfigureAwait(false);
         }
-        catch (RegionUnavailableException e)
+        catch (Exception e) when (e is RegionUnavailableException or OperationCanceledException)
         {
-            return new CommandRefused(RefusalKind.Unavailable, e.Message);
+            return new CommandRefused(RefusalKind.Unavailable, e is RegionUnavailableException ? e.Message : $"Server {region.ServerName} cannot check the token, because the leader does not answer.");
         }
 
+        if (caller is not null && (caller.IsIdentified || caller.Rights != Rights.None))
+            admit?.Invoke();
+        var isCommand = message is IRegionCommand;
         var answer = caller is null
             ? new CommandRefused(RefusalKind.Forbidden, "Permission denied")
-            : await AnswerAsync(message, () => access.Find(region.State, secret), CancellationToken.None).ConfigureAwait(false);
-        if (audit.IsEnabled && (message is IRegionCommand || answer is CommandRefused { Kind: RefusalKind.Forbidden } || access.Options.AuditReads))
-        {
-            var refused = answer as CommandRefused;
-            var status = refused is null ? 200 : refused.Kind == RefusalKind.Forbidden ? 403 : 400;
-            audit.Write(new AuditEntry(time.GetUtcNow(), caller?.Id ?? "unknown", caller?.Name ?? "", from, "MESSAGE", AuditSubject.Of(message), "", status, status == 403 ? refused!.Message : null));
-        }
-
+            : await AnswerAsync(message, secret, isCommand ? CancellationToken.None : cancellationToken).ConfigureAwait(false);
+        var refused = answer as CommandRefused;
+        var denial = refused is { Kind: RefusalKind.Forbidden } ? refused.Message : null;
+        if (audit.IsEnabled && (isCommand || denial is not null || access.Options.AuditReads))
+            audit.Write(new AuditEntry(time.GetUtcNow(), caller?.Id ?? "unknown", caller?.Name ?? "", from, "MESSAGE", AuditSubject.Of(message), "", refused is null ? 200 : StatusOf(refused.Kind), denial));
         return answer;
     }
 
     /// <summary>Answers one message.</summary>
     /// <param name="request">The command or query as it was received.</param>
-    /// <param name="caller">Who sent it, asked again after waiting; null: the token is no longer valid.</param>
+    /// <param name="secret">The secret of the sender's token, or null.</param>
     /// <param name="cancellationToken">The caller is gone.</param>
     /// <returns>An <see cref="ICommandReply"/> or an <see cref="IQueryAnswer"/>.</returns>
-    public async Task<object> AnswerAsync(object request, Func<Caller?> caller, CancellationToken cancellationToken)
+    public async Task<object> AnswerAsync(object request, string? secret, CancellationToken cancellationToken)
     {
         try
         {
@@ -63,8 +79,8 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
                 return new CommandRefused(RefusalKind.Overloaded, $"Server {region.ServerName} has {MaxOpenRequests} open requests of services. Retry later or ask another server.");
             return request switch
             {
-                RegionQuery query => await ReadAsync(query, caller, cancellationToken).ConfigureAwait(false),
-                IRegionCommand command => await SendAsync(command, caller, cancellationToken).ConfigureAwait(false),
+                RegionQuery query => await ReadAsync(query, secret, cancellationToken).ConfigureAwait(false),
+                IRegionCommand command => await SendAsync(command, secret, cancellationToken).ConfigureAwait(false),
                 UnreadableRequest unreadable => new CommandRefused(RefusalKind.Invalid, unreadable.Reason),
                 _ => new CommandRefused(RefusalKind.Invalid, $"Expected a command or a query, found {request.GetType().Name}."),
             };
@@ -99,14 +115,14 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
         _ => false,
     };
 
-    private async Task<object> SendAsync(IRegionCommand command, Func<Caller?> caller, CancellationToken cancellationToken)
+    private async Task<object> SendAsync(IRegionCommand command, string? secret, CancellationToken cancellationToken)
     {
         if (!IsForServices(command))
             return new CommandRefused(RefusalKind.Forbidden, $"Services cannot send {command.GetType().Name}.");
         if (command.Context.RequestId.Length is 0 or > 200)
             return new CommandRefused(RefusalKind.Invalid, $"Expected a request ID of 1 to 200 characters, found {command.Context.RequestId.Length}.");
 
-        if (Missing(MessageRequirements.Of(command, region.State), caller()) is { } denied)
+        if (Missing(MessageRequirements.Of(command, region.State), secret) is { } denied)
             return denied;
 
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
@@ -114,25 +130,33 @@ public sealed class RegionGateway(IRegion region, AccessControl access, AuditLog
         return await region.SendAsync(command, limit.Token).ConfigureAwait(false);
     }
 
-    private async Task<object> ReadAsync(RegionQuery query, Func<Caller?> caller, CancellationToken cancellationToken)
+    private async Task<object> ReadAsync(RegionQuery query, string? secret, CancellationToken cancellationToken)
     {
-        if (Missing([MessageRequirements.Of(query, region.State)], caller()) is { } denied)
+        if (Missing([MessageRequirements.Of(query, region.State)], secret) is { } denied)
             return denied;
 
-        var wait = query.Wait < TimeSpan.Zero ? TimeSpan.Zero : query.Wait > RegionQuery.MaxWait ? RegionQuery.MaxWait : query.Wait;
+        var wait = query.AfterIndex == 0 || query.Wait < TimeSpan.Zero ? TimeSpan.Zero : query.Wait > RegionQuery.MaxWait ? RegionQuery.MaxWait : query.Wait;
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         limit.CancelAfter(wait + ReadTimeout);
-        var state = query.AfterIndex == 0
-            ? await region.Replica.ReadConsistentAsync(limit.Token).ConfigureAwait(false)
-            : await region.Replica.WaitForAnyChangeAsync(QueryAnswers.TargetsOf(query), query.AfterIndex, wait, limit.Token).ConfigureAwait(false);
-
-        // The token may have expired while the query waited.
-        return Missing([MessageRequirements.Of(query, state)], caller()) ?? QueryAnswers.Answer(query, state, region.Members, time);
+        var targets = QueryAnswers.TargetsOf(query);
+        while (true)
+        {
+            // The token may expire, be deleted or lose the right while the query waits.
+            var step = access.IsEnabled && wait > access.Options.CheckInterval ? access.Options.CheckInterval : wait;
+            var state = query.AfterIndex == 0
+                ? await region.Replica.ReadConsistentAsync(limit.Token).ConfigureAwait(false)
+                : await region.Replica.WaitForAnyChangeAsync(targets, query.AfterIndex, step, limit.Token).ConfigureAwait(false);
+            if (Missing([MessageRequirements.Of(query, state)], secret) is { } lost)
+                return lost;
+            wait -= step;
+            if (wait <= TimeSpan.Zero || targets.Count == 0 || targets.Any(target => state.IndexOf(target) > query.AfterIndex))
+                return QueryAnswers.Answer(query, state, region.Members, time);
+        }
     }
 
-    private static CommandRefused? Missing(IEnumerable<Requirement> requirements, Caller? caller)
+    private CommandRefused? Missing(IEnumerable<Requirement> requirements, string? secret)
     {
-        if (caller is null)
+        if (access.Find(region.State, secret) is not { } caller)
             return new CommandRefused(RefusalKind.Forbidden, "Permission denied");
         return caller.Rights.IsManagement || requirements.FirstOrDefault(requirement => !requirement.IsMetBy(caller.Rights)) is not { } missing
             ? null

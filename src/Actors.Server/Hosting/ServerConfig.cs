@@ -42,7 +42,7 @@ internal static class ServerConfig
     public static Config For(ServerOptions options)
     {
         var config = ConfigurationFactory.ParseString(Text(options))
-            .WithFallback(options.Tls is { Options.Rpc: true } ? TlsTransport.ConfigFor(options.BindAddress, options.AdvertisedHost, options.ClusterPort, MaxFrameBytes, ConnectWithin) : Config.Empty)
+            .WithFallback(Encryption(options))
             .WithFallback(Serializers())
             .WithFallback(ActorsHocon.Serialization())
             .WithFallback(ActorsHocon.Persistence(options.Storage))
@@ -56,6 +56,11 @@ internal static class ServerConfig
             .WithFallback(DistributedPubSub.DefaultConfig());
         return options.ActorSystemConfig is { } overrides ? ConfigurationFactory.ParseString(overrides).WithFallback(config) : config;
     }
+
+    // Services have no certificates. Where callers of the HTTP API need one, the gateway must not be a way around that.
+    private static Config Encryption(ServerOptions options) => options.Tls is { Options: { Rpc: true } tls }
+        ? TlsTransport.ConfigFor(options.BindAddress, options.AdvertisedHost, options.ClusterPort, MaxFrameBytes, ConnectWithin, admitsAnonymous: !tls.VerifyHttpsClient)
+        : Config.Empty;
 
     private static string Text(ServerOptions options)
     {

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
@@ -31,14 +32,19 @@ internal sealed class TlsAssociation : AssociationHandle
         : base(local, remote)
     {
         (_socket, _stream, _maxFrameBytes) = (socket, stream, maxFrameBytes);
-        TlsTransport.Start("write", WriteAll);
+        Start("write", WriteAll);
     }
 
     /// <summary>Done when the connection has ended.</summary>
     public Task Closed => _closed.Task;
 
+    public static void Start(string name, Action run) => new Thread(() => run(), maxStackSize: 512 * 1024) { IsBackground = true, Name = $"akka-tls-{name}" }.Start();
+
+    /// <summary>Whether an exception of <see cref="Shake"/> means that there is no connection.</summary>
+    public static bool IsFailure(Exception e) => e is IOException or SocketException or AuthenticationException or ObjectDisposedException or InvalidOperationException or ArgumentException;
+
     /// <summary>Connects and proves identities, or fails when that takes too long.</summary>
-    public static Stream Shake(Socket socket, TimeSpan within, Action<SslStream> authenticate, Action? connect = null)
+    public static SslStream Shake(Socket socket, TimeSpan within, Action<SslStream> authenticate, Action? connect = null)
     {
         // Whatever a blocking call waits for ends when its socket is disposed.
         using var deadline = new Timer(_ => socket.Dispose(), null, within, Timeout.InfiniteTimeSpan);

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Authentication;
 using Actors.Tls;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -19,6 +19,9 @@ public sealed class TlsSetup(TlsCredentials credentials, PeerRoles peers) : Setu
     public TlsCredentials Credentials { get; } = credentials;
 
     public PeerRoles Peers { get; } = peers;
+
+    /// <summary>Takes over the connections of callers without a certificate, if the transport admits them. While it is null, they are closed.</summary>
+    internal Func<Stream, IPEndPoint, Task>? ServeAnonymous { get; set; }
 }
 
 /// <summary>
@@ -31,19 +34,19 @@ public sealed class TlsSetup(TlsCredentials credentials, PeerRoles peers) : Setu
 /// </remarks>
 public sealed class TlsTransport : Transport
 {
-    /// <summary>Connections that have not shown a certificate yet. More are closed at once.</summary>
-    private const int MaxHandshakes = 64;
-
     private static readonly TimeSpan ShutdownWithin = TimeSpan.FromSeconds(5);
 
+    /// <summary>Connections that have not shown a certificate yet. More are closed at once.</summary>
+    private readonly ConnectionQuota _handshakes = new(total: 64, perAddress: 16);
+
     private readonly TlsSetup _tls;
+    private readonly bool _admitsAnonymous;
     private readonly ILoggingAdapter _log;
     private readonly TimeSpan _connectWithin;
     private readonly string _publicHost;
     private readonly TaskCompletionSource<IAssociationEventListener> _associations = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly ConcurrentDictionary<TlsAssociation, bool> _open = [];
     private volatile bool _isStopping;
-    private int _handshakes;
     private Socket? _listener;
     private Address? _address;
 
@@ -54,6 +57,7 @@ public sealed class TlsTransport : Transport
         _tls = system.Settings.Setup.Get<TlsSetup>() is { HasValue: true } setup ? setup.Value : throw new ConfigurationException($"{nameof(TlsTransport)} needs a {nameof(TlsSetup)}.");
         _log = Logging.GetLogger(system, GetType());
         _connectWithin = config.GetTimeSpan("connection-timeout");
+        _admitsAnonymous = config.GetBoolean("admit-anonymous");
         _publicHost = config.GetString("public-hostname");
         MaximumPayloadBytes = config.GetByteSize("maximum-frame-size") ?? throw new ConfigurationException("maximum-frame-size is missing.");
     }
@@ -65,7 +69,8 @@ public sealed class TlsTransport : Transport
     /// <param name="bind">The IP address that it listens on.</param>
     /// <param name="host">The host under which others reach it.</param>
     /// <param name="port">0: any free one.</param>
-    public static Config ConfigFor(string bind, string host, int port, long maxFrameBytes, TimeSpan connectWithin) => ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
+    /// <param name="admitsAnonymous">Callers without a certificate are not refused, but go to <see cref="TlsSetup.ServeAnonymous"/>. They never reach the actor system.</param>
+    public static Config ConfigFor(string bind, string host, int port, long maxFrameBytes, TimeSpan connectWithin, bool admitsAnonymous = false) => ConfigurationFactory.ParseString(string.Create(CultureInfo.InvariantCulture, $$"""
         akka.remote {
           enabled-transports = ["akka.remote.tls"]
           tls {
@@ -76,6 +81,7 @@ public sealed class TlsTransport : Transport
             port = {{port}}
             maximum-frame-size = {{maxFrameBytes}}b
             connection-timeout = {{connectWithin.TotalMilliseconds}}ms
+            admit-anonymous = {{(admitsAnonymous ? "on" : "off")}}
           }
         }
         """));
@@ -90,7 +96,7 @@ public sealed class TlsTransport : Transport
         listener.Listen();
         _listener = listener;
         _address = new Address(SchemeIdentifier, System.Name, _publicHost, ((IPEndPoint)listener.LocalEndPoint!).Port);
-        Start("accept", () => Accept(listener));
+        TlsAssociation.Start("accept", () => Accept(listener));
         return Task.FromResult((_address, _associations));
     }
 
@@ -99,7 +105,7 @@ public sealed class TlsTransport : Transport
     public override Task<AssociationHandle> Associate(Address remoteAddress)
     {
         var connected = new TaskCompletionSource<AssociationHandle>(TaskCreationOptions.RunContinuationsAsynchronously);
-        Start("read", () => Dial(remoteAddress, connected));
+        TlsAssociation.Start("read", () => Dial(remoteAddress, connected));
         return connected.Task;
     }
 
@@ -121,8 +127,6 @@ public sealed class TlsTransport : Transport
         }
     }
 
-    internal static void Start(string name, Action run) => new Thread(() => run(), maxStackSize: 512 * 1024) { IsBackground = true, Name = $"akka-tls-{name}" }.Start();
-
     private void Accept(Socket listener)
     {
         // Akka completes it when it can take connections.
@@ -132,14 +136,11 @@ public sealed class TlsTransport : Transport
             try
             {
                 var socket = listener.Accept();
-                if (Interlocked.Increment(ref _handshakes) <= MaxHandshakes)
-                {
-                    Start("read", () => Admit(socket));
-                    continue;
-                }
-
-                Interlocked.Decrement(ref _handshakes);
-                socket.Dispose();
+                var caller = CallerOf(socket);
+                if (_handshakes.TryTake(caller.Address) is { } handshake)
+                    TlsAssociation.Start("read", () => Admit(socket, caller, handshake));
+                else
+                    socket.Dispose();
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
@@ -150,29 +151,44 @@ public sealed class TlsTransport : Transport
         }
     }
 
-    private void Admit(Socket socket)
+    private static IPEndPoint CallerOf(Socket socket)
     {
-        TlsAssociation? association = null;
+        var caller = (IPEndPoint)socket.RemoteEndPoint!;
+        return caller.Address.IsIPv4MappedToIPv6 ? new IPEndPoint(caller.Address.MapToIPv4(), caller.Port) : caller;
+    }
+
+    private void Admit(Socket socket, IPEndPoint caller, IDisposable handshake)
+    {
+        SslStream stream;
         try
         {
-            var caller = (IPEndPoint)socket.RemoteEndPoint!;
-            var stream = TlsAssociation.Shake(socket, _connectWithin, ssl => ssl.AuthenticateAsServer(_tls.Credentials.Accept(_tls.Peers, caller)));
-            association = Open(socket, stream, new Address(SchemeIdentifier, System.Name, (caller.Address.IsIPv4MappedToIPv6 ? caller.Address.MapToIPv4() : caller.Address).ToString(), caller.Port));
+            stream = TlsAssociation.Shake(socket, _connectWithin, ssl => ssl.AuthenticateAsServer(_admitsAnonymous ? _tls.Credentials.AcceptOrAnonymous(_tls.Peers, caller) : _tls.Credentials.Accept(_tls.Peers, caller)));
         }
-        catch (Exception e) when (IsFailure(e))
+        catch (Exception e) when (TlsAssociation.IsFailure(e))
         {
             _log.Debug("A connection was refused: {Reason}", e.GetBaseException().Message);
             socket.Dispose();
+            return;
         }
         finally
         {
-            Interlocked.Decrement(ref _handshakes);
+            handshake.Dispose();
         }
 
-        if (association is null)
-            return;
-        _associations.Task.GetAwaiter().GetResult().Notify(new InboundAssociation(association));
-        association.Read();
+        if (stream.IsMutuallyAuthenticated)
+        {
+            var association = Open(socket, stream, new Address(SchemeIdentifier, System.Name, caller.Address.ToString(), caller.Port));
+            _associations.Task.GetAwaiter().GetResult().Notify(new InboundAssociation(association));
+            association.Read();
+        }
+        else if (_tls.ServeAnonymous is { } serve)
+        {
+            _ = serve(stream, caller);
+        }
+        else
+        {
+            stream.Dispose();
+        }
     }
 
     private void Dial(Address remote, TaskCompletionSource<AssociationHandle> connected)
@@ -185,7 +201,7 @@ public sealed class TlsTransport : Transport
             var stream = TlsAssociation.Shake(socket, _connectWithin, ssl => ssl.AuthenticateAsClient(_tls.Credentials.Connect(_tls.Peers, peer)), () => socket.Connect(remote.Host, remote.Port ?? 0));
             association = Open(socket, stream, remote);
         }
-        catch (Exception e) when (IsFailure(e))
+        catch (Exception e) when (TlsAssociation.IsFailure(e))
         {
             socket.Dispose();
             connected.TrySetException(new InvalidAssociationException($"Cannot connect to {remote}: {e.GetBaseException().Message}", e));
@@ -205,6 +221,4 @@ public sealed class TlsTransport : Transport
             association.Close();
         return association;
     }
-
-    private static bool IsFailure(Exception e) => e is IOException or SocketException or AuthenticationException or ObjectDisposedException or InvalidOperationException or ArgumentException;
 }

@@ -1,0 +1,121 @@
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography;
+using System.Text;
+using Actors.Server.Remoting;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Remote.Transport;
+
+namespace Actors.Sdk.Transport;
+
+/// <summary>Hears when a connection fails or ends. Akka tells the senders of messages nothing about it.</summary>
+internal sealed class ConnectionSetup(Action<string, string?> ended) : Setup
+{
+    /// <summary>Gets the server, <c>host:port</c>, and why no connection could be made; null: there was one.</summary>
+    public Action<string, string?> Ended { get; } = ended;
+}
+
+/// <summary>
+/// The transport of Akka.Remote to the servers of an encrypted region. It opens no port and has no certificate. Akka's own transport (1.5.74) needs both, and
+/// terminates the actor system when it refuses the certificate of a server.
+/// </summary>
+internal sealed class TlsDialer : Akka.Remote.Transport.Transport
+{
+    public const string Scheme = "tls";
+
+    private const int MaxFrameBytes = 32 << 20;
+
+    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(5);
+
+    private readonly CancellationTokenSource _stopped = new();
+    private readonly Action<string, string?>? _ended;
+    private readonly string _caFile;
+    private readonly Address _address;
+
+    /// <summary>Called by Akka.</summary>
+    public TlsDialer(ActorSystem system, Config config)
+    {
+        (System, Config, MaximumPayloadBytes) = (system, config, MaxFrameBytes);
+        _caFile = Encoding.UTF8.GetString(Convert.FromHexString(config.GetString("ca-file-hex")));
+        _ended = system.Settings.Setup.Get<ConnectionSetup>() is { HasValue: true } setup ? setup.Value.Ended : null;
+
+        // Servers answer over the connection, whatever address the sender has.
+        _address = new Address(Scheme, system.Name, "service", 1);
+    }
+
+    public override string SchemeIdentifier => Scheme;
+
+    // A path may contain characters that HOCON reads differently.
+    public static Config ConfigFor(string caFile) => ConfigurationFactory.ParseString($$"""
+        akka.remote {
+          enabled-transports = ["akka.remote.actors-tls"]
+          actors-tls {
+            transport-class = "{{typeof(TlsDialer).AssemblyQualifiedName}}"
+            applied-adapters = []
+            ca-file-hex = "{{Convert.ToHexString(Encoding.UTF8.GetBytes(Path.GetFullPath(caFile)))}}"
+          }
+        }
+        """);
+
+    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() => Task.FromResult((_address, new TaskCompletionSource<IAssociationEventListener>()));
+
+    public override bool IsResponsibleFor(Address remote) => true;
+
+    public override Task<AssociationHandle> Associate(Address remoteAddress)
+    {
+        var connected = new TaskCompletionSource<AssociationHandle>(TaskCreationOptions.RunContinuationsAsynchronously);
+        TlsAssociation.Start("read", () => Dial(remoteAddress, connected));
+        return connected.Task;
+    }
+
+    public override async Task<bool> Shutdown()
+    {
+        await _stopped.CancelAsync().ConfigureAwait(false);
+        return true;
+    }
+
+    private void Dial(Address remote, TaskCompletionSource<AssociationHandle> connected)
+    {
+        var (host, server) = (remote.Host!.Trim('[', ']'), $"{remote.Host}:{remote.Port}");
+        using var socket = new Socket(SocketType.Stream, ProtocolType.Tcp);
+        using var stopping = _stopped.Token.Register(socket.Dispose);
+        Stream stream;
+        try
+        {
+            // The file is read each time, so that a new CA needs no restart.
+            var options = new SslClientAuthenticationOptions { TargetHost = host, CertificateChainPolicy = ServerCertificates.TrustOnly(_caFile), RemoteCertificateValidationCallback = ServerCertificates.Check };
+            stream = TlsAssociation.Shake(socket, ConnectWithin, ssl => Authenticate(ssl, options), () => socket.Connect(host, remote.Port ?? 0));
+        }
+        catch (Exception e) when (TlsAssociation.IsFailure(e) || e is CryptographicException or UnauthorizedAccessException)
+        {
+            var reason = $"Cannot connect to {server}: {(e is ObjectDisposedException or SocketException { SocketErrorCode: SocketError.OperationAborted or SocketError.Interrupted or SocketError.ConnectionAborted } ? $"no answer within {ConnectWithin.TotalSeconds} s" : e.Message)}";
+            connected.SetException(new InvalidAssociationException(reason, e));
+            _ended?.Invoke(server, reason);
+            return;
+        }
+
+        using (stream)
+        {
+            var association = new TlsAssociation(_address, remote, socket, stream, MaxFrameBytes);
+            connected.SetResult(association);
+            association.Read();
+        }
+
+        _ended?.Invoke(server, null);
+    }
+
+    private static void Authenticate(SslStream stream, SslClientAuthenticationOptions options)
+    {
+        try
+        {
+            stream.AuthenticateAsClient(options);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        {
+            throw new AuthenticationException("It does not answer with TLS. If its region is not encrypted, set ActorsOptions.CaFile to null, or unset NOMAD_CACERT.", e);
+        }
+    }
+}
