@@ -333,17 +333,5 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     }
 
     /// <summary>What a refusal is answered with.</summary>
-    public static ApiException Refusal(CommandRefused refused) => new(
-        refused.Kind switch
-        {
-            RefusalKind.NotFound => 404,
-            RefusalKind.Invalid => 400,
-            RefusalKind.Conflict => 409,
-            RefusalKind.Forbidden => 403,
-            RefusalKind.Overloaded => 429,
-            RefusalKind.Unavailable => 503,
-            RefusalKind.Timeout => 504,
-            _ => 500,
-        },
-        refused.Message);
+    public static ApiException Refusal(CommandRefused refused) => new(Server.Gateway.RegionGateway.StatusOf(refused.Kind), refused.Message);
 }

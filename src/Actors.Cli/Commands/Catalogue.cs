@@ -9,6 +9,7 @@ using Actors.Cli.Commands.Evaluations;
 using Actors.Cli.Commands.Images;
 using Actors.Cli.Commands.Ingress;
 using Actors.Cli.Commands.Jobs;
+using Actors.Cli.Commands.Mcp;
 using Actors.Cli.Commands.Nodes;
 using Actors.Cli.Commands.Operators;
 using Actors.Cli.Commands.Regions;
@@ -46,6 +47,7 @@ internal static class Catalogue
         new("validate", "Validate a job file", JobValidateCommand.Make),
         new("inspect", "Show a job as JSON", JobInspectCommand.Make, IsAlias: true),
         new("fmt", "Format job files", FormatCommand.Make),
+        new("mcp", "Serve an AI assistant (Model Context Protocol)", McpCommand.Make),
         new("version", "Show the version", VersionCommand.Make),
         new("completion", "Print shell completion code", CompletionCommand.Make),
         new("job init", "Create a sample job file", JobInitCommand.Make),

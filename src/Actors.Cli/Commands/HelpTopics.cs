@@ -10,7 +10,7 @@ internal static class HelpTopics
         ("Services and storage", ["service", "ingress", "var", "volume", "image"]),
         ("Cluster", ["agent", "node", "server", "agent-info", "monitor", "operator", "system", "config", "proxy"]),
         ("Access", ["login", "acl", "namespace", "quota", "tls"]),
-        ("Other commands", ["bench", "version", "completion"]),
+        ("Other commands", ["mcp", "bench", "version", "completion"]),
     ];
 
     private static readonly Dictionary<string, string> Groups = new(StringComparer.Ordinal)

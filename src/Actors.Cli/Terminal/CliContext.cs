@@ -36,6 +36,9 @@ internal sealed class CliContext
     /// <summary>Where relative paths start.</summary>
     public required string WorkingDirectory { get; init; }
 
+    /// <summary>Job files are the user's own, so they may read local files and <c>NOMAD_VAR_*</c>, and are recorded with the commit of their folder.</summary>
+    public bool TrustsJobFiles { get; init; } = true;
+
     /// <summary>Standard output is a terminal, so that a live view makes sense.</summary>
     public bool IsTerminal { get; init; }
 
