@@ -107,7 +107,7 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
                 {
                     case null:
                         break;
-                    case CommandRefused { Kind: RefusalKind.Unavailable } refused:
+                    case CommandRefused { Kind: RefusalKind.Unavailable or RefusalKind.Timeout } refused:
                         problem = refused.Message;
                         await Task.Delay(Pause, _time, either.Token).ConfigureAwait(false);
                         break;

@@ -28,7 +28,7 @@ internal sealed class HttpTransport(HttpConnections http, HttpServers servers, s
             if (response.IsSuccessStatusCode && response.Headers.TryGetValues(GatewayProtocol.HttpTypeHeader, out var types))
                 return GatewayProtocol.ReadAnswer(types.First(), body);
             var refused = new CommandRefused(KindOf(response.StatusCode), System.Text.Encoding.UTF8.GetString(body));
-            if (refused.Kind == RefusalKind.Unavailable)
+            if (refused.Kind is RefusalKind.Unavailable or RefusalKind.Timeout)
                 Leave(current);
             return refused;
         }
