@@ -139,7 +139,7 @@ public sealed class AssistantJourney : IAsyncLifetime
         new StdioClientTransport(new StdioClientTransportOptions
         {
             Command = "dotnet",
-            Arguments = ["exec", PbmProcess.Program, "mcp", "-address", $"http://{_api.Address}", .. flags],
+            Arguments = ["exec", PbmProcess.Program, "mcp", "-address", $"http://{_api.Address}", "-timeout=5m", .. flags],
             EnvironmentVariables = new Dictionary<string, string?> { ["NOMAD_TOKEN"] = token, ["NOMAD_VAR_greeting"] = Secret },
             ShutdownTimeout = TimeSpan.FromMilliseconds(100),
         }),
