@@ -44,7 +44,7 @@ internal static class Routes
         [PageAccess.SignIn] => Page.Of<SignInPage>("Sign in", null, new SignInModel("This region requires a token.", visit.Query("ott"))),
         ["search"] => Page.Of<SearchPage>("Search", null, new SearchModel(visit.Query("q"), Found.In(visit.State, visit.May, visit.Query("q")))),
         ["jobs"] => Jobs(visit),
-        ["jobs", "run"] => Page.Of<EditorPage>("Run a job", Sections.Jobs, EditorModel.New(visit.State)),
+        ["jobs", "run"] => Page.Of<EditorPage>("Run a job", Sections.Jobs, EditorModel.New(visit.State, visit.May.Sees)),
         ["jobs", var job, "why"] => await WhyAsync(visit, visit.Job(job)),
         ["jobs", var job, .. var rest] => Job(visit, visit.Job(job), rest),
         ["clients"] or ["topology"] => Nodes(visit),

@@ -1,5 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.JobSpec;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Jobs;
@@ -16,20 +17,20 @@ public sealed record EditorModel(JobId? Job, string Text, string Variables)
 
     public static EditorModel Of(JobState job) => new(job.Id, DefinitionModel.TextOf(job).Text, VariablesOf(job.FindSubmission(job.Job.Version)));
 
-    /// <summary>A sample job that uses an available driver.</summary>
-    public static EditorModel New(RegionState state)
+    /// <summary>A sample job that uses an available driver, with a name that no job has.</summary>
+    public static EditorModel New(RegionState state, Func<string, bool> sees)
     {
         var drivers = state.Nodes.ToArray().SelectMany(n => n.Drivers).Where(d => d.Value.Healthy).Select(d => d.Key).ToHashSet();
-        return new EditorModel(null, Sample(drivers.Contains("docker") ? "docker" : drivers.Contains("exec") ? "exec" : "raw_exec"), "");
+        var name = Enumerable.Range(1, int.MaxValue).Select(number => number == 1 ? "hello" : $"hello-{number}").First(id => !sees(JobId.DefaultNamespace) || state.FindJob(new JobId(JobId.DefaultNamespace, id)) is null);
+        return new EditorModel(null, Sample(name, drivers.Contains("docker") ? "docker" : drivers.Contains("exec") ? "exec" : "raw_exec"), "");
     }
 
-    // Variables from the command line are appended to the variable file.
-    private static string VariablesOf(JobSubmission? submission) => submission is null ? "" : string.Join('\n', new[] { submission.Variables }
-        .Concat(submission.VariableFlags.Select(v => $"{v.Key} = {(v.Value is ['[' or '{', ..] ? v.Value : $"\"{v.Value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"")}"))
-        .Where(line => line.Length > 0));
+    // Variables from the command line override those of the variable file.
+    private static string VariablesOf(JobSubmission? submission) => submission is null ? "" : VariableFiles.Merge(new[] { submission.Variables }
+        .Concat(submission.VariableFlags.Select(v => $"{v.Key} = {(v.Value is ['[' or '{', ..] ? v.Value : $"\"{v.Value.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal)}\"")}")));
 
-    private static string Sample(string driver) => $$"""
-        job "hello" {
+    private static string Sample(string name, string driver) => $$"""
+        job "{{name}}" {
           group "web" {
             count = 1
 

@@ -13,7 +13,17 @@ public sealed record DiffRow(string Place, string Old, string New)
 
     public static IReadOnlyList<DiffRow> Between(Job? from, Job to) => [.. Of(JobDiffer.Diff(from, to))];
 
-    public static IEnumerable<DiffRow> Of(JobDiff diff) =>
+    /// <summary>The differences, beginning with those that matter most: whole groups and tasks, images, counts, resources.</summary>
+    public static IEnumerable<DiffRow> Of(JobDiff diff) => All(diff).OrderBy(row => row.Place.Split(Within) switch
+    {
+        [.., var last] when last.StartsWith("group ", StringComparison.Ordinal) || last.StartsWith("task ", StringComparison.Ordinal) => 0,
+        [.., "Config", "image"] => 1,
+        [_, "Count"] => 2,
+        [_, _, "Resources", ..] => 3,
+        _ => 4,
+    });
+
+    private static IEnumerable<DiffRow> All(JobDiff diff) =>
     [
         .. Of("", diff.Fields, diff.Objects),
         .. diff.TaskGroups.Where(g => g.Type != DiffTypes.None).SelectMany(group => Whole($"group {group.Name}", group.Type) ??

@@ -67,7 +67,7 @@ public sealed record Launches(string How, bool IsPeriodic, IReadOnlyList<JobRow>
         var how = !job.Job.IsScheduled() ? "Each dispatch creates a job."
             : Contracts.Periodic.PeriodicSchedule.Of(job.Job.Periodic!)?.Next(job.LaunchedUntil) is { } next ? $"Its schedule launches the next job at {next.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, in {Format.Duration(next - now)}."
             : "Its schedule has ended or is disabled.";
-        var children = state.JobsOfNamespace(job.Id.Namespace, job.Id.Id + "/").Where(j => j.Job.ParentId == job.Id.Id).OrderByDescending(j => j.Job.SubmitTime).Take(Shown);
+        var children = state.ChildrenOf(job.Id).Take(Shown);
         return new Launches(how, job.Job.IsScheduled(), [.. children.Select(c => JobRow.Of(state, c))]);
     }
 }

@@ -32,7 +32,7 @@ public sealed record LogSource(string Text, string Kind, string Of, string Task)
     {
         var allocations = Kind switch
         {
-            "job" => state.AllocationsOfJob(JobOf(Of)).Where(a => a.NextAllocation is null && !a.ServerTerminal),
+            "job" => state.AllocationsOfJob(LatestRun(state, JobOf(Of))).Where(a => a.NextAllocation is null && !a.ServerTerminal),
             "node" => state.Nodes.WithPrefix(Of).Take(1).SelectMany(n => state.AllocationsOfNode(n.Id)).Where(a => !a.Terminal),
             _ => state.Allocations.WithPrefix(Of).Take(1),
         };
@@ -41,6 +41,9 @@ public sealed record LogSource(string Text, string Kind, string Of, string Task)
 
     /// <summary>Parses <c>web</c> or <c>web@prod</c>.</summary>
     internal static JobId JobOf(string text) => text.LastIndexOf('@') is var at and > 0 ? new JobId(text[(at + 1)..], text[..at]) : new JobId(JobId.DefaultNamespace, text);
+
+    // A periodic or parameterized job runs nothing itself.
+    internal static JobId LatestRun(RegionState state, JobId job) => state.ChildrenOf(job).FirstOrDefault() is { } child ? LatestRun(state, child.Id) : job;
 
     private static string NameOf(Allocation allocation, string task) => allocation.TaskStates.Count == 1 ? allocation.Name : $"{allocation.Name} {task}";
 }

@@ -19,7 +19,7 @@ public sealed record NodesModel(NodesQuery Query, IReadOnlyList<NodeRow> Rows, i
         var found = state.Nodes.ToArray().Where(n => Matches(n, query)).OrderBy(n => n.Name, NaturalOrder.Instance).ThenBy(n => n.Id).ToList();
         return new NodesModel(
             query,
-            query.IsMap(state.Nodes.Count) ? [] : [.. found.Skip(query.Page * PageSize).Take(PageSize).Select(n => NodeRow.Of(state, n))],
+            query.IsMapOnly(state.Nodes.Count) ? [] : [.. found.Skip(query.Page * PageSize).Take(PageSize).Select(n => NodeRow.Of(state, n))],
             found.Count,
             state.Nodes.Count,
             (query.Page + 1) * PageSize < found.Count ? Links.With("clients", query.Parameters, "page", $"{query.Page + 1}") : null,
@@ -58,4 +58,7 @@ public sealed record NodesQuery(string Text = "", string Status = "", string Vie
     public IReadOnlyList<KeyValuePair<string, string>> Parameters => [new("q", Text), new("status", Status), new("view", View), new("by", By), new("color", Color), new("job", Job)];
 
     public bool IsMap(int nodes) => View == "map" || (View.Length == 0 && nodes >= MapFrom);
+
+    /// <summary>A map of a few squares says too little, so their rows stand below it.</summary>
+    public bool IsMapOnly(int nodes) => IsMap(nodes) && nodes >= MapFrom;
 }

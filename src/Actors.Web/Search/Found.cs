@@ -58,7 +58,9 @@ public sealed record Found(string Name, string Kind, string Link, string Command
             new Found($"Restart {id.Id}", "restart", Links.Job(id, "restart"), $"pbm job restart {id.Id}"),
             new Found($"Stop {id.Id}", "stop", Links.Job(id, "stop"), $"pbm job stop {id.Id}"),
             new Found($"Versions of {id.Id}", "versions", Links.Job(id, "versions"), $"pbm job history {id.Id}"),
-        }.Where(f => verb.Length == 0 || f.Kind.StartsWith(verb, StringComparison.OrdinalIgnoreCase));
+        }.Where(f => verb.Length == 0 || f.Kind.StartsWith(verb, StringComparison.OrdinalIgnoreCase)).Select(f => id.Namespace == JobId.DefaultNamespace
+            ? f
+            : f with { Name = $"{f.Name} in {id.Namespace}", Command = f.Command.Length == 0 ? "" : $"NOMAD_NAMESPACE={id.Namespace} {f.Command}" });
 
         // Actions are listed only if few jobs match.
         return verb.Length == 0 && found.Count > 2 ? found.SelectMany(id => ActionButtons(id).Take(1)) : found.SelectMany(ActionButtons);
