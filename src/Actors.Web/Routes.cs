@@ -12,6 +12,7 @@ using Actors.Web.Deployments;
 using Actors.Web.Editor;
 using Actors.Web.Events;
 using Actors.Web.Files;
+using Actors.Web.Following;
 using Actors.Web.Frame;
 using Actors.Web.Jobs;
 using Actors.Web.Logs;
@@ -58,6 +59,7 @@ internal static class Routes
         ["exec", _, _, var task] => Terminal(visit.Allocation(visit.Query("alloc")), task),
         ["logs"] => Logs(visit, [.. visit.Api.Http.Request.Query["of"].OfType<string>().Select(LogSource.Read).OfType<LogSource>()]),
         ["deployments"] => Page.Of<DeploymentsPage>("Deployments", Sections.Deployments, DeploymentsModel.Of(visit.State, visit.May, visit.Now), WatchTarget.Deployments),
+        ["git"] => Page.Of<GitPage>("Git", Sections.Git, GitModel.Of(visit.Records, visit.State, visit.May), WatchTarget.Jobs) with { Every = SecondsBetweenMeasures },
         ["deployments", var deployment, .. var rest] => Deployment(visit, visit.Deployment(deployment), rest),
 
         // Nomad has a page for evaluations. What they led to is among the events.

@@ -3,12 +3,15 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Nodes;
+using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Access;
+using Actors.Web.Following;
 using Actors.Web.Overview;
 using Actors.Web.Parts;
 using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Web;
 
@@ -54,7 +57,9 @@ internal sealed class Visit
     public string Base { get; }
 
     /// <summary>The problems that the menu counts.</summary>
-    public IReadOnlyList<Need> Needs => field ??= Overview.Needs.VisibleTo(May, Found.Needs);
+    public IReadOnlyList<Need> Needs => field ??= [.. Overview.Needs.VisibleTo(May, Found.Needs), .. GitModel.NeedsOf(Records, State, May)];
+
+    public RegionRecords Records => Api.Http.RequestServices.GetRequiredService<RegionRecords>();
 
     /// <summary>The menu shows the problems of an earlier state.</summary>
     public bool IsMenuOutdated => !ReferenceEquals(Found.State, State);

@@ -197,6 +197,16 @@ internal static class RouteNeeds
         ("PUT /v1/var/{**id}", Need.Variable(Write)),
         ("DELETE /v1/var/{**id}", Need.Variable(Destroy)),
 
+        // A followed folder is shown to those who may read all its namespaces. A push event is checked by its signature.
+        ("GET /v1/follows", Need.Filtered),
+        ("GET /v1/follow/{id}", Need.InAnyNamespace(ReadJob)),
+        ("PUT /v1/follow/{id}", Need.Management),
+        ("DELETE /v1/follow/{id}", Need.Management),
+        ("PUT /v1/follow/{id}/sync", Need.InAnyNamespace(SubmitJob)),
+        ("PUT /v1/follow/{id}/webhook", Need.Nothing),
+        ("* /v1/alerts", Need.Management),
+        ("PUT /v1/alerts/test", Need.Management),
+
         ("GET /v1/operator/scheduler/configuration", Need.OperatorRead),
         ("PUT /v1/operator/scheduler/configuration", Need.OperatorWrite),
         ("GET /v1/operator/autopilot/configuration", Need.OperatorRead),

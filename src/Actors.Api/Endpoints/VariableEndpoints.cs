@@ -32,19 +32,23 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private static VariableState StateOf(ApiRequest request) => request.Region.State.Operator.Variables;
 
+    private static (string Namespace, string Path) NameOf(ApiRequest request) => ReservedVariables.Contains(request.Id)
+        ? throw ApiException.BadRequest($"paths below \"{ReservedVariables.Prefix}\" belong to the servers. Use pbm follow or pbm alert")
+        : (request.SingleNamespace, request.Id);
+
     private static async Task ListAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadOperatorsAsync(s => s.Variables.ModifyIndex);
         var query = request.Query;
         var found = state.Variables.Variables.Values
-            .Where(v => (query.AllNamespaces || v.Namespace == query.Namespace) && v.Path.StartsWith(query.Prefix, StringComparison.Ordinal) && May(request, v.Namespace, v.Path, Capabilities.List));
+            .Where(v => (query.AllNamespaces || v.Namespace == query.Namespace) && v.Path.StartsWith(query.Prefix, StringComparison.Ordinal) && !ReservedVariables.Contains(v.Path) && May(request, v.Namespace, v.Path, Capabilities.List));
         var wanted = Filtering.ItemFilter.Wanted(found, query.Filter, v => ToModel(request, v));
         await request.WriteListAsync(index, wanted, ListOrders.Variables, v => ToModel(request, v));
     }
 
     private async Task ReadAsync(ApiRequest request)
     {
-        var (home, path) = (request.SingleNamespace, request.Id);
+        var (home, path) = NameOf(request);
         if (path.Length == 0) throw ApiException.BadRequest("missing variable path");
         var (state, _) = await request.ReadOperatorsAsync(s => s.Variables.Find(home, path)?.ModifyIndex ?? s.Variables.ModifyIndex);
         await request.WriteJsonAsync(WithItems(request, state.Variables.Find(home, path) ?? throw ApiException.NotFound("variable not found")));
@@ -52,7 +56,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private async Task WriteAsync(ApiRequest request)
     {
-        var (home, path) = (request.SingleNamespace, request.Id);
+        var (home, path) = NameOf(request);
         if (path.Length == 0) throw ApiException.BadRequest("missing variable path");
         if (VariableDecisions.ProblemOf(path) is { } problem) throw ApiException.BadRequest(problem);
         var body = await request.ReadJsonAsync<VariableModel>(MaxBodyBytes, "a variable");
@@ -107,7 +111,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private async Task DeleteAsync(ApiRequest request)
     {
-        var (home, path) = (request.SingleNamespace, request.Id);
+        var (home, path) = NameOf(request);
         try
         {
             request.SetIndex(((CommandAccepted)await request.SendAnyAsync(new DeleteVariable(request.NewCommand(), home, path, "", ExpectedIndex(request)))).Index);

@@ -45,6 +45,8 @@ public static class ActorsApiExtensions
         services.AddSingleton<RegionMetrics>();
         services.TryAddSingleton(new KeyringOptions());
         services.TryAddSingleton<Keyring>();
+        services.TryAddSingleton<RegionRecords>();
+        services.AddHostedService<Alerts.AlertService>();
         services.AddSingleton<RequestAccess>().AddSingleton<TrustedKeys>().AddSingleton<ForeignTokens>().AddSingleton<OidcSignIn>().AddSingleton<SignInEndpoints>();
         services.AddSingleton<RegistryEndpoints>();
         services.AddSingleton(new ServerForwarder(options, PeerRoles.Server));
@@ -92,6 +94,8 @@ public static class ActorsApiExtensions
         endpoints.ServiceProvider.GetRequiredService<SignInEndpoints>().Map(routes);
         VariableEndpoints.Map(routes, endpoints.ServiceProvider.GetRequiredService<Keyring>());
         IdentityEndpoints.Map(routes, endpoints.ServiceProvider.GetRequiredService<KeyringOptions>());
+        new Following.FollowEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
+        new Alerts.AlertEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         AbsentFeatures.Map(routes);
         SearchEndpoints.Map(routes);
         ClientEndpoints.Map(routes);

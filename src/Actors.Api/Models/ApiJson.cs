@@ -7,6 +7,10 @@ namespace Actors.Api.Models;
 
 /// <summary>The JSON of the HTTP API, made at compile time. Names are read without regard to case, and unknown ones skipped, as Nomad does.</summary>
 [JsonSerializable(typeof(JobModel))]
+[JsonSerializable(typeof(Following.FollowRequest))]
+[JsonSerializable(typeof(List<Following.FollowModel>))]
+[JsonSerializable(typeof(Alerts.AlertsRequest))]
+[JsonSerializable(typeof(Alerts.AlertsModel))]
 [JsonSerializable(typeof(ParsedJobModel))]
 [JsonSerializable(typeof(List<JobListStub>))]
 [JsonSerializable(typeof(List<JobStatusesModel>))]

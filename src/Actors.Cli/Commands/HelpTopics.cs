@@ -6,9 +6,9 @@ internal static class HelpTopics
     private static readonly (string Title, string[] Names)[] Topics =
     [
         ("Common commands", ["quickstart", "up", "run", "plan", "status", "logs", "why", "exec", "stop", "ui"]),
-        ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling"]),
+        ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
         ("Services and storage", ["service", "ingress", "var", "volume", "image"]),
-        ("Cluster", ["agent", "node", "server", "agent-info", "monitor", "operator", "system", "config", "proxy"]),
+        ("Cluster", ["agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
         ("Access", ["login", "acl", "namespace", "quota", "tls"]),
         ("Other commands", ["mcp", "bench", "version", "completion"]),
     ];
@@ -20,6 +20,8 @@ internal static class HelpTopics
         ["deployment"] = "Monitor, promote and fail deployments",
         ["eval"] = "Show evaluations",
         ["scaling"] = "Show scaling policies",
+        ["follow"] = "Run the job files of a git repository",
+        ["alert"] = "Send alerts to Slack, Teams or any webhook",
         ["service"] = "Show services and their instances",
         ["ingress"] = "Show public addresses and stable ports",
         ["var"] = "Manage variables and secrets",

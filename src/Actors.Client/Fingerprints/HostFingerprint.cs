@@ -26,6 +26,7 @@ internal static class HostFingerprint
         var (mhz, cores) = Cpu(attributes, options);
         var memory = Memory(attributes, options);
         Kernel(attributes);
+        CertificateFingerprint.Take(attributes, options);
         OperatingSystemRelease(attributes);
         var disk = Storage(attributes, options.DataDir);
         IReadOnlyList<NodeNetwork> networks = [.. Networks(attributes, options), .. await own.TakeAsync(attributes, cancellationToken).ConfigureAwait(false)];

@@ -51,6 +51,8 @@ public static class ServerHosting
             .AddSingleton<IServerOperations, ServerOperations>()
             .AddSingleton<IClusterCommands, ClusterCommands>()
             .AddSingleton<IReplicatedLog, ReplicatedLog>()
+            .AddSingleton<RegionRecords>()
+            .AddHostedService<Following.FollowService>()
             .AddSingleton(options.Backups)
             .AddSingleton<BackupSchedule>()
             .AddSingleton<IBackupSchedule>(provider => provider.GetRequiredService<BackupSchedule>())

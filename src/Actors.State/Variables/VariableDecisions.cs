@@ -36,7 +36,7 @@ public static partial class VariableDecisions
     {
         if (!Path().IsMatch(path)) return $"invalid path \"{path}\": expected 1 to 128 letters, digits, -, _, ~ and /";
         var parts = path.Split('/');
-        return parts[0] != "nomad" || parts is ["nomad", "jobs", ..] or ["nomad", "job-templates", _] or ["nomad", "ingress", ..] ? null
+        return parts[0] != "nomad" || ReservedVariables.Contains(path) || parts is ["nomad", "jobs", ..] or ["nomad", "job-templates", _] or ["nomad", "ingress", ..] ? null
             : $"below \"nomad\", only \"nomad/jobs\", \"nomad/job-templates/<name>\" and \"nomad/ingress\" are valid, found \"{path}\"";
     }
 

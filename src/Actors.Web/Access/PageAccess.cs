@@ -68,7 +68,7 @@ public sealed class PageAccess(RegionState state, Rights rights)
 
         // These pages leave out what the visitor may not see. Each tab is told only that something has changed; it reloads its page then.
         [] or ["live"] or ["settings"] or ["search"] or ["events"] or ["evaluations"] or ["variables"] => SeesNodes ? [] : [Requirement.InNamespace(Rights.AllNamespaces)],
-        ["deployments"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.ReadJob)],
+        ["deployments"] or ["git"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.ReadJob)],
         ["storage", "volumes"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.HostVolumeRead)],
         ["variables", "var", .. var variable] => [OfVariable(variable)],
         ["jobs"] or ["services"] => [Requirement.InNamespace(Rights.AllNamespaces, Capabilities.ReadJob)],

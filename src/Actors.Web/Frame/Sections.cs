@@ -7,6 +7,7 @@ public static class Sections
     public const string Jobs = "jobs";
     public const string Nodes = "clients";
     public const string Deployments = "deployments";
+    public const string Git = "git";
     public const string Logs = "logs";
     public const string Events = "events";
     public const string Services = "services";

@@ -18,6 +18,7 @@ public sealed record Need(NeedKind Kind, string State, Tone Tone, string Subject
     {
         NeedKind.NoLeader => Frame.Sections.Servers,
         NeedKind.Promotion => Frame.Sections.Deployments,
+        NeedKind.NotApplied => Frame.Sections.Git,
         NeedKind.NodeDown => Frame.Sections.Nodes,
         _ => Frame.Sections.Jobs,
     };
@@ -43,6 +44,9 @@ public enum NeedKind
 
     /// <summary>Some allocations of a job fail or restart repeatedly.</summary>
     Unstable,
+
+    /// <summary>The newest commit of a followed folder is not applied.</summary>
+    NotApplied,
 }
 
 /// <summary>A button that opens a page or submits a change.</summary>

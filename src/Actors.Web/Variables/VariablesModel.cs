@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Variables;
 using Actors.State;
+using Actors.State.Variables;
 using Actors.Web.Access;
 using Actors.Web.Parts;
 
@@ -17,7 +18,7 @@ public sealed record VariablesModel(string Text, IReadOnlyList<VariableRow> Rows
     public static VariablesModel Of(RegionState state, PageAccess may, string text, string after, DateTimeOffset now)
     {
         var rows = state.Operator.Variables.Variables.Values
-            .Where(variable => variable.Path.Contains(text, StringComparison.OrdinalIgnoreCase) && may.SeesVariable(variable.Namespace, variable.Path))
+            .Where(variable => variable.Path.Contains(text, StringComparison.OrdinalIgnoreCase) && !ReservedVariables.Contains(variable.Path) && may.SeesVariable(variable.Namespace, variable.Path))
             .Select(variable => VariableRow.Of(state, may, variable))
             .OrderBy(row => row.Key, StringComparer.Ordinal)
             .Where(row => string.CompareOrdinal(row.Key, after) > 0)

@@ -19,7 +19,7 @@ public sealed class AccessibilityTests(BrowserFixture browser) : IClassFixture<B
     {
         await using var host = await WebHost.StartAsync();
 
-        await CheckAsync(host, "empty", ["", "jobs", "jobs/run", "clients", "logs", "deployments", "events", "storage/volumes", "search", "nowhere"]);
+        await CheckAsync(host, "empty", ["", "jobs", "jobs/run", "clients", "logs", "deployments", "git", "events", "storage/volumes", "search", "nowhere"]);
     }
 
     [Fact]
@@ -29,6 +29,7 @@ public sealed class AccessibilityTests(BrowserFixture browser) : IClassFixture<B
         var filled = Regions.Fill(host.Region);
         var failed = host.Region.State.AllocationsOfJob(new("default", "mailer")).Single().Id;
         var deployment = Regions.AddCanary(host.Region, "search");
+        await Regions.FollowAsync(host.Records, host.Region);
         host.Region.Client = (_, method, _) => FakeCall.Answering(method switch
         {
             "fs.ls" => """[{"Name":"server","IsDir":true,"Size":4096,"ModTime":"2026-03-01T12:00:00Z"},{"Name":"out.txt","IsDir":false,"Size":5120,"ModTime":"2026-03-01T12:00:00Z"}]""",
@@ -40,7 +41,7 @@ public sealed class AccessibilityTests(BrowserFixture browser) : IClassFixture<B
         [
             "", "jobs", "jobs/web", "jobs/checkout", "jobs/mailer", "jobs/search", "jobs/checkout/why", "jobs/web/allocations", "jobs/web/versions", "jobs/web/timeline", "jobs/web/definition", "jobs/web/edit", "jobs/web/stop",
             "clients", "clients?view=map", $"clients/{filled.Node}", $"clients/{filled.Node}/drain", $"allocations/{filled.First}", $"allocations/{failed}", $"allocations/{filled.First}/fs", $"exec/web/app/server?alloc={filled.First}",
-            "logs", "logs?of=job:web", "deployments", $"deployments/{deployment}", "events", "storage/volumes", "servers", "settings", "search", "sign-in",
+            "logs", "logs?of=job:web", "deployments", $"deployments/{deployment}", "git", "events", "storage/volumes", "servers", "settings", "search", "sign-in",
         ]);
     }
 

@@ -5,6 +5,8 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Server.Following;
+using Actors.Server.Variables;
 
 namespace Actors.Web.Tests.Hosting;
 
@@ -123,5 +125,24 @@ internal static class Regions
         };
         region.Append(new AllocationsReported(Samples.NodeId(1), [new AllocationReport(allocation, AllocationClientStatus.Failed, "Failed tasks", new Dictionary<string, TaskState> { ["server"] = ended }, null, FixedTime.Now)], [], FixedTime.Now));
         return allocation;
+    }
+
+    /// <summary>Stores a followed folder whose second job has failed.</summary>
+    public static async Task<Followed> FollowAsync(RegionRecords records, InMemoryRegion region)
+    {
+        var source = new FollowSource { Name = "prod", Id = "1", Url = "https://git.example.com/team/jobs.git", Folder = "prod", OtherNamespaces = ["team"], Password = "Sesame" };
+        var status = new FollowStatus(source.Id)
+        {
+            Commit = new GitCommit("3f2a91c07be45d11", "Update the shop", "Author"),
+            Jobs =
+            [
+                new FollowedJob(new JobId("default", "db"), "prod/db.nomad.hcl", JobPhase.Applied) { Commit = "9b07c1e" },
+                new FollowedJob(new JobId("default", "web"), "prod/web.nomad.hcl", JobPhase.Failed) { Commit = "3f2a91c", Reason = "Failed due to unhealthy allocations (Exit code 1: <no> database)." },
+                new FollowedJob(new JobId("team", "worker"), "prod/worker.nomad.hcl", JobPhase.Pending),
+            ],
+        };
+        await records.ChangeAsync(Followed.SourceKey(source.Name), _ => source, default);
+        await records.ChangeAsync(Followed.StatusKey(source.Name), _ => status, default);
+        return Followed.Find(records, region.State, source.Name)!;
     }
 }

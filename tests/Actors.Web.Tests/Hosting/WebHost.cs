@@ -47,6 +47,8 @@ internal sealed class WebHost : IAsyncDisposable
     public IEnumerable<RouteEndpoint> Routes => ((IEndpointRouteBuilder)_app).DataSources.SelectMany(source => source.Endpoints).OfType<RouteEndpoint>();
 
     /// <param name="prefix">A path that a proxy before the agent takes away.</param>
+    public RegionRecords Records => _app.Services.GetRequiredService<RegionRecords>();
+
     /// <param name="port">0: any that is free.</param>
     public static async Task<WebHost> StartAsync(string prefix = "", int port = 0, AccessOptions? access = null)
     {
