@@ -1,0 +1,87 @@
+using System.Text.Json.Serialization;
+using Actors.Api.Http;
+using Actors.Contracts.Jobs;
+using Actors.Server.Variables;
+using Actors.State;
+
+namespace Actors.Api.Alerts;
+
+/// <summary>Settings of alerts. What is null stays as it is.</summary>
+internal sealed record AlertsRequest([property: JsonPropertyName("URL")] string? Url, string? Format, string? Interval, string? CertificateWarning);
+
+/// <param name="Host">Of the URL, whose other parts are secret.</param>
+/// <param name="Waiting">The number of alerts that the receiver has not accepted yet.</param>
+/// <param name="Problem">Why the last attempt failed, or "".</param>
+internal sealed record AlertsModel(string Host, string Format, string Interval, string CertificateWarning, int Waiting, DateTimeOffset? LastDelivery, string Problem);
+
+/// <summary><c>/v1/alerts</c>: the webhook to which the region reports failures.</summary>
+internal sealed class AlertEndpoints(RegionRecords records)
+{
+    private const int MaxBodyBytes = 16 * 1024;
+
+    public void Map(ApiRoutes routes)
+    {
+        routes.Group = "Alerts";
+        routes.Get("/v1/alerts", "Returns the settings of alerts, and whether they arrive", async request => await AnswerAsync(request, await request.ReadOnceAsync())).Answers<AlertsModel>();
+        routes.Put("/v1/alerts", "Sets the webhook for alerts", WriteAsync).Takes<AlertsRequest>().Answers<AlertsModel>();
+        routes.Delete("/v1/alerts", "Switches alerts off", DeleteAsync);
+        routes.Put("/v1/alerts/test", "Sends a test alert from the server that answers", TestAsync).Answers<AlertsModel>();
+    }
+
+    private AlertSettings SettingsOf(RegionState state) => records.Find(state, AlertSettings.Key) ?? throw ApiException.NotFound("alerts are not set up. To set them up: pbm alert set -url-file <file>");
+
+    private Task AnswerAsync(ApiRequest request, RegionState state)
+    {
+        var settings = SettingsOf(state);
+        var ledger = AlertLedger.Of(settings, records.Find(state, AlertLedger.Key));
+        var waiting = ledger.Waiting.Concat(ledger.Sending?.Groups ?? []).Sum(group => group.Count);
+        return request.WriteJsonAsync(
+            new AlertsModel(new Uri(settings.Url).Authority, settings.Format, GoDuration.Format(settings.Interval), GoDuration.Format(settings.CertificateWarning), waiting, ledger.DeliveredAt, ledger.Problem),
+            state.Operator.Variables.ModifyIndex);
+    }
+
+    private async Task WriteAsync(ApiRequest request)
+    {
+        var body = await request.ReadJsonAsync<AlertsRequest>(MaxBodyBytes, "the settings of alerts");
+        await records.ChangeAsync(AlertSettings.Key, known => Changed(known ?? new AlertSettings(Guid.NewGuid().ToString("D"), request.Region.State.Index), body), request.Aborted);
+        await AnswerAsync(request, request.Region.State);
+    }
+
+    private static AlertSettings Changed(AlertSettings known, AlertsRequest body)
+    {
+        var text = body.Url?.Trim() ?? known.Url;
+        if (text.Any(char.IsWhiteSpace) || !Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https") || url.UserInfo.Length > 0)
+            throw ApiException.BadRequest("invalid URL: expected one line that starts with https:// or http://, without a user name. Pass it with -url-file");
+        if (body.Format is { } format && !AlertPayloads.Formats.Contains(format))
+            throw ApiException.BadRequest($"invalid format \"{format}\": expected {string.Join(", ", AlertPayloads.Formats)}");
+        return known with
+        {
+            Url = text,
+            Format = body.Format ?? (text == known.Url ? known.Format : AlertPayloads.FormatOf(url)),
+            Interval = Duration("interval", body.Interval, TimeSpan.FromDays(1)) ?? known.Interval,
+            CertificateWarning = Duration("certificate warning", body.CertificateWarning, TimeSpan.FromDays(365)) ?? known.CertificateWarning,
+        };
+    }
+
+    private static TimeSpan? Duration(string name, string? text, TimeSpan most) => text is null ? null
+        : GoDuration.TryParse(text, out var duration) && duration >= LeaderService.Tick && duration <= most ? duration
+        : throw ApiException.BadRequest($"invalid {name} \"{text}\": expected a duration from 1s to {most.TotalHours:0}h");
+
+    private async Task DeleteAsync(ApiRequest request)
+    {
+        await records.DeleteAsync(AlertSettings.Key, request.Aborted);
+        await records.DeleteAsync(AlertLedger.Key, request.Aborted);
+        request.SetIndex(request.Region.State.Index);
+    }
+
+    private async Task TestAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        var server = request.Region.ServerName;
+        var alert = new Alert(AlertKind.Test, server, "", "Test alert", $"Server {server} sent it for pbm alert test. Nothing is wrong.") { Time = request.Time.GetUtcNow() };
+        var message = new AlertMessage(Guid.NewGuid().ToString("D"), [new AlertGroup(alert.Kind, 1, [alert])]);
+        if (await AlertPayloads.SendAsync(SettingsOf(state), request.Region.Name, message, request.Aborted) is { } problem)
+            throw new ApiException(424, $"The test alert was not delivered: {problem}. Check the URL and the format with pbm alert set");
+        await AnswerAsync(request, state);
+    }
+}

@@ -1,0 +1,89 @@
+using System.Text.Json.Serialization;
+using Actors.Server.Variables;
+
+namespace Actors.Api.Alerts;
+
+/// <summary>Where alerts are sent. The URL is a secret.</summary>
+/// <param name="Id">Distinguishes these settings from removed ones.</param>
+/// <param name="SinceIndex">Failures up to this index happened before alerts were switched on.</param>
+internal sealed record AlertSettings(string Id, ulong SinceIndex)
+{
+    public static RecordKey<AlertSettings> Key { get; } = new("alerts", AlertJson.Default.AlertSettings);
+
+    public string Url { get; init; } = "";
+
+    /// <summary>One of <see cref="AlertPayloads.Formats"/>.</summary>
+    public string Format { get; init; } = "";
+
+    /// <summary>The least time between two messages.</summary>
+    public TimeSpan Interval { get; init; } = TimeSpan.FromMinutes(1);
+
+    /// <summary>How long before its end an agent's certificate is reported.</summary>
+    public TimeSpan CertificateWarning { get; init; } = TimeSpan.FromDays(7);
+
+    // The generated text would contain the URL.
+    public override string ToString() => Id;
+}
+
+/// <summary>A kind of alert.</summary>
+/// <param name="Name">As generic receivers get it.</param>
+/// <param name="Several">The title of several such alerts, after their number.</param>
+internal sealed record AlertKind(string Name, string Several)
+{
+    public static AlertKind ServerLost { get; } = new("server-lost", "servers are lost");
+
+    public static AlertKind NodeLost { get; } = new("node-lost", "nodes are lost");
+
+    public static AlertKind DeploymentFailed { get; } = new("deployment-failed", "deployments failed");
+
+    public static AlertKind PeriodicFailed { get; } = new("periodic-job-failed", "runs of periodic jobs failed");
+
+    public static AlertKind FollowFailed { get; } = new("follow-failed", "followed folders are not applied");
+
+    public static AlertKind Certificate { get; } = new("certificate-expires", "certificates expire");
+
+    public static AlertKind Test { get; } = new("test", "tests");
+}
+
+/// <param name="Subject">The name of the job, node, server or certificate.</param>
+/// <param name="Namespace">"" for what belongs to none.</param>
+/// <param name="Reason">One or more lines.</param>
+internal sealed record Alert(AlertKind Kind, string Subject, string Namespace, string Title, string Reason)
+{
+    public DateTimeOffset Time { get; init; }
+}
+
+/// <summary>Alerts of one kind that are sent together.</summary>
+/// <param name="Count">How many there are.</param>
+/// <param name="Listed">The first of them.</param>
+internal sealed record AlertGroup(AlertKind Kind, int Count, IReadOnlyList<Alert> Listed);
+
+/// <param name="Id">The same in each attempt to send it.</param>
+internal sealed record AlertMessage(string Id, IReadOnlyList<AlertGroup> Groups);
+
+/// <summary>What was reported, and what is still to be sent. The leader stores it before it sends, and the next leader continues from it.</summary>
+internal sealed record AlertLedger(string SettingsId)
+{
+    public static RecordKey<AlertLedger> Key { get; } = new("alert-ledger", AlertJson.Default.AlertLedger);
+
+    /// <summary>The hashed keys of reported findings, each with the Unix time until which it is kept although it is no longer found.</summary>
+    public IReadOnlyDictionary<string, long> Reported { get; init; } = new Dictionary<string, long>();
+
+    public IReadOnlyList<AlertGroup> Waiting { get; init; } = [];
+
+    /// <summary>The message that the receiver has not accepted yet.</summary>
+    public AlertMessage? Sending { get; init; }
+
+    public DateTimeOffset? AttemptedAt { get; init; }
+
+    public DateTimeOffset? DeliveredAt { get; init; }
+
+    /// <summary>Why the last attempt failed, or "".</summary>
+    public string Problem { get; init; } = "";
+
+    public static AlertLedger Of(AlertSettings settings, AlertLedger? stored) => stored?.SettingsId == settings.Id ? stored : new AlertLedger(settings.Id);
+}
+
+[JsonSerializable(typeof(AlertSettings))]
+[JsonSerializable(typeof(AlertLedger))]
+internal sealed partial class AlertJson : JsonSerializerContext;

@@ -1,0 +1,67 @@
+using Actors.Api.Hosting;
+using Actors.Server;
+using Actors.Server.Following;
+using Actors.Server.Variables;
+using Actors.State;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Api.Alerts;
+
+/// <summary>Sends the alerts of a region from its leader.</summary>
+internal sealed class AlertService(ApiOptions options, IRegion region, RegionRecords records, Keyring keyring, TimeProvider time, ILogger<AlertService> log)
+    : LeaderService(AlertSettings.Key.Name, "send alerts", region, time, log)
+{
+    /// <summary>Certificates and servers change without an event in the log.</summary>
+    private static readonly TimeSpan SearchAtLeastEvery = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan ReadCertificatesEvery = TimeSpan.FromMinutes(1);
+
+    private readonly IRegion _region = region;
+    private readonly TimeProvider _time = time;
+    private Dictionary<string, long> _firstSeen = [];
+    private (ulong Index, long At)? _searched;
+    private (IReadOnlyList<WatchedCertificate> All, long At)? _certificates;
+    private string? _delivered;
+
+    protected override async Task WorkAsync(CancellationToken cancellationToken)
+    {
+        var state = _region.State;
+        if (records.Find(state, AlertSettings.Key) is not { } settings) return;
+        var stored = AlertLedger.Of(settings, records.Find(state, AlertLedger.Key));
+        var now = _time.GetUtcNow();
+        var searches = _searched is not { } last || last.Index != state.Index || _time.GetElapsedTime(last.At) >= SearchAtLeastEvery;
+        var ledger = searches ? Search(state, settings, stored, now) : stored;
+        var attempt = AlertQueue.Attempt(ledger, settings, now, () => Guid.NewGuid().ToString("D"));
+
+        // Stored first: of two servers that both believe that they lead, only one sends.
+        if (!ReferenceEquals(attempt ?? ledger, stored) && !await records.TryWriteAsync(state, AlertLedger.Key, attempt ?? ledger, cancellationToken)) return;
+        if (searches) _searched = (state.Index, _time.GetTimestamp());
+        if (attempt?.Sending is not { } message) return;
+
+        // The region may have failed to store that this message was delivered.
+        var problem = message.Id == _delivered ? null : await AlertPayloads.SendAsync(settings, _region.Name, message, cancellationToken);
+        if (problem is null) _delivered = message.Id;
+        else if (problem != attempt.Problem) log.LogWarning("Cannot send alerts: {Problem}. Retrying every {Interval}", problem, settings.Interval);
+        await records.ChangeAsync(AlertLedger.Key, known => AlertQueue.Attempted(known ?? attempt, message.Id, problem, _time.GetUtcNow()), cancellationToken);
+    }
+
+    protected override Task ResignAsync()
+    {
+        (_firstSeen, _searched, _certificates) = ([], null, null);
+        return Task.CompletedTask;
+    }
+
+    private AlertLedger Search(RegionState state, AlertSettings settings, AlertLedger ledger, DateTimeOffset now)
+    {
+        if (_certificates is not { } read || _time.GetElapsedTime(read.At) >= (settings.Interval < ReadCertificatesEvery ? settings.Interval : ReadCertificatesEvery))
+        {
+            var authorities = options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [];
+            _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(state.Operator.Variables, keyring, settings.CertificateWarning)], _time.GetTimestamp());
+        }
+
+        var facts = new AlertFacts(state, now) { Servers = _region.Members, Certificates = read.All, Followed = Followed.All(records, state) };
+        var findings = AlertRules.Find(facts, settings).ToList();
+        _firstSeen = findings.Select(finding => finding.Key).Distinct().ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, _time.GetTimestamp()));
+        return AlertQueue.Record(ledger, findings, AlertRules.Ended(facts), finding => _time.GetElapsedTime(_firstSeen[finding.Key]), now);
+    }
+}

@@ -1,0 +1,88 @@
+using System.Text.Json;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Access;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Commands.Alerts;
+
+/// <summary><c>pbm alert set|status|test|remove</c>.</summary>
+internal static class AlertCommands
+{
+    private const string Path = "/v1/alerts";
+
+    public static Command MakeSet() => new(
+        "alert set",
+        "",
+        "Send alerts to a webhook: failed deployments and periodic jobs, lost nodes and servers, expiring certificates, and followed folders that are not applied. Settings that are not given stay.\n\n  pbm alert set -url-file webhook.txt",
+        [
+            Flag.Text("url-file", "path", "File with the webhook's URL, which is a secret; - for standard input."),
+            Flag.Text("format", "slack|teams|generic", "Form of the JSON. Default: by the URL's host."),
+            Flag.Duration("interval", "Least time between two messages. Alerts within it are sent together. Default: 60s."),
+            Flag.Duration("certificate-warning", "How long before their end certificates are reported. Default: 168h."),
+        ],
+        0,
+        0,
+        SetAsync);
+
+    public static Command MakeStatus() => new("alert status", "", "Show where alerts are sent, and whether they arrive.", [Output.Json, Output.Template], 0, 0, StatusAsync);
+
+    public static Command MakeTest() => new("alert test", "", "Send a test alert, and show whether the receiver accepts it.", [], 0, 0, TestAsync);
+
+    public static Command MakeRemove() => new("alert remove", "", "Switch alerts off. Those that were not delivered yet are deleted.", [], 0, 0, RemoveAsync);
+
+    private static async Task<int> SetAsync(Invocation invocation)
+    {
+        var flags = invocation.Flags;
+        var url = flags.Text("url-file") is { } file ? await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false) : null;
+        using var api = new ApiClient(invocation);
+        var alerts = (await api.PutAsync(Path, Write, invocation.Cancellation).ConfigureAwait(false)).Body;
+        return await SayAsync(invocation, $"Alerts are sent to {alerts.Text("Host")} in format {alerts.Text("Format")}. To try it: pbm alert test").ConfigureAwait(false);
+
+        void Write(Utf8JsonWriter writer)
+        {
+            writer.WriteStartObject();
+            Output.TextMember(writer, "URL", url);
+            Output.TextMember(writer, "Format", flags.Text("format"));
+            Output.TextMember(writer, "Interval", flags.Text("interval"));
+            Output.TextMember(writer, "CertificateWarning", flags.Text("certificate-warning"));
+            writer.WriteEndObject();
+        }
+    }
+
+    private static async Task<int> StatusAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var alerts = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).Body;
+        return Output.TryRaw(invocation, alerts) ? 0 : await SayAsync(invocation, Columns.Pairs(
+        [
+            ("Receiver", alerts.Text("Host")),
+            ("Format", alerts.Text("Format")),
+            ("Interval", alerts.Text("Interval")),
+            ("Certificate Warning", alerts.Text("CertificateWarning")),
+            ("Last Delivery", Times.Show(alerts.Time("LastDelivery"), invocation.Cli.Time)),
+            ("Waiting", alerts.Text("Waiting")),
+            ("Problem", alerts.Text("Problem")),
+        ])).ConfigureAwait(false);
+    }
+
+    private static async Task<int> TestAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var alerts = (await api.PutAsync($"{Path}/test", ReadOnlyMemory<byte>.Empty, invocation.Cancellation).ConfigureAwait(false)).Body;
+        return await SayAsync(invocation, $"{alerts.Text("Host")} accepted the test alert.").ConfigureAwait(false);
+    }
+
+    private static async Task<int> RemoveAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        await api.DeleteAsync(Path, invocation.Cancellation).ConfigureAwait(false);
+        return await SayAsync(invocation, "Alerts are switched off.").ConfigureAwait(false);
+    }
+
+    private static async Task<int> SayAsync(Invocation invocation, string text)
+    {
+        await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
+        return 0;
+    }
+}

@@ -1,0 +1,123 @@
+using System.Net;
+using System.Text.Json;
+using Actors.Api.Tests.Hosting;
+using Actors.Server.Access;
+using Actors.Server.Variables;
+using Actors.State.Access;
+using Actors.Testing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging.Abstractions;
+
+namespace Actors.Api.Tests.Following;
+
+/// <summary>Who may see and change followed folders and alerts, and which settings are accepted.</summary>
+public sealed class FollowApiTests : IAsyncLifetime
+{
+    private const string Secret = "planted-secret";
+    private const string Record = "nomad/region/follow/prod";
+
+    private readonly TemporaryFolder _folder = new();
+    private ApiHost _api = null!;
+    private string _management = "";
+
+    private KeyringOptions Keys => new() { MasterKeyFile = _folder.At("master-key") };
+
+    public async Task InitializeAsync()
+    {
+        _api = await ApiHost.StartAsync(access: new AccessOptions { Enabled = true }, services: services => services.AddSingleton(Keys));
+        _management = (await _api.PutJsonAsync("/v1/acl/bootstrap", "")).GetProperty("SecretID").GetString()!;
+        await ExpectAsync(200, _management, "PUT /v1/namespace", new { Name = "team" });
+        await ExpectAsync(200, _management, "PUT /v1/follow/prod?create=true", new { URL = "https://git.test/jobs.git", OtherNamespaces = new[] { "team" }, Password = Secret, WebhookSecret = Secret });
+    }
+
+    public async Task DisposeAsync()
+    {
+        await _api.DisposeAsync();
+        _folder.Dispose();
+    }
+
+    private async Task<string> ExpectAsync(int status, string token, string line, object? body = null, string header = "X-Nomad-Token")
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(line.Split(' ')[0]), line.Split(' ')[1]) { Content = new StringContent(body is null ? "" : JsonSerializer.Serialize(body)), Headers = { { header, token } } };
+        using var response = await _api.Http.SendAsync(request);
+        var text = await response.Content.ReadAsStringAsync();
+        Assert.True(response.StatusCode == (HttpStatusCode)status, $"{line}: {response.StatusCode} {text}");
+        Assert.DoesNotContain(Secret, text, StringComparison.Ordinal);
+        return text;
+    }
+
+    private async Task<string> TokenAsync(string name, string rules)
+    {
+        await ExpectAsync(200, _management, $"PUT /v1/acl/policy/{name}", new { Name = name, Rules = rules });
+        return JsonDocument.Parse(await ExpectAsync(200, _management, "PUT /v1/acl/token", new { Type = "client", Policies = new[] { name } })).RootElement.GetProperty("SecretID").GetString()!;
+    }
+
+    [Fact]
+    public async Task A_folder_is_shown_to_those_who_may_read_all_its_namespaces_and_changed_by_managers()
+    {
+        var partial = await TokenAsync("partial", """namespace "default" { policy = "write" }""");
+        var reader = await TokenAsync("reader", """namespace "default" { policy = "write" } namespace "team" { policy = "read" }""");
+        var writer = await TokenAsync("writer", """namespace "*" { policy = "write" } operator { policy = "write" }""");
+
+        Assert.Equal("[]", await ExpectAsync(200, partial, "GET /v1/follows"));
+        await ExpectAsync(404, partial, "GET /v1/follow/prod");
+        await ExpectAsync(404, partial, "PUT /v1/follow/prod/sync");
+        await ExpectAsync(200, reader, "GET /v1/follow/prod");
+        await ExpectAsync(403, reader, "PUT /v1/follow/prod/sync");
+        await ExpectAsync(200, writer, "PUT /v1/follow/prod/sync");
+        foreach (var line in (string[])["PUT /v1/follow/prod", "DELETE /v1/follow/prod", "GET /v1/alerts", "PUT /v1/alerts", "DELETE /v1/alerts", "PUT /v1/alerts/test"])
+            await ExpectAsync(403, writer, line, new { });
+        await ExpectAsync(202, Secret, "POST /v1/follow/prod/webhook", header: "X-Gitlab-Token");
+        Assert.Equal(await ExpectAsync(403, "wrong", "POST /v1/follow/prod/webhook", header: "X-Gitlab-Token"), await ExpectAsync(403, "", "POST /v1/follow/none/webhook", header: "X-Gitlab-Token"));
+    }
+
+    [Fact]
+    public async Task Nobody_reads_or_writes_the_records_as_variables()
+    {
+        var everything = await TokenAsync("variables", """namespace "*" { variables { path "*" { capabilities = ["list", "read", "write", "destroy"] } } }""");
+        foreach (var (token, status) in new[] { (everything, 403), (_management, 400) })
+        {
+            Assert.Equal("[]", await ExpectAsync(200, token, "GET /v1/vars"));
+            foreach (var method in (string[])["GET", "PUT", "DELETE"])
+                await ExpectAsync(status, token, $"{method} /v1/var/{Record}", new { Items = new { a = "b" } });
+        }
+
+        // This is what a server of an earlier release would answer.
+        await ExpectAsync(200, _management, "PUT /v1/operator/keyring/rotate?full=true");
+        using var keyring = new Keyring(Keys, TimeProvider.System, NullLogger<Keyring>.Instance);
+        var variables = _api.Region.State.Operator.Variables;
+        Assert.DoesNotContain(Secret, keyring.Decrypt(variables, variables.Find("default", Record)!).Values.Single(), StringComparison.Ordinal);
+        Assert.Equal(Requirement.Management, Requirement.OfVariable("default", Record, Capabilities.Read));
+        await ExpectAsync(200, _management, "GET /v1/follow/prod");
+    }
+
+    [Fact]
+    public async Task Invalid_settings_are_refused_with_their_reason()
+    {
+        foreach (var (body, expected) in new (object, string)[]
+        {
+            (new { URL = "file:///srv/jobs.git" }, "invalid URL"),
+            (new { URL = "/srv/jobs.git" }, "invalid URL"),
+            (new { URL = "ext::helper" }, "invalid URL"),
+            (new { URL = "--option" }, "invalid URL"),
+            (new { URL = $"https://me:{Secret}@git.test/jobs.git" }, "must not contain credentials"),
+            (new { URL = "http://git.test/jobs.git" }, "-insecure"),
+            (new { URL = "git@git.test:team/jobs.git" }, "-known-hosts-file"),
+            (new { URL = "https://other.test/jobs.git", CommitStatus = "gitea" }, "-password-file"),
+            (new { Branch = "--option" }, "invalid branch"),
+            (new { Folder = "../up" }, "invalid folder"),
+            (new { Interval = "1ms" }, "between 1s and 24h"),
+            (new { Password = "two\nlines" }, "one line"),
+            (new { Namespace = "none" }, "does not exist"),
+        })
+        {
+            Assert.Contains(expected, await ExpectAsync(400, _management, "PUT /v1/follow/prod", body), StringComparison.Ordinal);
+        }
+
+        await ExpectAsync(409, _management, "PUT /v1/follow/prod?create=true", new { });
+        await ExpectAsync(400, _management, "PUT /v1/follow/a.b?create=true", new { URL = "https://git.test/jobs.git" });
+        await ExpectAsync(400, _management, "PUT /v1/alerts", new { URL = $"ftp://chat.test/{Secret}" });
+        await ExpectAsync(400, _management, "PUT /v1/alerts", new { URL = "https://chat.test/", Format = "xml" });
+        await ExpectAsync(404, _management, "GET /v1/alerts");
+    }
+}
