@@ -11,6 +11,9 @@ internal static class AlertQueue
 
     private const int MaxReason = 1000;
 
+    /// <summary>How often the pause doubles while alerts have no new topic.</summary>
+    private const int MaxDoublings = 4;
+
     /// <summary>Failures come together. The first one waits for the others.</summary>
     private static readonly TimeSpan Gather = TimeSpan.FromSeconds(5);
 
@@ -50,9 +53,15 @@ internal static class AlertQueue
 
         if (!HasPassed(ledger.AttemptedAt, settings.Interval)) return null;
         if (ledger.Sending is not null) return ledger with { AttemptedAt = now };
-        return ledger.Waiting is [{ Listed: [var first, ..] }, ..] && HasPassed(first.Time, Gather < settings.Interval ? Gather : settings.Interval)
-            ? ledger with { Sending = new AlertMessage(newId(), ledger.Waiting), Waiting = [], AttemptedAt = now }
-            : null;
+        if (ledger.Waiting is not [{ Listed: [var first, ..] }, ..] || !HasPassed(first.Time, Gather < settings.Interval ? Gather : settings.Interval)) return null;
+
+        // Nodes that fall silent together are marked down one by one, about nine a minute of 100, and a periodic job can fail every minute.
+        var topics = ledger.Waiting.SelectMany(group => group.Listed).Select(alert => alert.Kind == AlertKind.NodeLost ? "nodes" : Hash($"{alert.Kind.Name} {alert.Namespace} {alert.Subject}")).Distinct().ToList();
+        var pause = settings.Interval * (2 << Math.Min(ledger.Repeats, MaxDoublings - 1));
+        var isRepeat = !topics.Except(ledger.Topics).Any() && first.Time - ledger.AttemptedAt < pause;
+        return isRepeat && !HasPassed(ledger.AttemptedAt, pause)
+            ? null
+            : ledger with { Sending = new AlertMessage(newId(), ledger.Waiting), Waiting = [], Topics = isRepeat ? ledger.Topics : topics, Repeats = isRepeat ? ledger.Repeats + 1 : 0, AttemptedAt = now };
     }
 
     /// <param name="problem">Null: the receiver accepted the message.</param>

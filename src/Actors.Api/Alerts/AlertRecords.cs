@@ -74,6 +74,12 @@ internal sealed record AlertLedger(string SettingsId)
     /// <summary>The message that the receiver has not accepted yet.</summary>
     public AlertMessage? Sending { get; init; }
 
+    /// <summary>What the last message was about.</summary>
+    public IReadOnlyList<string> Topics { get; init; } = [];
+
+    /// <summary>How many messages in a row had no new topic.</summary>
+    public int Repeats { get; init; }
+
     public DateTimeOffset? AttemptedAt { get; init; }
 
     public DateTimeOffset? DeliveredAt { get; init; }

@@ -19,6 +19,9 @@ internal sealed record AlertFacts(RegionState State, DateTimeOffset Now)
     /// <summary>The certificates of CAs and of the ingress.</summary>
     public IReadOnlyList<WatchedCertificate> Certificates { get; init; } = [];
 
+    /// <summary>See <see cref="IRegion.Warning"/>.</summary>
+    public string? Warning { get; init; }
+
     public IReadOnlyList<Followed> Followed { get; init; } = [];
 }
 
@@ -37,8 +40,6 @@ internal sealed record Finding(string Key, Func<Alert> Describe)
 /// <summary>Decides what is reported.</summary>
 internal static class AlertRules
 {
-    private const string CertificateAttribute = "unique.tls.expires";
-
     /// <summary>Servers seem failed for a moment while they restart.</summary>
     private static readonly TimeSpan FailedServerDelay = TimeSpan.FromSeconds(15);
 
@@ -46,7 +47,7 @@ internal static class AlertRules
     private static readonly TimeSpan AbsenceDelay = TimeSpan.FromMinutes(10);
 
     public static IEnumerable<Finding> Find(AlertFacts facts, AlertSettings settings) =>
-        [.. LostServers(facts.Servers), .. LostNodes(facts.State), .. FailedDeployments(facts.State, settings), .. FailedRuns(facts, settings), .. StuckFolders(facts.Followed), .. Certificates(facts, settings)];
+        [.. LostServers(facts.Servers), .. LostNodes(facts), .. FailedDeployments(facts.State, settings), .. FailedRuns(facts, settings), .. StuckFolders(facts.Followed), .. Certificates(facts, settings)];
 
     /// <summary>The keys of local findings that are certainly over.</summary>
     public static IEnumerable<string> Ended(AlertFacts facts) => facts.Servers.Where(server => server.Status == "alive").Select(KeyOf);
@@ -66,12 +67,12 @@ internal static class AlertRules
     }
 
     // Whoever drained a node expects it to be switched off.
-    private static IEnumerable<Finding> LostNodes(RegionState state) =>
-        from node in state.Nodes
+    private static IEnumerable<Finding> LostNodes(AlertFacts facts) =>
+        from node in facts.State.Nodes
         where node is { Status: NodeStatus.Down or NodeStatus.Disconnected } and not { Eligibility: NodeEligibility.Ineligible, LastDrain.Status: DrainStatus.Complete }
         select new Finding($"node {node.Id}", () => new Alert(
             AlertKind.NodeLost, node.Name, "", $"Node {node.Name} is lost",
-            $"Its heartbeats stopped, and it is {Mapping.Wire.Word(node.Status)} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}"));
+            $"Its heartbeats stopped, and it is {Mapping.Wire.Word(node.Status)} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()));
 
     private static IEnumerable<Finding> FailedDeployments(RegionState state, AlertSettings settings) =>
         from deployment in state.Deployments
@@ -100,15 +101,10 @@ internal static class AlertRules
 
     private static IEnumerable<Finding> Certificates(AlertFacts facts, AlertSettings settings)
     {
-        const string Advice = "Other agents refuse it from then on. If it is renewed automatically, the agent's log says why that fails. Otherwise replace its files; a restart is not needed.";
         var ofServers = from server in facts.Servers
                         where server.Status == "alive" && server.CertificateExpires is not null
-                        select new WatchedCertificate($"agent {server.Name}", server.CertificateExpires!.Value, settings.CertificateWarning, Advice);
-        var ofNodes = from node in facts.State.Nodes
-                      where node.Status == NodeStatus.Ready
-                      let expires = long.TryParse(node.Attributes.GetValueOrDefault(CertificateAttribute), out var seconds) && seconds is > 0 and < uint.MaxValue ? seconds : 0
-                      where expires > 0
-                      select new WatchedCertificate($"agent {node.Name}", DateTimeOffset.FromUnixTimeSeconds(expires), settings.CertificateWarning, Advice);
+                        select WatchedCertificate.OfAgent(server.Name, server.CertificateExpires!.Value, settings.CertificateWarning);
+        var ofNodes = facts.State.Nodes.Where(node => node.Status == NodeStatus.Ready).SelectMany(node => WatchedCertificate.Of(node, settings.CertificateWarning));
         return from certificate in ofServers.Concat(ofNodes).Concat(facts.Certificates)
                where certificate.Expires - facts.Now < certificate.Warning
                let verb = certificate.Expires > facts.Now ? "expires" : "expired"

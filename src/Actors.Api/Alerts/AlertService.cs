@@ -8,7 +8,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Api.Alerts;
 
 /// <summary>Sends the alerts of a region from its leader.</summary>
-internal sealed class AlertService(ApiOptions options, IRegion region, RegionRecords records, Keyring keyring, TimeProvider time, ILogger<AlertService> log)
+internal sealed class AlertService(ApiOptions options, IRegion region, RegionRecords records, TimeProvider time, ILogger<AlertService> log)
     : LeaderService(AlertSettings.Key.Name, "send alerts", region, time, log)
 {
     /// <summary>Certificates and servers change without an event in the log.</summary>
@@ -55,11 +55,10 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
     {
         if (_certificates is not { } read || _time.GetElapsedTime(read.At) >= (settings.Interval < ReadCertificatesEvery ? settings.Interval : ReadCertificatesEvery))
         {
-            var authorities = options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [];
-            _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(state.Operator.Variables, keyring, settings.CertificateWarning)], _time.GetTimestamp());
+            _certificates = read = (options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [], _time.GetTimestamp());
         }
 
-        var facts = new AlertFacts(state, now) { Servers = _region.Members, Certificates = read.All, Followed = Followed.All(records, state) };
+        var facts = new AlertFacts(state, now) { Servers = _region.Members, Warning = _region.Warning, Certificates = read.All, Followed = Followed.All(records, state) };
         var findings = AlertRules.Find(facts, settings).ToList();
         _firstSeen = findings.Select(finding => finding.Key).Distinct().ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, _time.GetTimestamp()));
         return AlertQueue.Record(ledger, findings, AlertRules.Ended(facts), finding => _time.GetElapsedTime(_firstSeen[finding.Key]), now);

@@ -1,7 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Actors.Server.Variables;
-using Actors.State.Variables;
+using Actors.Contracts.Nodes;
 using Actors.Tls;
 
 namespace Actors.Api.Alerts;
@@ -10,8 +9,6 @@ namespace Actors.Api.Alerts;
 /// <param name="Warning">How long before its end it is reported.</param>
 internal sealed record WatchedCertificate(string Owner, DateTimeOffset Expires, TimeSpan Warning, string Advice)
 {
-    private const string IngressPath = "nomad/ingress/";
-
     /// <summary>A new CA must reach every agent and every user.</summary>
     private static readonly TimeSpan AuthorityWarning = TimeSpan.FromDays(60);
 
@@ -31,35 +28,27 @@ internal sealed record WatchedCertificate(string Owner, DateTimeOffset Expires, 
         }
 
         chain.Build(tls.Certificate);
-        return [.. chain.ChainElements.Skip(1).Select(element => Of(element.Certificate, $"CA \"{NameOf(element.Certificate)}\"", AuthorityWarning, "Agents refuse each other from then on. Replace the CA on all agents."))];
+
+        // A CA that lives only some weeks must not be reported on its first day.
+        return
+        [
+            .. from element in chain.ChainElements.Skip(1)
+               let authority = element.Certificate
+               select new WatchedCertificate(
+                   $"CA \"{authority.GetNameInfo(X509NameType.SimpleName, forIssuer: false)}\"", authority.NotAfter.ToUniversalTime(),
+                   TimeSpan.FromTicks(Math.Min(AuthorityWarning.Ticks, (authority.NotAfter - authority.NotBefore).Ticks / 6)), "Agents refuse each other from then on. Replace the CA on all agents."),
+        ];
     }
 
-    /// <summary>The certificates that the ingress keeps in variables.</summary>
-    public static IReadOnlyList<WatchedCertificate> OfIngress(VariableState variables, Keyring keyring, TimeSpan warning)
-    {
-        List<WatchedCertificate> found = [];
-        foreach (var variable in variables.Variables.Values.Where(variable => variable.Path.StartsWith(IngressPath, StringComparison.Ordinal)))
-        {
-            try
-            {
-                foreach (var text in keyring.Decrypt(variables, variable).Values.Where(text => text.Contains("-----BEGIN CERTIFICATE-----", StringComparison.Ordinal)))
-                {
-                    using var certificate = X509Certificate2.CreateFromPem(text);
-                    found.Add(Of(certificate, NameOf(certificate), warning, $"Browsers refuse it from then on. It is stored in variable {variable.Path}. Details: pbm ingress status"));
-                }
-            }
-            catch (Exception e) when (e is CryptographicException or KeyringException)
-            {
-                // The ingress cannot use it either, and reports that itself.
-            }
-        }
+    /// <summary>The certificate of a node's agent, and the files of its ingress. A file that many nodes have is one certificate.</summary>
+    public static IEnumerable<WatchedCertificate> Of(Node node, TimeSpan warning) => TimesIn(node, "unique.tls.expires").Select(end => OfAgent(node.Name, end, warning)).Concat(
+        TimesIn(node, "unique.ingress.expires").Select(end => new WatchedCertificate(
+            "the ingress", end, warning, $"Browsers refuse it from then on. It is a file in client.ingress.certificates of node {node.Name}. Replace it on all nodes; a restart is not needed.")));
 
-        return found;
-    }
+    public static WatchedCertificate OfAgent(string name, DateTimeOffset expires, TimeSpan warning) => new(
+        $"agent {name}", expires, warning, "Other agents refuse it from then on. If it is renewed automatically, the agent's log says why that fails. Otherwise replace its files; a restart is not needed.");
 
-    // Certificates that are renewed automatically may live shorter than the warning, but never reach the last sixth of their life.
-    private static WatchedCertificate Of(X509Certificate2 certificate, string owner, TimeSpan warning, string advice) =>
-        new(owner, certificate.NotAfter.ToUniversalTime(), TimeSpan.FromTicks(Math.Min(warning.Ticks, (certificate.NotAfter - certificate.NotBefore).Ticks / 6)), advice);
-
-    private static string NameOf(X509Certificate2 certificate) => certificate.GetNameInfo(X509NameType.SimpleName, forIssuer: false);
+    private static IEnumerable<DateTimeOffset> TimesIn(Node node, string attribute) => node.Attributes.TryGetValue(attribute, out var times)
+        ? times.Split(',').Select(text => uint.TryParse(text, out var seconds) ? seconds : 0).Where(seconds => seconds > 0).Select(seconds => DateTimeOffset.FromUnixTimeSeconds(seconds))
+        : [];
 }

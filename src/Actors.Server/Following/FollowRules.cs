@@ -1,6 +1,5 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
-using Actors.Contracts.Collections;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;

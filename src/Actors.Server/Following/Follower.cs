@@ -21,7 +21,7 @@ internal sealed class Follower(FollowSource settings, GitRepository repository, 
     public async Task StepAsync(CancellationToken cancellationToken)
     {
         if (Followed.Find(records, region.State, settings.Name) is not { } followed || !HasSettings(followed.Source)) return;
-        if (_check is null || followed.Source.Requests > _check.Request || time.GetElapsedTime(_checkedAt) >= settings.Interval)
+        if (_check is null || followed.Source.Requests != _check.Request || time.GetElapsedTime(_checkedAt) >= settings.Interval)
         {
             _check = await CheckAsync(followed, cancellationToken).ConfigureAwait(false);
             (_checkedAt, _settledIndex) = (time.GetTimestamp(), null);
@@ -64,10 +64,12 @@ internal sealed class Follower(FollowSource settings, GitRepository repository, 
             return new FollowCheck(request, _check?.Plan, e.Message);
         }
 
-        // An invalid commit is checked again: its image may have been pushed since.
-        if (_check is { Plan: { Problem: "" } plan } && plan.Commit == _snapshot.Commit) return new FollowCheck(request, plan);
+        // An invalid commit is checked again: its image may have been pushed since. So is one with a job that another source took at the same moment.
         var state = region.State;
-        return new FollowCheck(request, FollowPlan.Of(followed, _snapshot, state, admission, FollowRules.TakenByOthers(Followed.All(records, state), settings.Name), time, cancellationToken));
+        var taken = FollowRules.TakenByOthers(Followed.All(records, state), settings.Name);
+        return _check is { Plan: { Problem: "" } plan } && plan.Commit == _snapshot.Commit && !plan.Jobs.Any(job => taken.Contains(job.Id))
+            ? new FollowCheck(request, plan)
+            : new FollowCheck(request, FollowPlan.Of(followed, _snapshot, state, admission, taken, time, cancellationToken));
     }
 
     private RegisterJob Registration(PlannedJob file, GitCommit commit, Job? current)

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Actors.Server.Following;
 
@@ -15,7 +16,7 @@ public sealed record GitLimits(TimeSpan Deadline, long MaxBytes)
 }
 
 /// <summary>Runs git in a private directory, without the machine's git settings. Credentials are passed in the environment and in files, never in arguments.</summary>
-internal sealed class GitProcess : IDisposable
+internal sealed partial class GitProcess : IDisposable
 {
     private const int MaxOutputBytes = 16 << 20;
     private const int MaxErrorBytes = 1 << 20;
@@ -116,11 +117,15 @@ internal sealed class GitProcess : IDisposable
     {
         if (errors.Contains("could not read Username", StringComparison.Ordinal) || errors.Contains("Authentication failed", StringComparison.Ordinal))
             return $"The git server {(_source.Password.Length > 0 ? "refused the credentials" : "requires credentials")}. Set them with: pbm follow update -username <name> -password-file <file> {_source.Name}";
+        if (errors.Contains("Host key verification failed", StringComparison.Ordinal))
+            return $"The ssh server's key is not among the known ones. If it was replaced on purpose: pbm follow update -known-hosts-file <file> {_source.Name}";
         if (_source.Password.Length > 0) errors = errors.Replace(Authorization, "***", StringComparison.Ordinal).Replace(_source.Password, "***", StringComparison.Ordinal);
 
         // The time until a connection failed differs each time, and each new text would be stored and logged.
-        errors = System.Text.RegularExpressions.Regex.Replace(errors, @" after \d+ ms|fatal: ", "");
-        var hint = errors.Contains("returned error: 30", StringComparison.Ordinal) ? " Redirects are not followed: use the final URL, which usually ends with .git." : "";
+        errors = Noise().Replace(errors, "");
+        var hint = errors.Contains("returned error: 30", StringComparison.Ordinal) ? " Redirects are not followed: use the final URL, which usually ends with .git."
+            : errors.Contains("certificate", StringComparison.Ordinal) ? " A private CA needs -git-ca-file."
+            : "";
         return $"Cannot read the repository: {(errors.Trim().Length > 0 ? ForeignText.Line(errors).TrimEnd('.') : $"git ended with exit code {exitCode}")}.{hint}";
     }
 
@@ -161,4 +166,7 @@ internal sealed class GitProcess : IDisposable
 
         return all.ToArray();
     }
+
+    [GeneratedRegex(@" after \d+ ms|fatal: ")]
+    private static partial Regex Noise();
 }

@@ -54,7 +54,7 @@ public sealed class AlertRulesTests
         Run(1);
         Assert.Empty(_ledger.Reported);
         Put(Samples.Node(1, NodeStatus.Down));
-        Run(100);
+        Run(10);
         Assert.Equal(2, _sent.Count);
     }
 
@@ -73,6 +73,20 @@ public sealed class AlertRulesTests
         Assert.StartsWith("*[global] 270 nodes are lost*", (string?)AlertPayloads.Of("slack", "global", _sent[1])["text"], StringComparison.Ordinal);
         Assert.Equal(270 - AlertQueue.MaxListed, (int)AlertPayloads.Of("generic", "global", _sent[1])["omitted"]!);
         Assert.InRange(AlertPayloads.Of("teams", "global", _sent[1]).ToJsonString().Length, 1, 2000);
+    }
+
+    [Fact]
+    public void More_of_the_same_is_sent_less_and_less_often_but_delays_nothing_else()
+    {
+        for (var node = 1; node <= 100; node++)
+        {
+            Put(Samples.Node(node, NodeStatus.Down));
+            Run(7);
+        }
+
+        Assert.Equal([1, 17, 35], _sent.Select(message => message.Groups.Single().Count));
+        Run(21, null, Server("a"), Server("b", "failed"));
+        Assert.Equal([47, 1], _sent[^1].Groups.Select(group => group.Count));
     }
 
     [Fact]
@@ -110,9 +124,9 @@ public sealed class AlertRulesTests
         var expires = _now.AddDays(8);
         var server = Server("node-1") with { CertificateExpires = expires };
         foreach (var number in (int[])[1, 2])
-            Put(Samples.Node(number) with { Attributes = new Dictionary<string, string> { ["unique.tls.expires"] = $"{expires.ToUnixTimeSeconds()}" } });
+            Put(Samples.Node(number) with { Attributes = new Dictionary<string, string> { ["unique.tls.expires"] = $"{expires.ToUnixTimeSeconds()}", ["unique.ingress.expires"] = $"x,{expires.ToUnixTimeSeconds()}" } });
 
-        foreach (var expected in (int[])[0, 2, 2, 4, 4])
+        foreach (var expected in (int[])[0, 3, 3, 6, 6])
         {
             Run(10, null, server);
             Assert.Equal(expected, Titles.Count());

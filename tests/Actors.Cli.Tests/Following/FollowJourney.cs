@@ -59,7 +59,10 @@ public sealed class FollowJourney
         await using var receiver = new AlertReceiver();
         await git.StartAsync();
         await receiver.StartAsync();
-        await using var agent = await RunningAgent.StartAsync(folder.At("data"));
+        using var authority = new TestAuthority();
+        File.Copy(authority.CertificateFile, Path.Combine(Directory.CreateDirectory(folder.At("certificates")).FullName, "default.crt"));
+        await File.WriteAllTextAsync(folder.At("agent.hocon"), $"actors.client.ingress.certificates = \"{folder.At("certificates")}\"");
+        await using var agent = await RunningAgent.StartAsync(folder.At("data"), null, "-config", folder.At("agent.hocon"));
         var api = agent.Api;
         await api.PbmAsync("alert set -interval 1s -url-file -", input: receiver.Url + "\n");
         await api.PbmAsync("alert test");
@@ -135,6 +138,7 @@ public sealed class FollowJourney
         var run = (string)(await api.GetAsync("/v1/jobs?prefix=report/"))[0]!["ID"]!;
         Assert.Equal((await api.PbmAsync($"why {run}")).TrimEnd(), (string?)(await receiver.WaitForAsync("periodic-job-failed", "report"))["reason"]);
         Assert.Single(receiver.Alerts("deployment-failed"));
+        Assert.Equal("the ingress", (string?)Assert.Single(receiver.Alerts("certificate-expires"))["subject"]);
 
         var shown = await api.PbmAsync("follow status -json prod") + await api.PbmAsync("alert status") + await api.PbmAsync("var list") + agent.Process.Output;
         Assert.All([GitServer.Password, "signing-secret", AlertReceiver.Secret, "nomad/region"], secret => Assert.DoesNotContain(secret, shown, StringComparison.Ordinal));
