@@ -73,7 +73,9 @@ public sealed class OutputSpecs
              "Diffs":[{"Type":"Edited","ID":"web","Fields":[{"Type":"Edited","Name":"Priority","Old":"50","New":"70"}]},{"Type":"None","ID":"web"}]}
             """);
 
+        agent.Answers("/v1/job/web/submission", """{"Commit":"a41f09c Faster search"}""");
         var run = await agent.PbmAsync("job", "history", "-p", "-diff-tag", "golden", "web");
+        Assert.Contains("a41f09c Faster search", run.Output, StringComparison.Ordinal);
 
         Assert.Contains("Priority: \"50\" => \"70\"", run.Output);
         Assert.Contains(agent.Asked, asked => asked.Contains("diffs=true", StringComparison.Ordinal) && asked.Contains("diff_tag=golden", StringComparison.Ordinal));

@@ -52,10 +52,12 @@ internal static class JobHistoryCommand
             if (i > 0)
                 await invocation.Cli.Out.WriteLineAsync().ConfigureAwait(false);
             var (version, place) = shown[i];
+            var submission = await JobStatusCommand.PartAsync(invocation, api, $"/v1/job/{Uri.EscapeDataString(id)}", ns, "submission", ("version", version.Text("Version"))).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([
                 ("Version", version.Text("Version")),
                 ("Stable", version.Flag("Stable") ? "true" : "false"),
                 ("Submit Date", Times.Show(version.Time("SubmitTime"), invocation.Cli.Time)),
+                .. JobStatusCommand.Source(submission),
                 .. version.Child("VersionTag") is { } tag ? [("Tag Name", tag.Text("Name")), ("Tag Description", tag.Text("Description"))] : Array.Empty<(string, string)>(),
             ])).ConfigureAwait(false);
             if (withDiff && place < diffs.Count)

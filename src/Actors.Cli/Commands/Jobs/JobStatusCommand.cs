@@ -152,6 +152,13 @@ internal static class JobStatusCommand
         var images = job.Items("TaskGroups").SelectMany(group => group.Items("Tasks")).Select(task => task.Child("Config")?.Text("image") ?? "").Where(image => image.Length > 0).Distinct().ToList();
         if (images.Count > 0)
             yield return (images.Count == 1 ? "Image" : "Images", string.Join(", ", images.Select(ImageUse.Shorten)));
+        foreach (var fact in Source(submission))
+            yield return fact;
+    }
+
+    /// <summary>The commit of a job's version, and who deployed it.</summary>
+    public static IEnumerable<(string, string)> Source(JsonElement submission)
+    {
         if (submission.Text("Commit") is { Length: > 0 } commit)
             yield return ("Commit", commit);
         if (submission.Text("SubmittedBy") is { Length: > 0 } user)
@@ -231,7 +238,7 @@ internal static class JobStatusCommand
         });
     }
 
-    private static async Task<JsonElement> PartAsync(Invocation invocation, ApiClient api, string path, string ns, string part, params (string, string?)[] query)
+    public static async Task<JsonElement> PartAsync(Invocation invocation, ApiClient api, string path, string ns, string part, params (string, string?)[] query)
     {
         try
         {
