@@ -72,7 +72,8 @@ public sealed class PbmProcess : IAsyncDisposable
         // Most tests are about something else, and read what agents send each other.
         start.Environment["ACTORS_TLS"] = "false";
 
-        // Tests import their images, whatever registry the names have.
+        // Agents of tests ask nobody outside of this machine.
+        start.Environment["ACTORS_CLOUD_METADATA"] = "false";
         start.Environment["ACTORS_RESOLVE_TAGS"] = "false";
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
             start.Environment[name] = value;

@@ -109,6 +109,9 @@ public sealed class ConfigSpecs
         Assert.StartsWith(message, Assert.Throws<UsageException>(() => Settings(flags)).Message, StringComparison.Ordinal);
 
     [Fact]
+    public void A_flag_keeps_an_agent_from_asking_a_cloud() => Assert.Empty(Settings("-client", "-data-dir", "/d", "-servers", "a:1", "-cloud-metadata=false").Client.CloudMetadata);
+
+    [Fact]
     public void Several_servers_replicate_their_log_unless_another_storage_is_chosen()
     {
         Assert.Equal(StorageKind.Raft, Settings("-server", "-data-dir", "/d", "-bootstrap-expect", "3", "-join", "a:1,b:1,c:1").Server.Storage.Kind);

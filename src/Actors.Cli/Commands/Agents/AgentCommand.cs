@@ -45,6 +45,7 @@ internal static class AgentCommand
             Flag.Number("bootstrap-expect", "count", "Number of servers in the region. A leader is elected when a majority of them is connected. Default: 1."),
             Flag.Switch("accept-data-loss", "Start a server even if its database has lost acknowledged changes, for example after restoring an old backup. The lost changes are listed in server/data-loss.log in the data directory. Use it for one start only."),
             new("resolve-tags", FlagKind.Switch, "Ask container registries for the digests of image tags when a job is registered. Default: true.", Variable: "ACTORS_RESOLVE_TAGS"),
+            new("cloud-metadata", FlagKind.Switch, "Set to false to never ask a cloud's metadata service about this machine, whatever the configuration says.", Variable: "ACTORS_CLOUD_METADATA"),
             Flag.Text("log-level", "level", "Log level: trace, debug, info, warn or error. Default: info."),
         ],
         0,
@@ -128,6 +129,8 @@ internal static class AgentCommand
             settings = settings with { Server = settings.Server with { BootstrapExpect = expect is >= 1 and <= 9 ? (int)expect : throw new UsageException($"-bootstrap-expect: found {expect}, expected 1 to 9") } };
         if (invocation.Setting("resolve-tags") is { } resolves)
             settings = settings with { Server = settings.Server with { Images = settings.Server.Images with { ResolvesTags = resolves == "true" } } };
+        if (invocation.Setting("cloud-metadata") == "false")
+            settings = settings with { Client = settings.Client with { CloudMetadata = "" } };
         if (flags.IsOn("accept-data-loss"))
             settings = settings with { Server = settings.Server with { Storage = settings.Server.Storage with { AcceptDataLoss = true } } };
         if (Addresses(flags, "servers") is { Count: > 0 } servers)
