@@ -10,6 +10,9 @@ public sealed record TaskNetwork(string Namespace, string Holder = "")
     /// <summary>The name of the host inside; "": the driver's choice.</summary>
     public string Hostname { get; init; } = "";
 
+    /// <summary>The file to mount on <c>/etc/hosts</c>, unless the task has its own; "": none. It changes while the task runs.</summary>
+    public string HostsFile { get; init; } = "";
+
     /// <summary>Addresses of name servers; empty: the host's.</summary>
     public IReadOnlyList<string> DnsServers { get; init; } = [];
 

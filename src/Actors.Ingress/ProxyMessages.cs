@@ -23,14 +23,29 @@ public sealed record ProxyRequest
 /// <param name="Networks">The namespaces of the groups that have a network of their own, as paths.</param>
 public sealed record ProxyUpdate(bool IsWhole, IReadOnlyList<OfferedService> Services, ProxySettings Settings, IReadOnlyList<string> Networks)
 {
-    /// <summary>Ports that groups with a network of their own asked for with <c>connect</c>.</summary>
+    /// <summary>Ports that groups with a network of their own asked for with <c>connect</c>, and the host names of their jobs.</summary>
     public IReadOnlyList<UpstreamPort> Upstreams { get; init => field = value ?? []; } = [];
 }
 
 /// <summary>A port inside of one network that leads to a service.</summary>
 /// <param name="Network">The path of the network's namespace.</param>
 /// <param name="Datacenter">Only instances there; "": any.</param>
-public sealed record UpstreamPort(string Network, string Address, int Port, ServiceId Service, string Datacenter);
+public sealed record UpstreamPort(string Network, string Address, int Port, ServiceId Service, string Datacenter)
+{
+    /// <summary>The job whose host name has the address; "": a port of <c>connect</c>. Connections to host names arrive at <see cref="JobNames.ProxyPort"/>.</summary>
+    public string Job { get; init => field = value ?? ""; } = "";
+
+    /// <summary>With <see cref="Job"/>: the port label of the service.</summary>
+    public string PortLabel { get; init => field = value ?? ""; } = "";
+
+    /// <summary>Whether the port leads to an instance of the service. Other jobs may have a service of the same name.</summary>
+    public bool Accepts(ServiceRegistration instance)
+    {
+        ArgumentNullException.ThrowIfNull(instance);
+        return (Datacenter.Length == 0 || instance.Datacenter.Equals(Datacenter, StringComparison.OrdinalIgnoreCase))
+            && (Job.Length == 0 || (instance.JobId.Id == Job && instance.Service.PortLabel == PortLabel));
+    }
+}
 
 /// <summary>The instances of all services with a name, in all namespaces.</summary>
 public sealed record OfferedService(string Name, IReadOnlyList<ServiceRegistration> Instances);

@@ -146,9 +146,18 @@ internal sealed class Backend(ServiceId service)
 
     /// <summary>Of two that chance chose, the one with less to do. Canaries with a share get that share.</summary>
     /// <param name="except">Was tried already.</param>
-    public Target? Choose(Target? except)
+    public Target? Choose(Target? except) => Spread(_targets, except);
+
+    /// <summary>An instance for a port in a group's network: any of the job for a host name, else the nearest.</summary>
+    public Target? ChooseFor(UpstreamPort port, Target? except)
     {
-        var (targets, now) = (_targets, Environment.TickCount64);
+        var targets = Array.FindAll(_targets, target => port.Accepts(target.Registration));
+        return port.Job.Length > 0 ? Spread(targets, except) : Nearest(targets, except);
+    }
+
+    private static Target? Spread(Target[] targets, Target? except)
+    {
+        var now = Environment.TickCount64;
         var share = -1;
         foreach (var target in targets)
         {
@@ -163,17 +172,17 @@ internal sealed class Backend(ServiceId service)
     }
 
     /// <summary>An instance on the same node, else in the same datacenter, else any.</summary>
-    /// <param name="datacenter">Only instances there; "": any.</param>
-    public Target? ChooseNearest(Target? except, string datacenter = "")
+    public Target? ChooseNearest(Target? except) => Nearest(_targets, except);
+
+    private static Target? Nearest(Target[] targets, Target? except)
     {
-        var (targets, now) = (_targets, Environment.TickCount64);
-        if (datacenter.Length > 0) targets = Array.FindAll(targets, target => target.Registration.Datacenter.Equals(datacenter, StringComparison.OrdinalIgnoreCase));
+        var now = Environment.TickCount64;
         for (var distance = 0; distance < 2; distance++)
         {
             if (Choose(targets, target => target.Distance == distance && target != except && !target.HasFailed(now)) is { } near) return near;
         }
 
-        return datacenter.Length == 0 ? Choose(except) : Choose(targets, target => target != except);
+        return Spread(targets, except);
     }
 
     private static Target? Choose(Target[] targets, Func<Target, bool> isWanted)

@@ -30,8 +30,6 @@ public sealed class ProxyHost : IAsyncDisposable
     // WebSockets and TCP connections may last for hours.
     private static readonly TimeSpan LastConnection = TimeSpan.FromHours(1);
 
-    private static readonly IngressRule OfUpstreams = new() { Protocol = InstanceProtocol.Tcp };
-
     private readonly string _version;
     private readonly string _socketPath;
     private readonly WebApplication _app;
@@ -228,8 +226,10 @@ public sealed class ProxyHost : IAsyncDisposable
         }
 
         // What a group asks for by name counts before what is there for everybody.
-        foreach (var upstream in _tables.Upstreams)
-            entries[new ListenAddress(upstream.Network, upstream.Address, upstream.Port)] = connection => _tcp.Take(connection, upstream.Service, OfUpstreams, isNearest: true, upstream.Datacenter);
+        foreach (var upstream in _tables.Upstreams.Where(upstream => upstream.Job.Length == 0))
+            entries[new ListenAddress(upstream.Network, upstream.Address, upstream.Port)] = connection => _tcp.Take(connection, upstream);
+        foreach (var names in _tables.Upstreams.Where(upstream => upstream.Job.Length > 0).GroupBy(upstream => upstream.Network))
+            entries[new ListenAddress(names.Key, localhost, JobNames.ProxyPort)] = new NameGate(_tables, _tcp, names).Take;
 
         foreach (var port in PublicPorts(view).ToLookup(port => port.Port, port => port.Protocol))
         {

@@ -13,6 +13,7 @@ internal sealed class TcpGate(ProxyTables tables)
     // Large enough for 5 Gbit/s on one core, and rented only while bytes arrive.
     private const int BufferSize = 128 * 1024;
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(3);
+    private static readonly IngressRule OfUpstreams = new() { Protocol = InstanceProtocol.Tcp };
 
     private int _open;
 
@@ -21,12 +22,14 @@ internal sealed class TcpGate(ProxyTables tables)
 
     /// <summary>Takes a connection. It lasts as long as both sides want.</summary>
     /// <param name="isNearest">An instance on this node is preferred.</param>
-    /// <param name="datacenter">Only instances there; "": any.</param>
     /// <param name="caller">Who calls, if that is not who has opened the connection.</param>
-    public void Take(Socket connection, ServiceId service, IngressRule rule, bool isNearest, string datacenter = "", IPEndPoint? caller = null) =>
-        _ = RunAsync(connection, caller, service, rule, isNearest, datacenter);
+    public void Take(Socket connection, ServiceId service, IngressRule rule, bool isNearest, IPEndPoint? caller = null) =>
+        _ = RunAsync(connection, caller, service, rule, isNearest, port: null);
 
-    private async Task RunAsync(Socket connection, IPEndPoint? caller, ServiceId service, IngressRule rule, bool isNearest, string datacenter)
+    /// <summary>Takes a connection to a port in a group's network.</summary>
+    public void Take(Socket connection, UpstreamPort port) => _ = RunAsync(connection, caller: null, port.Service, OfUpstreams, isNearest: true, port);
+
+    private async Task RunAsync(Socket connection, IPEndPoint? caller, ServiceId service, IngressRule rule, bool isNearest, UpstreamPort? port)
     {
         // A service is open to its own nodes.
         if (!tables.Current.Backends.TryGetValue(service, out var backend) || (!isNearest && !rule.AllowsConnection(caller?.Address ?? AddressOf(connection))))
@@ -42,7 +45,7 @@ internal sealed class TcpGate(ProxyTables tables)
         {
             connection.NoDelay = true;
             KeepAlive(connection);
-            isError = !await ForwardAsync(connection, caller, backend, rule, isNearest, datacenter).ConfigureAwait(false);
+            isError = !await ForwardAsync(connection, caller, backend, rule, isNearest, port).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -58,12 +61,12 @@ internal sealed class TcpGate(ProxyTables tables)
     }
 
     /// <returns>False: no instance could be reached.</returns>
-    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, string datacenter)
+    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, UpstreamPort? port)
     {
         Target? failed = null;
         for (var attempt = 0; attempt < Backend.MaxAttempts; attempt++)
         {
-            if ((isNearest ? backend.ChooseNearest(failed, datacenter) : backend.Choose(failed)) is not { } target) break;
+            if ((port is not null ? backend.ChooseFor(port, failed) : isNearest ? backend.ChooseNearest(failed) : backend.Choose(failed)) is not { } target) break;
             using var instance = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Actors.Client.Networks;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
@@ -17,6 +18,9 @@ internal sealed record RegisteredAllocation(string Directory, TaskGroup Group, I
 
     /// <summary>Its running tasks, by name.</summary>
     public ConcurrentDictionary<string, IDriverTask> Running { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>The host names in its network.</summary>
+    public GroupNames? Names { get; init; }
 
     /// <summary>Carries out its checks; null: it has none, or they have not begun.</summary>
     public CheckMonitor? Checks { get; set; }

@@ -59,7 +59,8 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
             Unwanted = _unwanted.Token,
             Trace = _trace.Id,
         };
-        _registered = new RegisteredAllocation(_scope.Directory, Group, [.. Group.Volumes.Values.Where(v => v.IsHost()).Select(v => v.SourceFor(Allocation.NameIndex))], Self) { Allocation = Allocation };
+        _registered = new RegisteredAllocation(_scope.Directory, Group, [.. Group.Volumes.Values.Where(v => v.IsHost()).Select(v => v.SourceFor(Allocation.NameIndex))], Self) { Allocation = Allocation, Names = _scope.Facts.Names };
+        _scope.Facts.Names.Follow(_scope);
         _health = new AllocationHealth(Group, origin.Remembered?.Acknowledged?.Health, context.Time.GetUtcNow());
         _services = new AllocationServices(_scope.Facts, origin.Remembered?.Acknowledged?.Services);
         _isToldUnhealthy = origin.Remembered?.Tasks.Values.Any(task => task.State.Events.LastOrDefault(e => e.Type is TaskEventTypes.AllocUnhealthy or TaskEventTypes.ChecksPass)?.Type == TaskEventTypes.AllocUnhealthy) == true;
@@ -287,6 +288,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         _context.Store.SaveAllocationAsync(Allocation, _scope.Job).PipeTo(Self, success: () => Done.Instance, failure: _ => Done.Instance);
         foreach (var task in Group.Tasks)
             if (_runners.TryGetValue(task.Name, out var runner)) runner.Tell(new UpdateTask(new TaskOrigin(_scope, task)));
+        if (_scope.Facts.Names.Follow(_scope) && !Allocation.ServerTerminal) _ = _scope.Facts.Names.ApplyWhileRunningAsync(_scope, _life.Token);
         if (_runners.Count > 0) LimitRunTime();
         if (Allocation.ServerTerminal) StopAll();
         else if (!services.SequenceEqual(ServicesOf(Group))) CheckAnew();

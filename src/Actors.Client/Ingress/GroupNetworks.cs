@@ -9,7 +9,7 @@ namespace Actors.Client.Ingress;
 
 /// <summary>The networks of groups at one moment, in which the proxy opens ports.</summary>
 /// <param name="Paths">Their namespaces.</param>
-/// <param name="Upstreams">The ports that groups asked for with <c>connect</c>.</param>
+/// <param name="Upstreams">The ports that groups asked for with <c>connect</c>, and those of host names.</param>
 internal sealed record ProxyNetworks(IReadOnlyList<string> Paths, IReadOnlyList<UpstreamPort> Upstreams)
 {
     public static ProxyNetworks None { get; } = new([], []);
@@ -21,10 +21,12 @@ internal sealed record ProxyNetworks(IReadOnlyList<string> Paths, IReadOnlyList<
 /// <param name="remembered">After a restart of the agent, their ports stay open although the allocations are looked for only later.</param>
 internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry registry, IEnumerable<AllocationRecord> remembered)
 {
-    private readonly Dictionary<AllocationId, (JobId Job, TaskGroup Group)> _remembered = remembered
-        .Select(record => (record.Allocation, Group: record.Job.TaskGroups.FirstOrDefault(group => group.Name == record.Allocation.TaskGroup)))
-        .Where(found => found.Group is not null && UpstreamsOf(found.Group).Any())
-        .ToDictionary(found => found.Allocation.Id, found => (found.Allocation.JobId, found.Group!));
+    private readonly Dictionary<AllocationId, (JobId Job, TaskGroup Group, IReadOnlyList<JobName> Names)> _remembered = remembered
+        .Select(record => (record.Allocation, record.Job, Group: record.Job.TaskGroups.FirstOrDefault(group => group.Name == record.Allocation.TaskGroup)))
+        .Where(found => found.Group is not null)
+        .Select(found => (found.Allocation, Group: found.Group!, Names: GroupNames.Of(found.Job, found.Group!)))
+        .Where(found => found.Names.Count > 0 || UpstreamsOf(found.Group).Any())
+        .ToDictionary(found => found.Allocation.Id, found => (found.Allocation.JobId, found.Group, found.Names));
 
     public ProxyNetworks Current()
     {
@@ -41,9 +43,12 @@ internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry 
 
     private IEnumerable<UpstreamPort> PortsOf(AllocationId id, string network)
     {
-        var (job, group) = registry.Find(id) is { } running ? (running.Allocation.JobId, running.Group) : _remembered.GetValueOrDefault(id);
+        var (job, group, names) = _remembered.GetValueOrDefault(id);
+        if (registry.Find(id) is { } running) (job, group, names) = (running.Allocation.JobId, running.Group, running.Names?.Served ?? names);
+        var named = (names ?? []).Where(name => name.Port > 0)
+            .Select(name => new UpstreamPort(network, name.Address, name.Port, new ServiceId(job.Namespace, name.Service), "") { Job = job.Id, PortLabel = name.PortLabel });
         return group is null ? [] : UpstreamsOf(group).Select(upstream => new UpstreamPort(
             network, AddressOf(upstream), upstream.LocalBindPort,
-            new ServiceId(upstream.DestinationNamespace.Length > 0 ? upstream.DestinationNamespace : job.Namespace, upstream.DestinationName), upstream.Datacenter));
+            new ServiceId(upstream.DestinationNamespace.Length > 0 ? upstream.DestinationNamespace : job.Namespace, upstream.DestinationName), upstream.Datacenter)).Concat(named);
     }
 }

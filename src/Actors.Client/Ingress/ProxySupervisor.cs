@@ -24,7 +24,7 @@ internal sealed partial class ProxySupervisor(
     private static readonly TimeSpan SuccessorWithin = TimeSpan.FromSeconds(10);
 
     // A task whose upstreams are not open yet would fail and start again.
-    private static readonly TimeSpan FirstPorts = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan FirstPorts = TimeSpan.FromSeconds(15);
 
     // A job that is stopped may be started again at once.
     private static readonly TimeSpan Unneeded = TimeSpan.FromMinutes(1);
@@ -47,7 +47,7 @@ internal sealed partial class ProxySupervisor(
         if (Status is null && !isNeeded) return;
         var applied = _applied.Task;
         _wake.TrySetResult();
-        await Task.WhenAny(applied, Task.Delay(Status is null ? FirstPorts : Watch, time, cancellationToken)).ConfigureAwait(false);
+        await Task.WhenAny(applied, Task.Delay(isNeeded ? FirstPorts : Watch, time, cancellationToken)).ConfigureAwait(false);
     }
 
     /// <summary>Ends the proxy, for an agent that takes its tasks with it.</summary>

@@ -36,7 +36,11 @@ internal sealed class NetworkManager(NetworkOptions options, NodeId node, IReadO
     {
         if (await FindAsync(scope, cancellationToken).ConfigureAwait(false) is { } made) return made;
         var file = FileOf(scope.Directory);
+        var isReplaced = File.Exists(file);
         await RemoveAsync(scope.Allocation.Id, scope.Directory, cancellationToken).ConfigureAwait(false);
+
+        // The proxy must close its ports in the old namespace, because the new one has the same path.
+        if (isReplaced && scope.Client.Proxy is { } proxy) await proxy.OpenPortsAsync(isNeeded: false, cancellationToken).ConfigureAwait(false);
         try
         {
             var network = await MakeAsync(scope, cancellationToken).ConfigureAwait(false);

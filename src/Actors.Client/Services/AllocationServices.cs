@@ -31,11 +31,12 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
 
     public IReadOnlyCollection<string> Names => [.. _resolved.Select(r => r.Instance.Name).Distinct()];
 
-    /// <summary>The ports, in the network of its tasks, at which proxies reach its services with public addresses.</summary>
+    /// <summary>The ports, in the network of its tasks, at which proxies reach its services with public addresses or host names.</summary>
     public IReadOnlyCollection<int> PublicPorts(AllocationScope scope) =>
     [
         .. _resolved.Where(r => r.Service.Meta.ContainsKey(RuleReader.AddressKey) && RuleReader.Read(r.Service.Meta).Protocol is InstanceProtocol.Http or InstanceProtocol.Https or InstanceProtocol.H2C)
             .Select(r => scope.Facts.Network is not null && scope.Allocation.Resources.FindPort(r.Service.PortLabel, r.Task) is { To: > 0 } port ? port.To : r.Instance.Port)
+            .Concat(JobNames.Of(scope.Job).Where(name => name.Group == scope.Group.Name && name.Port > 0).Select(name => name.Port))
             .Distinct(),
     ];
 

@@ -28,7 +28,7 @@ internal static class ContainerSpec
         var command = config.Text("command") is { Length: > 0 } program ? (string[])[program, .. config.TextList("args") ?? []] : [.. config.TextList("args") ?? []];
         var network = NetworkMode(task, config);
         // The ports of a group's own network are mapped where that network is made.
-        var ports = SharesContainer(network) ? [] : Ports(task, config);
+        var ports = JoinsNetwork(network) ? [] : Ports(task, config);
         return new CreateContainerParameters
         {
             Name = task.HostName,
@@ -57,6 +57,10 @@ internal static class ContainerSpec
         var hard = config.Integer("memory_hard_limit") is { } configured and > 0 ? configured * Mebibyte : task.Resources.MemoryMaxMb > 0 ? task.Resources.MemoryMaxMb * Mebibyte : 0;
         var limit = hard > memory ? hard : memory;
         var logging = config.Blocks("logging", DockerSchema.Logging).FirstOrDefault();
+        var (binds, mounts) = (Binds(task, config, options), Mounts(task, config, options));
+        if (task.Network is { HostsFile: { Length: > 0 } hosts } own && (network == ModeOf(own) || network == ModeOf(own with { Holder = "" }))
+            && !binds.Select(bind => bind.Split(':')[1]).Concat(mounts?.Select(mount => mount.Target) ?? []).Contains("/etc/hosts"))
+            binds.Add($"{hosts}:/etc/hosts");
         return new HostConfig
         {
             Memory = task.Resources.MemoryMaxMb == -1 ? 0 : limit,
@@ -69,8 +73,8 @@ internal static class ContainerSpec
             CpusetCpus = config.Text("cpuset_cpus") ?? (task.Resources.Cores is { Count: > 0 } cores ? string.Join(',', cores) : null),
             PidsLimit = config.Integer("pids_limit") ?? (options.PidsLimit > 0 ? options.PidsLimit : null),
             PortBindings = ports.Count == 0 ? null : ports,
-            Binds = Binds(task, config, options),
-            Mounts = Mounts(task, config, options),
+            Binds = binds,
+            Mounts = mounts,
             NetworkMode = network,
             IpcMode = Optional(config, "ipc_mode"),
             PidMode = Optional(config, "pid_mode"),
@@ -86,7 +90,7 @@ internal static class ContainerSpec
             DNS = SharesContainer(network) ? null : List(config, "dns_servers"),
             DNSSearch = SharesContainer(network) ? null : List(config, "dns_search_domains"),
             DNSOptions = SharesContainer(network) ? null : List(config, "dns_options"),
-            ExtraHosts = SharesContainer(network) ? null : List(config, "extra_hosts"),
+            ExtraHosts = JoinsNetwork(network) ? null : List(config, "extra_hosts"),
             Sysctls = config.TextMap("sysctl")?.ToDictionary(),
             StorageOpt = config.TextMap("storage_opt")?.ToDictionary(),
             Ulimits = Ulimits(config),
@@ -147,10 +151,15 @@ internal static class ContainerSpec
 
     private static bool SharesContainer(string network) => network.StartsWith("container:", StringComparison.Ordinal);
 
+    private static bool JoinsNetwork(string network) => SharesContainer(network) || network.StartsWith("ns:", StringComparison.Ordinal);
+
+    /// <summary>The mode that joins a group's network. Only Podman can join one that no container holds.</summary>
+    public static string ModeOf(TaskNetwork network) => network.Holder.Length > 0 ? $"container:{network.Holder}" : $"ns:{network.Namespace}";
+
     /// <summary>The group's mode "host" means that the group has no network of its own, so the engine's bridge publishes the ports that the task names. Only for a task that names none of its group's ports is the node's network the way to reach them.</summary>
     private static string NetworkMode(TaskConfig task, ConfigReader config) =>
         config.Text("network_mode") is { Length: > 0 } mode ? mode
-        : task.Network is { Holder.Length: > 0 } shared ? $"container:{shared.Holder}"
+        : task.Network is { Holder.Length: > 0 } shared ? ModeOf(shared)
         : task.NetworkMode == "none" ? "none"
         : task.NetworkMode == "host" && task.Ports.Count > 0 && config.TextList("ports") is not { Count: > 0 } && config.IntegerMap("port_map") is not { Count: > 0 } ? "host"
         : "bridge";

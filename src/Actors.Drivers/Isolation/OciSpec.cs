@@ -171,6 +171,9 @@ internal static class OciSpec
         yield return Mount("/sys/fs/cgroup", "cgroup", "cgroup", "nosuid", "noexec", "nodev", "relatime", "ro");
         yield return Bind(task.Paths.Shared, "/alloc", "rw");
         if (task.Network is { DnsServers.Count: > 0 }) yield return Bind(ResolverFile(task), "/etc/resolv.conf", "ro");
+
+        // An empty file is the mount point of an earlier start.
+        if (task.Network is { HostsFile: { Length: > 0 } hosts } && new FileInfo(Path.Combine(task.Paths.Task, "etc", "hosts")) is not { Exists: true, Length: > 0 }) yield return Bind(hosts, "/etc/hosts", "ro");
         foreach (var mount in task.Mounts)
         {
             yield return Bind(mount.HostPath, mount.TaskPath, mount.ReadOnly ? "ro" : "rw", mount.Propagation switch

@@ -116,6 +116,10 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
             if (given.TryGetValue(podman, out var value)) config = config.SetItem(docker, value);
         }
 
+        // The holder of the group's network may be a container of another engine.
+        if (task.Network is { } network && new ConfigReader(given).Text("network_mode") is not { Length: > 0 })
+            config = config.SetItem("network_mode", ConfigValue.Of(Docker.ContainerSpec.ModeOf(network with { Holder = "" })));
+
         if (new ConfigReader(given).Blocks("logging", PodmanSchema.Logging).FirstOrDefault() is { } logging)
         {
             List<KeyValuePair<string, ConfigValue>> keys = [KeyValuePair.Create("type", ConfigValue.Of(logging.Text("driver") ?? "k8s-file"))];

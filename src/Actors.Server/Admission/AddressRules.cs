@@ -13,6 +13,8 @@ internal static class AddressRules
 
     public static IEnumerable<Diagnostic> Check(RegionState state, Job job)
     {
+        foreach (var (place, text) in JobNames.Problems(job)) yield return new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Ignored, text, Path: place);
+
         var claims = Claims(job).ToList();
         var ports = StaticPorts(job).ToHashSet();
         if (job.Stop == true || (claims.Count == 0 && ports.Count == 0)) yield break;
@@ -62,19 +64,9 @@ internal static class AddressRules
 
     private static Diagnostic Conflict(string place, string text) => new(DiagnosticSeverity.Error, DiagnosticCodes.PortConflict, text, Path: place.Length > 0 ? place : null);
 
-    private static IEnumerable<Claim> Claims(Job job)
-    {
-        foreach (var (g, group) in job.TaskGroups.Index())
-        {
-            var services = group.Services.Select((service, i) => (Place: $"TaskGroups[{g}].Services[{i}]", service))
-                .Concat(group.Tasks.SelectMany((task, t) => task.Services.Select((service, i) => (Place: $"TaskGroups[{g}].Tasks[{t}].Services[{i}]", service))));
-            foreach (var (place, service) in services)
-            {
-                if (service.Meta.Keys.Any(key => key.StartsWith(RuleReader.AddressKey, StringComparison.Ordinal)))
-                    yield return new Claim(place, new ServiceId(job.Namespace, service.Name), RuleReader.Read(service.Meta));
-            }
-        }
-    }
+    private static IEnumerable<Claim> Claims(Job job) => JobNames.ServicesOf(job)
+        .Where(offer => offer.Service.Meta.Keys.Any(key => key.StartsWith(RuleReader.AddressKey, StringComparison.Ordinal)))
+        .Select(offer => new Claim(offer.Place, new ServiceId(job.Namespace, offer.Service.Name), RuleReader.Read(offer.Service.Meta)));
 
     internal static IEnumerable<int> StaticPorts(Job job) => job.TaskGroups.SelectMany(group => group.Networks).SelectMany(network => network.ReservedPorts).Select(port => port.Value);
 }

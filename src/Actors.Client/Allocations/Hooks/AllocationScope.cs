@@ -51,6 +51,9 @@ internal sealed class AllocationFacts
     /// <summary>Its network, or null when it has the host's.</summary>
     public AllocationNetwork? Network { get; set; }
 
+    /// <summary>The host names of the job in that network.</summary>
+    public GroupNames Names { get; } = new();
+
     /// <summary>The addresses that drivers gave running tasks, by the task's name. Only known for tasks with a service or a check that needs it.</summary>
     public ConcurrentDictionary<string, string> DriverAddresses { get; } = [];
 

@@ -16,6 +16,9 @@ internal sealed class NetworkHook : IAllocationHook
             ? await scope.Client.Networks.FindAsync(scope, cancellationToken).ConfigureAwait(false)
             : await scope.Client.Networks.EnsureAsync(scope, cancellationToken).ConfigureAwait(false);
         if (scope.Facts.Network is not null && scope.Client.Proxy is { } proxy) await proxy.OpenPortsAsync(GroupNetworks.UpstreamsOf(scope.Group).Any(), cancellationToken).ConfigureAwait(false);
+
+        // The agent may have ended between a new version of the job and its names.
+        if (scope.Facts.Existed) _ = scope.Facts.Names.ApplyWhileRunningAsync(scope, cancellationToken);
     }
 
     public Task PostrunAsync(AllocationScope scope, CancellationToken cancellationToken) => DestroyAsync(scope, cancellationToken);

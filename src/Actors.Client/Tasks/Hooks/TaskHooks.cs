@@ -20,6 +20,7 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new SecretHook(),
         new ArtifactHook(),
         new TemplateHook(),
+        new HostsHook(),
     ]);
 
     /// <summary>Adds to what the task is started as.</summary>

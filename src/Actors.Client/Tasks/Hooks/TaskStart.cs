@@ -45,6 +45,9 @@ internal sealed class TaskStart
     /// <summary>Directories of the host that it sees.</summary>
     public List<TaskMount> Mounts { get; } = [];
 
+    /// <summary>The file that it sees as <c>/etc/hosts</c>; "": its driver's.</summary>
+    public string HostsFile { get; set; } = "";
+
     /// <summary>The task itself.</summary>
     public ITaskControl Control { get; }
 
@@ -119,6 +122,7 @@ internal sealed class TaskStart
         return new TaskNetwork(made.Namespace, made.Holder)
         {
             Hostname = asked.Hostname,
+            HostsFile = HostsFile,
             DnsServers = dns.Servers,
             DnsSearches = dns.Searches,
             DnsOptions = dns.Options,

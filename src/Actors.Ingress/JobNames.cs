@@ -1,0 +1,130 @@
+using System.Buffers.Binary;
+using System.Globalization;
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.RegularExpressions;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Ingress;
+
+/// <summary>A host name under which the groups of a job reach one of its services.</summary>
+/// <param name="Host">In lower case.</param>
+/// <param name="Address">What the name resolves to in the network of a group.</param>
+/// <param name="Port">The port on which the service listens; 0: it is not known before the service runs.</param>
+/// <param name="Group">The group that offers the service.</param>
+public sealed record JobName(string Host, string Address, int Port, string Service, string PortLabel, string Group);
+
+/// <summary>
+/// Derives the host names of a job from <c>meta { hostnames = "db" }</c>. Their addresses exist only inside the network of each group, where a rule redirects them to the proxy.
+/// So nothing is stored, jobs cannot collide, and a caller may listen on the port that it calls.
+/// </summary>
+public static partial class JobNames
+{
+    public const string Key = "hostnames";
+
+    /// <summary>The addresses of all names.</summary>
+    public const string Block = "127.64.0.0/12";
+
+    /// <summary>The port on a group's localhost to which <see cref="Block"/> is redirected. The kernel gives callers only lower ones.</summary>
+    public const int ProxyPort = 65001;
+
+    private const uint FirstAddress = 0x7F40_0000;
+    private const uint Addresses = 1 << 20;
+
+    /// <summary>The names of a job. As soon as one service has <see cref="Key"/>, the own name of every service is a host name too.</summary>
+    public static IReadOnlyList<JobName> Of(Job job)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        var services = ServicesOf(job).ToList();
+        if (!services.Exists(offer => offer.Service.Meta.ContainsKey(Key))) return [];
+
+        var listed = services.SelectMany(offer => Listed(offer.Service).Select(host => (Host: Resolve(host, job, offer).ToLowerInvariant(), Offer: offer))).ToList();
+        var taken = listed.Select(name => name.Host).ToHashSet(StringComparer.Ordinal);
+        var names = listed.Concat(services.Select(offer => (Host: Resolve(offer.Service.Name, job, offer).ToLowerInvariant(), Offer: offer)).Where(name => !taken.Contains(name.Host)))
+            .Where(name => IsHost(name.Host))
+            .ToList();
+        var addresses = Assign(names.Select(name => name.Host));
+        return [.. names.Select(name => new JobName(
+            name.Host, addresses[name.Host], PortOf(name.Offer), Resolve(name.Offer.Service.Name, job, name.Offer), name.Offer.Service.PortLabel, name.Offer.Group.Name)).Distinct()];
+    }
+
+    /// <summary>Why names that the job lists will not work.</summary>
+    public static IEnumerable<(string Place, string Text)> Problems(Job job)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        foreach (var offer in ServicesOf(job).Where(offer => offer.Service.Meta.ContainsKey(Key)))
+        {
+            var start = $"service \"{offer.Service.Name}\": {Key}";
+            foreach (var host in Listed(offer.Service).Where(host => !IsHost(Resolve(host, job, offer))))
+                yield return (offer.Place, $"{start}: found \"{host}\", expected host names such as db, separated by commas. Addresses and localhost are not allowed.");
+            if (PortOf(offer) == 0)
+                yield return (offer.Place, $"{start}: the service has no fixed port. Give it a port label with \"to\" or \"static\", such as port \"db\" {{ to = 5432 }}.");
+            if (Resolve(offer.Service.Name, job, offer).Contains("${", StringComparison.Ordinal))
+                yield return (offer.Place, $"{start}: the name of the service is not known before it runs. Use a fixed name.");
+            if (!job.TaskGroups.Any(AppliesTo))
+                yield return (offer.Place, $"{start}: names only work in groups with network mode \"bridge\", and the job has none.");
+        }
+    }
+
+    /// <summary>Whether the tasks of a group can use the names.</summary>
+    public static bool AppliesTo(TaskGroup group)
+    {
+        ArgumentNullException.ThrowIfNull(group);
+        return group.Networks.FirstOrDefault()?.Mode == "bridge";
+    }
+
+    /// <summary>A service block with its place in the job.</summary>
+    /// <param name="Task">Null for a service of the group.</param>
+    public sealed record Offer(string Place, TaskGroup Group, JobTask? Task, Service Service);
+
+    /// <summary>The services of all groups and tasks.</summary>
+    public static IEnumerable<Offer> ServicesOf(Job job)
+    {
+        ArgumentNullException.ThrowIfNull(job);
+        return job.TaskGroups.SelectMany((group, g) => group.Services.Select((service, i) => new Offer($"TaskGroups[{g}].Services[{i}]", group, null, service))
+            .Concat(group.Tasks.SelectMany((task, t) => task.Services.Select((service, i) => new Offer($"TaskGroups[{g}].Tasks[{t}].Services[{i}]", group, task, service)))));
+    }
+
+    private static string[] Listed(Service service) => service.Meta.GetValueOrDefault(Key, "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+
+    // Only these references have the same value in all allocations of a group.
+    private static string Resolve(string text, Job job, Offer offer) => text
+        .Replace("${NOMAD_JOB_NAME}", job.Name.Length > 0 ? job.Name : job.Id, StringComparison.Ordinal)
+        .Replace("${NOMAD_JOB_ID}", job.Id, StringComparison.Ordinal)
+        .Replace("${NOMAD_NAMESPACE}", job.Namespace, StringComparison.Ordinal)
+        .Replace("${NOMAD_GROUP_NAME}", offer.Group.Name, StringComparison.Ordinal)
+        .Replace("${NOMAD_TASK_NAME}", offer.Task?.Name ?? "", StringComparison.Ordinal);
+
+    private static int PortOf(Offer offer)
+    {
+        var label = offer.Service.PortLabel;
+        var port = offer.Group.Networks.Concat(offer.Task?.Resources?.Networks ?? []).SelectMany(network => network.ReservedPorts.Concat(network.DynamicPorts)).FirstOrDefault(port => port.Label == label);
+        return port is not null ? port.To > 0 ? port.To : port.Value
+            : ushort.TryParse(label, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : 0;
+    }
+
+    // A name keeps its address when others come and go, because programs remember addresses.
+    private static Dictionary<string, string> Assign(IEnumerable<string> hosts)
+    {
+        var (addresses, taken) = (new Dictionary<string, string>(StringComparer.Ordinal), new HashSet<uint>());
+        Span<byte> bytes = stackalloc byte[sizeof(uint)];
+        foreach (var host in hosts.Distinct().Order(StringComparer.Ordinal))
+        {
+            var offset = BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(host))) % Addresses;
+            while (!taken.Add(offset)) offset = (offset + 1) % Addresses;
+            BinaryPrimitives.WriteUInt32BigEndian(bytes, FirstAddress + offset);
+            addresses[host] = new IPAddress(bytes).ToString();
+        }
+
+        return addresses;
+    }
+
+    private static bool IsHost(string host) => IsHostName(host) && !host.Equals("localhost", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether a text can be a name in a hosts file.</summary>
+    public static bool IsHostName(string text) => HostName().IsMatch(text) && !IPAddress.TryParse(text, out _);
+
+    [GeneratedRegex(@"\A[A-Za-z0-9_][A-Za-z0-9_.-]{0,252}\z")]
+    private static partial Regex HostName();
+}

@@ -1,0 +1,72 @@
+using System.Text.Json.Nodes;
+using Actors.Cli.Tests.Deploy;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Agents;
+
+/// <summary>A region on two hosts with networks of their own: <c>node-0</c> is server and client, <c>node-1</c> a client.</summary>
+internal sealed class TwoNodes : IAsyncDisposable
+{
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+
+    private readonly PbmProcess?[] _agents = new PbmProcess?[2];
+
+    private TwoNodes(TestHosts hosts)
+    {
+        Hosts = hosts;
+        Api = new AgentApi($"{hosts.Address(0)}:4646");
+    }
+
+    public TestHosts Hosts { get; }
+
+    public AgentApi Api { get; }
+
+    public TemporaryFolder Folder { get; } = new("pbm-two-");
+
+    public static async Task<TwoNodes> CreateAsync() => new(await TestHosts.CreateAsync(2));
+
+    /// <summary>Starts the agent of a node. One that runs is killed first, which leaves its tasks and its proxy running.</summary>
+    /// <param name="settings">The contents of the block <c>actors</c> of its configuration.</param>
+    public async Task StartAsync(int node, string settings)
+    {
+        if (_agents[node] is { } running) await running.DisposeAsync();
+        var file = Folder.At($"{node}.hocon");
+        await File.WriteAllTextAsync(file, $$"""
+            actors {
+              client { cloud-metadata = "", network-interface = eth0, stop-tasks-on-shutdown = true, bridge.name = {{Bridge(node)}} }
+              {{settings}}
+            }
+            """);
+        string[] role = node == 0 ? ["-dev"] : ["-client", "-servers", $"{Hosts.Address(0)}:4647"];
+        var (program, arguments) = Hosts.InNetworkOf(
+            node, "dotnet", ["exec", PbmProcess.Program, "agent", .. role, "-config", file, "-node-name", $"node-{node}", "-data-dir", Folder.At($"{node}"), "-bind", Hosts.Address(node)]);
+        _agents[node] = PbmProcess.StartProgram(program, arguments);
+    }
+
+    /// <summary>Runs a command that must succeed, and returns what it wrote.</summary>
+    public async Task<string> PbmAsync(params string[] arguments)
+    {
+        var (exitCode, output) = await PbmProcess.RunAsync(arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{Api.Address}" }, Patience);
+        Assert.True(exitCode == 0, output);
+        return output;
+    }
+
+    /// <summary>What a task has written to its standard output.</summary>
+    public Task<string> OutputAsync(JsonNode allocation, string task) =>
+        Api.Http.GetStringAsync($"/v1/client/fs/logs/{allocation["ID"]}?task={task}&type=stdout&plain=true");
+
+    public async ValueTask DisposeAsync()
+    {
+        Api.Dispose();
+        await Task.WhenAll(_agents.OfType<PbmProcess>().Select(async agent =>
+        {
+            await using (agent) await agent.StopAsync(Patience);
+        }));
+        await Hosts.DisposeAsync();
+        await BaseImage.RunAsync("rm", "-rf", $"/var/lib/cni/networks/{Bridge(0)}", $"/var/lib/cni/networks/{Bridge(1)}");
+        Folder.Dispose();
+    }
+
+    // The leases of all bridges with the same name are in one directory of the machine.
+    private string Bridge(int node) => $"{Hosts.Hub[..^"hub".Length]}b{node}";
+}
