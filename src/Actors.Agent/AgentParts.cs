@@ -33,6 +33,7 @@ internal static class AgentParts
 
         Keyring = settings.Server.Keyring with { MasterKeyFile = isTemporary ? settings.Server.Keyring.MasterKeyFile ?? Path.Combine(settings.DataDir!, "master-key") : MasterKeyFile(settings) },
         DriverConfig = CheckDriverConfig,
+        Acme = settings.Server.Acme with { WithTags = settings.Client.Services.Ingress.Proxy.Tags },
 
         // Akka's last words would go past the log.
         ActorSystemConfig = $"akka.stdout-loglevel = OFF\n{settings.AkkaConfig}",

@@ -106,6 +106,9 @@ public sealed record ProxyStatus(int Pid, string Version, IReadOnlyList<PortStat
 {
     /// <summary>What is wrong with certificates.</summary>
     public IReadOnlyList<string> Problems { get; init => field = value ?? []; } = [];
+
+    /// <summary>The tokens of the ACME challenges that it answers now. Its agent adds them.</summary>
+    public IReadOnlyList<string> Challenges { get; init => field = value ?? []; } = [];
 }
 
 /// <param name="Problem">Why it does not listen; "": it does.</param>

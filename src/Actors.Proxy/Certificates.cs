@@ -2,12 +2,13 @@ using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Actors.Ingress;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Proxy;
 
-/// <summary>The certificates of the hosts: from files, else made and signed by this proxy.</summary>
-internal sealed class Certificates(ILogger log)
+/// <summary>The certificates of the hosts: from the operator's files, else ordered by the servers, else made and signed by this proxy.</summary>
+internal sealed class Certificates(AcmeFiles ordered, ILogger log)
 {
     // A file may be replaced at any time, and nobody tells.
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(10);
@@ -16,7 +17,7 @@ internal sealed class Certificates(ILogger log)
 
     private static readonly TimeSpan OwnValidity = TimeSpan.FromDays(365);
 
-    private readonly ConcurrentDictionary<string, (SslStreamCertificateContext Context, long At)> _known = new(StringComparer.OrdinalIgnoreCase);
+    private readonly ConcurrentDictionary<string, (SslStreamCertificateContext Context, long At, DateTime Ordered)> _known = new(StringComparer.OrdinalIgnoreCase);
     private readonly ConcurrentDictionary<string, string> _problems = new(StringComparer.OrdinalIgnoreCase);
 
     /// <summary>What is wrong with the certificates of hosts that were asked for.</summary>
@@ -27,15 +28,43 @@ internal sealed class Certificates(ILogger log)
     public SslStreamCertificateContext Find(string directory, string host)
     {
         var key = $"{directory}\0{host}";
-        if (_known.TryGetValue(key, out var known) && Environment.TickCount64 - known.At < LookAgain.TotalMilliseconds) return known.Context;
-        var found = Read(directory, host) ?? (known.Context is { } before && IsOwn(before.TargetCertificate) ? before : Make(host));
-        _known[key] = (found, Environment.TickCount64);
+
+        // The first certificate of a host is awaited by its users.
+        var written = AcmeFiles.IsHost(host) && new FileInfo(ordered.CertificateOf(host)) is { Exists: true } file ? file.LastWriteTimeUtc : default;
+        if (_known.TryGetValue(key, out var known) && known.Ordered == written && Environment.TickCount64 - known.At < LookAgain.TotalMilliseconds) return known.Context;
+        var found = Read(directory, host, hasOrdered: written != default) ?? (written != default ? ReadOrdered(host) : null)
+            ?? (known.Context is { } before && IsOwn(before.TargetCertificate) ? before : Make(host));
+        _known[key] = (found, Environment.TickCount64, written);
         return found;
     }
 
     private static bool IsOwn(X509Certificate2 certificate) => certificate.Subject == certificate.Issuer && certificate.NotAfter > DateTime.Now.AddDays(1);
 
-    private SslStreamCertificateContext? Read(string directory, string host)
+    private SslStreamCertificateContext? ReadOrdered(string host)
+    {
+        try
+        {
+            var pem = File.ReadAllText(ordered.CertificateOf(host));
+            using var certificate = X509Certificate2.CreateFromPem(pem, pem);
+            return WithChain(certificate, pem);
+        }
+        catch (Exception e) when (e is CryptographicException or ArgumentException or IOException)
+        {
+            Tell(host, $"Cannot read the certificate in {ordered.CertificateOf(host)}: {e.Message}");
+            return null;
+        }
+    }
+
+    private static SslStreamCertificateContext WithChain(X509Certificate2 certificate, string pem)
+    {
+        var all = new X509Certificate2Collection();
+        all.ImportFromPem(pem);
+        all.RemoveAt(0);
+        return SslStreamCertificateContext.Create(certificate.CopyWithPrivateKey(), all, offline: true);
+    }
+
+    /// <param name="hasOrdered">A file for many hosts that is not valid for this one gives way.</param>
+    private SslStreamCertificateContext? Read(string directory, string host, bool hasOrdered)
     {
         if (directory.Length == 0 || host.Contains('/', StringComparison.Ordinal)) return null;
         var dot = host.IndexOf('.', StringComparison.Ordinal);
@@ -46,12 +75,10 @@ internal sealed class Certificates(ILogger log)
             try
             {
                 using var certificate = X509Certificate2.CreateFromPemFile(path, Path.Combine(directory, name + ".key"));
-                if (certificate.MatchesHostname(host)) _problems.TryRemove(host, out _);
+                var isValid = certificate.MatchesHostname(host);
+                if (isValid || (hasOrdered && name != host)) _problems.TryRemove(host, out _);
                 else Tell(host, $"The certificate in {path} is not valid for {host}: browsers refuse it. Put one for it into {host}.crt and {host}.key beside it.");
-                var all = new X509Certificate2Collection();
-                all.ImportFromPemFile(path);
-                all.RemoveAt(0);
-                return SslStreamCertificateContext.Create(certificate.CopyWithPrivateKey(), all, offline: true);
+                if (isValid || !hasOrdered || name == host) return WithChain(certificate, File.ReadAllText(path));
             }
             catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
             {
@@ -69,7 +96,8 @@ internal sealed class Certificates(ILogger log)
         log.LogWarning("{Problem}", problem);
     }
 
-    private static SslStreamCertificateContext Make(string host)
+    /// <summary>A certificate that this proxy signs itself.</summary>
+    public static SslStreamCertificateContext Make(string host, params X509Extension[] extensions)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN=\"{host}\"", key, HashAlgorithmName.SHA256);
@@ -77,6 +105,7 @@ internal sealed class Certificates(ILogger log)
         names.AddDnsName(host);
         request.CertificateExtensions.Add(names.Build());
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
+        foreach (var extension in extensions) request.CertificateExtensions.Add(extension);
         using var made = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow + OwnValidity);
         return SslStreamCertificateContext.Create(made.CopyWithPrivateKey(), additionalCertificates: null, offline: true);
     }

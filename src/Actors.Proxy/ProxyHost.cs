@@ -60,7 +60,8 @@ public sealed class ProxyHost : IAsyncDisposable
         builder.Services.AddHttpForwarder();
         builder.Services.Configure<HostOptions>(options => options.ShutdownTimeout = LastConnection);
         builder.Services.AddSingleton<Inlet>().AddSingleton<IConnectionListenerFactory>(services => services.GetRequiredService<Inlet>());
-        var firstBytes = new FirstBytes(_tables);
+        var (firstBytes, ordered) = (new FirstBytes(_tables), new AcmeFiles(directory));
+        var acme = new AcmeGate(ordered);
         builder.WebHost.UseKestrelCore().UseKestrelHttpsConfiguration().ConfigureKestrel(kestrel =>
         {
             kestrel.AddServerHeader = false;
@@ -77,17 +78,19 @@ public sealed class ProxyHost : IAsyncDisposable
             kestrel.Listen(new InletEndPoint(isTls: false), endpoint => endpoint.Use(next => connection => firstBytes.ReadAsync(connection, next)));
             kestrel.Listen(new InletEndPoint(isTls: true), endpoint =>
             {
-                var certificates = _certificates = new Certificates(endpoint.ApplicationServices.GetRequiredService<ILogger<Certificates>>());
+                var certificates = _certificates = new Certificates(ordered, endpoint.ApplicationServices.GetRequiredService<ILogger<Certificates>>());
                 endpoint.Use(next => connection => firstBytes.ReadAsync(connection, next));
+                endpoint.Use(next => connection => acme.ReadHelloAsync(connection, next));
                 endpoint.UseHttps(new TlsHandshakeCallbackOptions
                 {
                     OnConnection = async hello =>
                     {
                         // To read or make a certificate takes a while, and this thread serves other connections.
                         await Task.Yield();
-                        return new SslServerAuthenticationOptions
+                        var host = hello.ClientHelloInfo.ServerName is { Length: > 0 } name ? name.ToLowerInvariant() : "localhost";
+                        return acme.FindHandshake(hello.Connection, host) ?? new SslServerAuthenticationOptions
                         {
-                            ServerCertificateContext = certificates.Find(_tables.Current.Settings.Certificates, hello.ClientHelloInfo.ServerName is { Length: > 0 } name ? name : "localhost"),
+                            ServerCertificateContext = certificates.Find(_tables.Current.Settings.Certificates, host),
                             ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
                         };
                     },
@@ -97,7 +100,7 @@ public sealed class ProxyHost : IAsyncDisposable
         _app = builder.Build();
         _inlet = _app.Services.GetRequiredService<Inlet>();
         _http = new HttpGate(_tables, _app.Services.GetRequiredService<IHttpForwarder>(), _app.Services.GetRequiredService<ILogger<HttpGate>>());
-        _app.Run(_http.HandleAsync);
+        _app.Use(acme.HandleAsync).Run(_http.HandleAsync);
         _listeners = new Listeners((address, socket) => address.IsUdp
             ? new UdpPort(socket, _tables, () => _datagrams.GetValueOrDefault(address))
             : new PortListener(socket, connection => _entries[address](connection)));

@@ -8,15 +8,19 @@ namespace Actors.Proxy;
 /// <summary>Reads for which host a TLS connection is, and leaves all of its bytes for whoever takes the connection.</summary>
 internal static class TlsHello
 {
-    private const int MaxLength = 16 * 1024;
+    public const int MaxLength = 16 * 1024;
+
     private const int RecordHeader = 5;
     private const int Handshake = 22;
     private const int ClientHello = 1;
     private const int ServerName = 0;
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+    private const int Protocols = 16;
 
     // Some greetings come in two packets.
     private static readonly TimeSpan NextPacket = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>How long a caller may take for its greeting.</summary>
+    public static TimeSpan Patience { get; } = TimeSpan.FromSeconds(10);
 
     /// <summary>By this a caller learns that there is no such host (RFC 6066): a fatal alert <c>unrecognized_name</c>.</summary>
     public static ReadOnlyMemory<byte> UnknownHost { get; } = new byte[] { 21, 3, 3, 0, 2, 2, 112 };
@@ -46,32 +50,46 @@ internal static class TlsHello
     /// <returns>"": there is none; null: more bytes are needed.</returns>
     internal static string? HostOf(ReadOnlySpan<byte> bytes)
     {
-        if (bytes.Length > 0 && bytes[0] != Handshake) return "";
-        if (bytes.Length < RecordHeader) return null;
+        if (!TryFind(bytes, ServerName, out var names)) return null;
+
+        // A list with one entry: its length, the kind of name, and the name with its length.
+        return names.Length > 5 && names[2] == 0 ? Encoding.ASCII.GetString(names[5..]).ToLowerInvariant() : "";
+    }
+
+    /// <summary>Whether the caller offers exactly one application protocol; null: more bytes are needed.</summary>
+    public static bool? OffersOnly(ReadOnlySpan<byte> bytes, ReadOnlySpan<byte> protocol) =>
+        TryFind(bytes, Protocols, out var list) ? list.Length > 3 && list[3..].SequenceEqual(protocol) : null;
+
+    /// <param name="extension">Empty: there is none.</param>
+    /// <returns>False: more bytes are needed.</returns>
+    private static bool TryFind(ReadOnlySpan<byte> bytes, int type, out ReadOnlySpan<byte> extension)
+    {
+        extension = [];
+        if (bytes.Length > 0 && bytes[0] != Handshake) return true;
+        if (bytes.Length < RecordHeader) return false;
         var length = RecordHeader + BinaryPrimitives.ReadUInt16BigEndian(bytes[3..]);
-        if (length > MaxLength) return "";
-        if (bytes.Length < length) return null;
+        if (length > MaxLength) return true;
+        if (bytes.Length < length) return false;
 
         // After the type, the length, the version and 32 random bytes come three lists: the session, the ciphers and the compressions.
         var rest = bytes[RecordHeader..length];
-        if (rest.Length < 38 || rest[0] != ClientHello) return "";
+        if (rest.Length < 38 || rest[0] != ClientHello) return true;
         rest = rest[38..];
-        return TrySkip(ref rest, 1) && TrySkip(ref rest, 2) && TrySkip(ref rest, 1) && rest.Length >= 2 ? FromExtensions(rest[2..]) : "";
+        if (TrySkip(ref rest, 1) && TrySkip(ref rest, 2) && TrySkip(ref rest, 1) && rest.Length >= 2) extension = FromExtensions(rest[2..], type);
+        return true;
     }
 
-    private static string FromExtensions(ReadOnlySpan<byte> extensions)
+    private static ReadOnlySpan<byte> FromExtensions(ReadOnlySpan<byte> extensions, int wanted)
     {
         while (extensions.Length >= 4)
         {
             var (type, length) = (BinaryPrimitives.ReadUInt16BigEndian(extensions), BinaryPrimitives.ReadUInt16BigEndian(extensions[2..]));
-            if (extensions.Length < 4 + length) return "";
-
-            // A list with one entry: its length, the kind of name, and the name with its length.
-            if (type == ServerName) return length > 5 && extensions[6] == 0 ? Encoding.ASCII.GetString(extensions[9..(4 + length)]).ToLowerInvariant() : "";
+            if (extensions.Length < 4 + length) return [];
+            if (type == wanted) return extensions[4..(4 + length)];
             extensions = extensions[(4 + length)..];
         }
 
-        return "";
+        return [];
     }
 
     private static bool TrySkip(ref ReadOnlySpan<byte> rest, int lengthSize)

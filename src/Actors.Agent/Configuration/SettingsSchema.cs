@@ -13,6 +13,7 @@ using Actors.Ingress;
 using Actors.ObjectStore;
 using Actors.Server.Access;
 using Actors.Server.Backups;
+using Actors.Server.Certificates;
 using Actors.Server.Hosting;
 using Actors.Server.Images;
 using Actors.Server.Regions;
@@ -113,6 +114,12 @@ internal static class SettingsSchema
         .. ObjectStoreKeys("server.images.s3", (s, change) => Images(s, o => o with { S3 = change(o.S3) })),
         ConfigKey.Whole("server.images.cache-size-mb", 0, int.MaxValue, (s, value) => Images(s, o => o with { CacheBytes = value * Megabyte })),
         ConfigKey.Flag("server.images.resolve-tags", (s, value) => Images(s, o => o with { ResolvesTags = value })),
+        new("server.acme.directory", "a URL such as https://acme.example.com/directory", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "https" ? Acme(s, o => o with { Directory = url }) : null),
+        new("server.acme.email", "an e-mail address", (s, node, _) => node is HoconScalar text && text.Text.Split('@') is [{ Length: > 0 }, { Length: > 0 }] ? Acme(s, o => o with { Email = text.Text }) : null),
+        ConfigKey.Text("server.acme.ca-file", (s, value) => Acme(s, o => o with { CaFile = value })),
+        ConfigKey.List("server.acme.hosts", "a list of hosts such as [\"shop.example.com\", \"*.example.org\"]", (s, value) => Acme(s, o => o with { Hosts = value }), text => AcmeFiles.IsHost(text.ToLowerInvariant().Replace("*.", "a.", StringComparison.Ordinal))),
+        ConfigKey.List("server.acme.challenges", "a list of http-01 and tls-alpn-01", (s, value) => Acme(s, o => o with { Challenges = value.Count > 0 ? value : o.Challenges }), text => text is AcmeOptions.Http or AcmeOptions.TlsAlpn),
+        ConfigKey.Duration("server.acme.retry", TimeSpan.FromSeconds(1), (s, value) => Acme(s, o => o with { Retry = value })),
         ConfigKey.Duration("server.gc.interval", TimeSpan.FromSeconds(1), (s, value) => Server(s, o => o with { GcInterval = value })),
         ConfigKey.Duration("server.gc.jobs", TimeSpan.Zero, (s, value) => Gc(s, o => o with { Jobs = value })),
         ConfigKey.Duration("server.gc.evaluations", TimeSpan.Zero, (s, value) => Gc(s, o => o with { Evaluations = value })),
@@ -222,6 +229,8 @@ internal static class SettingsSchema
     ];
 
     private static AgentSettings Images(AgentSettings settings, Func<ImageOptions, ImageOptions> change) => Server(settings, o => o with { Images = change(o.Images) });
+
+    private static AgentSettings Acme(AgentSettings settings, Func<AcmeOptions, AcmeOptions> change) => Server(settings, o => o with { Acme = change(o.Acme) });
 
     private static AgentSettings Gc(AgentSettings settings, Func<GcThresholds, GcThresholds> change) => Server(settings, o => o with { Gc = change(o.Gc) });
 

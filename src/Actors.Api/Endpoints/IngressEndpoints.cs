@@ -3,7 +3,9 @@ using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Contracts.Link;
 using Actors.Ingress;
+using Actors.Server.Certificates;
 using Actors.State;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Endpoints;
 
@@ -22,7 +24,12 @@ internal static class IngressEndpoints
     private static async Task RoutesAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Services);
-        await request.WriteJsonAsync(Table(request, state).Routes.Where(route => IsVisible(request, route.Service)).Select(route => ToModel(route, state)).ToList(), index);
+        var certificates = (request.Http.RequestServices.GetService<IRegionCertificates>()?.List(state) ?? []).ToDictionary(certificate => certificate.Host);
+        var routes = Table(request, state).Routes.Where(route => IsVisible(request, route.Service)).Select(route => ToModel(route, state) with
+        {
+            Certificate = route is { Conflict.Length: 0, Address.Protocol: IngressProtocol.Https } ? certificates.GetValueOrDefault(route.Address.Host) : null,
+        });
+        await request.WriteJsonAsync(routes.ToList(), index);
     }
 
     private static async Task PortsAsync(ApiRequest request)

@@ -1,3 +1,5 @@
+using Actors.Server.Certificates;
+
 namespace Actors.Api.Models;
 
 /// <summary>A public address of a service.</summary>
@@ -5,7 +7,11 @@ namespace Actors.Api.Models;
 /// <param name="Conflict">Why it does not lead to the service; "": it does.</param>
 /// <param name="Problems">Settings of the service that have no effect.</param>
 internal sealed record IngressRouteModel(
-    string Url, string Host, int Port, string Path, string Service, string Namespace, string Conflict, IReadOnlyList<string> Problems, IReadOnlyList<IngressInstanceModel> Instances);
+    string Url, string Host, int Port, string Path, string Service, string Namespace, string Conflict, IReadOnlyList<string> Problems, IReadOnlyList<IngressInstanceModel> Instances)
+{
+    /// <summary>The automatic certificate of its host; null: the region orders none, or the address is not <c>https</c>.</summary>
+    public CertificateStatus? Certificate { get; init; }
+}
 
 /// <param name="Weight">The share of all canaries together, in percent; null: it has none.</param>
 internal sealed record IngressInstanceModel(string AllocID, string Address, int Port, bool Ready, int? Weight);

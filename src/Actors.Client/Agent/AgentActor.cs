@@ -60,7 +60,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         _facts = new NodeFacts(status.NodeId!.Value, secret, context.Options, context.Volumes, context.Metadata, context.Drivers.Count);
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(_link, context.Store)), "reports");
-        _services = context.Options.Services.Enabled ? Context.ActorOf(Props.Create(() => new ServiceFollowerActor(context.Services, _link)), "services") : ActorRefs.Nobody;
+        _services = context.Options.Services.Enabled ? Context.ActorOf(Props.Create(() => new ServiceFollowerActor(context.Services, _link, context.Proxy != null)), "services") : ActorRefs.Nobody;
         streams.Agent = Self;
 
         Receive<HostFound>(found => { _facts.Take(found.Facts); _host.MhzPerCore = (double)found.Facts.CpuMhz / found.Facts.Cores; Compose(); });
@@ -198,6 +198,9 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
                 break;
             case ServerFrame.BodyOneofCase.OtherServices:
                 _services.Tell(frame.OtherServices);
+                break;
+            case ServerFrame.BodyOneofCase.Certificates:
+                _context.Proxy?.Take(frame.Certificates);
                 break;
             case ServerFrame.BodyOneofCase.ReportsAck:
                 _reports.Tell(frame.ReportsAck);

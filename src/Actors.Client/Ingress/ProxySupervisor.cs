@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Client.Services;
+using Actors.Contracts.Link;
 using Actors.Ingress;
 using Microsoft.Extensions.Logging;
 
@@ -30,13 +31,17 @@ internal sealed partial class ProxySupervisor(
     private static readonly TimeSpan Unneeded = TimeSpan.FromMinutes(1);
 
     private readonly ServiceSelection _selection = new(settings.Tags);
+    private readonly CertificateWriter _certificates = new(directory, time, log);
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
     private volatile TaskCompletionSource _wake = New();
     private volatile TaskCompletionSource _applied = New();
 
     /// <summary>How the proxy was a moment ago; null: there is none.</summary>
-    public ProxyStatus? Status { get; private set; }
+    public ProxyStatus? Status { get => field is { } status ? status with { Challenges = _certificates.Challenges } : null; private set; }
+
+    /// <summary>Gives the proxy certificates that the servers have ordered.</summary>
+    public void Take(HostCertificates certificates) => _certificates.Take(certificates, _stop.Token);
 
     public void Start() => _running = Task.Run(RunAsync);
 

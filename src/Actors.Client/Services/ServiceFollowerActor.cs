@@ -21,13 +21,15 @@ internal sealed class ServiceFollowerActor : ReceiveActor, IWithTimers
 
     private readonly ServiceTable _table;
     private readonly IActorRef _link;
+    private readonly bool _withCertificates;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private bool _askedForWhole;
     private TimeSpan _saveAfter = SaveAfter;
 
-    public ServiceFollowerActor(ServiceTable table, IActorRef link)
+    /// <param name="withCertificates">The node has an ingress, which needs the region's automatic certificates.</param>
+    public ServiceFollowerActor(ServiceTable table, IActorRef link, bool withCertificates)
     {
-        (_table, _link) = (table, link);
+        (_table, _link, _withCertificates) = (table, link, withCertificates);
         Receive<ServerWelcomed>(_ => { _askedForWhole = false; Follow(_table.Current.Index, _table.Current.Digest); });
         Receive<Contracts.Link.Services>(Take);
         Receive<OtherServices>(_table.ApplyOthers);
@@ -70,5 +72,5 @@ internal sealed class ServiceFollowerActor : ReceiveActor, IWithTimers
         Follow(0, 0);
     }
 
-    private void Follow(ulong index, ulong digest) => _link.Tell(new SendFrame(new ClientFrame { FollowServices = new FollowServices { Index = index, Digest = digest } }));
+    private void Follow(ulong index, ulong digest) => _link.Tell(new SendFrame(new ClientFrame { FollowServices = new FollowServices { Index = index, Digest = digest, WithCertificates = _withCertificates } }));
 }

@@ -1,6 +1,7 @@
 using Actors.Server.Access;
 using Actors.Server.Backups;
 using Actors.Server.Admission;
+using Actors.Server.Certificates;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
 using Actors.Server.Images;
@@ -57,6 +58,10 @@ public static class ServerHosting
             .AddSingleton<BackupSchedule>()
             .AddSingleton<IBackupSchedule>(provider => provider.GetRequiredService<BackupSchedule>())
             .AddHostedService(provider => provider.GetRequiredService<BackupSchedule>())
+            .AddSingleton<CertificateStore>()
+            .AddSingleton<CertificateKeeper>()
+            .AddSingleton<IRegionCertificates>(provider => provider.GetRequiredService<CertificateKeeper>())
+            .AddHostedService(provider => provider.GetRequiredService<CertificateKeeper>())
             .Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(60));
     }
 

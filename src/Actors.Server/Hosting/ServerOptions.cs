@@ -1,6 +1,7 @@
 using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Backups;
+using Actors.Server.Certificates;
 using Actors.Server.Images;
 using Actors.Server.Regions;
 using Actors.Server.Variables;
@@ -84,6 +85,9 @@ public sealed record ServerOptions
     public BackupOptions Backups { get; init; } = new();
 
     public ImageOptions Images { get; init; } = new();
+
+    /// <summary>From where the ingress gets certificates.</summary>
+    public AcmeOptions Acme { get; init; } = new();
 
     /// <summary>When new submissions are slowed down or rejected.</summary>
     public AdmissionOptions Admission { get; init; } = new();

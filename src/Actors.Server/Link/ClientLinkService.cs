@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
 using Actors.Server.Access;
+using Actors.Server.Certificates;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
@@ -16,7 +17,8 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Server.Link;
 
 /// <summary>The gRPC service of the client link: lets clients in, joins a stream and its session, and answers heartbeats. All other decisions are the session's.</summary>
-internal sealed class ClientLinkService(ServerNode server, TaskVariables variables, WorkloadIdentities identities, AuditLog audit, TimeProvider time, ILogger<ClientLinkService> log) : ClientLink.ClientLinkBase
+internal sealed class ClientLinkService(
+    ServerNode server, TaskVariables variables, WorkloadIdentities identities, CertificateStore certificates, AuditLog audit, TimeProvider time, ILogger<ClientLinkService> log) : ClientLink.ClientLinkBase
 {
     /// <summary>A client that doesn't take a frame for so long is gone, or as good as. Longer than a process may be suspended, by far.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
@@ -128,16 +130,18 @@ internal sealed class ClientLinkService(ServerNode server, TaskVariables variabl
         Traced.Sessions.Add(1);
         var writing = contact.Outgoing.PumpAsync(responses, session, WriteTimeout, ended.Token);
         var reading = ReadAsync(requests, first, contact, session, ended.Token);
-        var over = await Task.WhenAny(reading, writing).ConfigureAwait(false);
+        var feeding = new CertificateFeed(certificates, server.Region).RunAsync(contact, ended.Token);
+        var over = await Task.WhenAny(reading, writing, feeding).ConfigureAwait(false);
 
         // Whoever ends first ends the other; what is still queued for the client goes out when it is the client that has ended.
-        session.Tell(new StreamClosed(over == reading ? Why(reading) : Why(writing)));
+        session.Tell(new StreamClosed(Why(over)));
         contact.Outgoing.Complete();
-        if (over == writing)
+        if (over != reading)
             await ended.CancelAsync().ConfigureAwait(false);
         await SettleAsync(writing).ConfigureAwait(false);
         await ended.CancelAsync().ConfigureAwait(false);
         await SettleAsync(reading).ConfigureAwait(false);
+        await SettleAsync(feeding).ConfigureAwait(false);
         Traced.Sessions.Add(-1);
     }
 

@@ -96,6 +96,9 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             case ServicesWritten:
                 _link.Services.Tell(message, Self);
                 break;
+            case CertificatesWritten written:
+                written.Done.TrySetResult();
+                break;
             case SendNow:
                 _waitsToSend = false;
                 SendNext();
@@ -155,6 +158,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 break;
             case ClientFrame.BodyOneofCase.FollowServices:
                 _link.Services.Tell(new FollowRegionServices(frame.FollowServices.Index, frame.FollowServices.Digest, _outgoing), Self);
+                if (frame.FollowServices.WithCertificates && _desired is not null)
+                    _contact.WantsCertificates.TrySetResult();
                 break;
             case ClientFrame.BodyOneofCase.StreamData or ClientFrame.BodyOneofCase.StreamEnd or ClientFrame.BodyOneofCase.StreamCredit:
                 _calls.OnClientFrame(frame);

@@ -29,6 +29,9 @@ internal sealed class SessionContact(LinkContext link, OutgoingFrames outgoing, 
     /// <summary>The frames on their way to the client.</summary>
     public OutgoingFrames Outgoing => outgoing;
 
+    /// <summary>Completes when the client, as a registered node, asks for the certificates of the ingress.</summary>
+    public TaskCompletionSource WantsCertificates { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>For how long the client has sent nothing.</summary>
     public TimeSpan Silence => link.Time.GetElapsedTime(Volatile.Read(ref _heardAt));
 

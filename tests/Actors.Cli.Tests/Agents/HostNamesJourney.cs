@@ -63,10 +63,10 @@ public sealed class HostNamesJourney
 
         // The update adds a service, which the group that keeps running must find.
         await RunAsync(region, web, Group("api", 1, "docker", "v2", "", calls: "front"), Group("cache", 1, "podman", "cached", "hostnames = \"redis\"", calls: "api"));
-        var (second, cache) = (await AllocationAsync(region, "api"), await AllocationAsync(region, "cache"));
+        var (second, cache) = (await AllocationAsync(region, "api", version: 1), await AllocationAsync(region, "cache", version: 1));
         await AnsweredAsync(region, caller, "v2");
         await AnsweredAsync(region, cache, "v2");
-        Assert.Equal("cached\nweb\n", await ExecAsync(region, caller, "busybox wget -qO- redis:8080; busybox wget -qO- web:8080"));
+        await Eventually.BecomesAsync(() => ExecAsync(region, caller, "busybox wget -qO- redis:8080; busybox wget -qO- web:8080"), text => text == "cached\nweb\n", "the running group finds the new service", TwoNodes.Patience);
         Assert.Equal("cached\n10.0.0.7\tmail\n", await ExecAsync(region, second, "busybox wget -qO- redis:8080; busybox grep mail /etc/hosts"));
 
         await region.StartAsync(1, settings);
@@ -122,11 +122,16 @@ public sealed class HostNamesJourney
     {
         var file = region.Folder.At("shop.nomad.hcl");
         await File.WriteAllTextAsync(file, $"job \"shop\" {{\n{string.Join('\n', groups)}\n}}\n");
-        await region.PbmAsync("run", file);
+
+        // On a busy machine Podman is found late, and a group waits for it.
+        await region.PbmAsync("run", "-detach", file);
     }
 
-    private static Task<JsonNode> AllocationAsync(TwoNodes region, string group) => Eventually.BecomesAsync(
-        async () => (await region.Api.AllocationsAsync("shop")).Single(a => (string?)a["TaskGroup"] == group && (string?)a["ClientStatus"] == "running"), _ => true, $"one instance of {group} runs", TwoNodes.Patience);
+    private static Task<JsonNode> AllocationAsync(TwoNodes region, string group, int version = 0) => Eventually.BecomesAsync(
+        async () => (await region.Api.AllocationsAsync("shop")).Single(a => (string?)a["TaskGroup"] == group && (string?)a["ClientStatus"] == "running"),
+        allocation => (int?)allocation["JobVersion"] == version,
+        $"one instance of {group} runs",
+        TwoNodes.Patience);
 
     private static Task<string> ExecAsync(TwoNodes region, JsonNode allocation, string script) => region.PbmAsync("alloc", "exec", "-i=false", "-t=false", (string)allocation["ID"]!, "/bin/sh", "-c", script);
 

@@ -9,7 +9,7 @@ namespace Actors.Cli.Commands.Ingress;
 internal static class IngressStatusCommand
 {
     public static Command Make() => new(
-        "ingress status", "[host]", "List the public addresses and stable ports of services, and the status of a node's proxy.", [Output.Json, Output.Template, Flag.Text("node", "id", "Node of the proxy. Default: the node of the agent.")], 0, 1, RunAsync);
+        "ingress status", "[host]", "List the public addresses and stable ports of services, their automatic certificates, and the status of a node's proxy.", [Output.Json, Output.Template, Flag.Text("node", "id", "Node of the proxy. Default: the node of the agent.")], 0, 1, RunAsync);
 
     /// <summary>How many instances are ready, such as <c>2/3</c>.</summary>
     public static string Ready(JsonElement item) => $"{item.Items("Instances").Count(instance => instance.GetProperty("Ready").GetBoolean())}/{item.Items("Instances").Count()}";
@@ -28,11 +28,31 @@ internal static class IngressStatusCommand
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
+        await ShowCertificatesAsync(invocation, wanted).ConfigureAwait(false);
         if (rows.Count > 0) await ShowProxyAsync(invocation, api).ConfigureAwait(false);
         return 0;
     }
 
     private static string Note(JsonElement route) => string.Join(' ', route.Items("Problems").Select(problem => problem.Show()).Prepend(route.Text("Conflict")).Where(text => text.Length > 0));
+
+    private static async Task ShowCertificatesAsync(Invocation invocation, List<JsonElement> routes)
+    {
+        var certificates = routes.Select(route => route.Child("Certificate")).OfType<JsonElement>().DistinctBy(certificate => certificate.Text("Host")).ToList();
+        if (certificates.Count == 0) return;
+
+        var (output, clock) = (invocation.Cli.Out, invocation.Cli.Time);
+        var rows = certificates.Select(certificate => Output.Row(certificate.Text("Host"), State(certificate), Times.Show(certificate.Time("Expires"), clock), Times.Show(certificate.Time("NextAttempt"), clock)));
+        await output.WriteLineAsync("\nAutomatic certificates\n" + Columns.Table([Output.Row("Host", "Status", "Expires", "Next Order"), .. rows])).ConfigureAwait(false);
+        foreach (var certificate in certificates.Where(certificate => certificate.Text("Problem").Length > 0))
+            await output.WriteLineAsync($"{certificate.Text("Host")}: {certificate.Text("Problem")}").ConfigureAwait(false);
+
+        string State(JsonElement certificate) => (certificate.Time("Expires"), certificate.Text("Problem").Length > 0) switch
+        {
+            (null, var hasProblem) => hasProblem ? "missing" : "ordering",
+            ({ } expires, _) when expires <= clock.GetUtcNow() => "expired",
+            (_, var hasProblem) => hasProblem ? "valid, not renewed" : "valid",
+        };
+    }
 
     private static async Task ShowProxyAsync(Invocation invocation, ApiClient api)
     {

@@ -1,0 +1,181 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
+using Actors.Ingress;
+using Actors.Server.Hosting;
+using Actors.Server.Variables;
+using Actors.State;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Server.Certificates;
+
+/// <summary>How the automatic certificate of a host stands.</summary>
+/// <param name="Expires">Null: there is none.</param>
+/// <param name="NextAttempt">When it is renewed, or ordered again; null: it is not, or at once.</param>
+/// <param name="Attempts">Attempts since the last success.</param>
+/// <param name="Problem">Why the last attempt failed, or none is made; "": all is well.</param>
+/// <param name="Variable">Where it is stored in the default namespace.</param>
+public sealed record CertificateStatus(string Host, DateTimeOffset? Expires, DateTimeOffset? NextAttempt, int Attempts, string Problem, string Variable);
+
+/// <summary>The automatic certificates of the ingress. Every server can answer.</summary>
+public interface IRegionCertificates
+{
+    /// <summary>One item for each host that has an <c>https</c> address now. Empty in a region that orders no certificates and has none.</summary>
+    IReadOnlyList<CertificateStatus> List(RegionState state);
+}
+
+/// <summary>Orders and renews certificates, one after the other, while this server leads.</summary>
+internal sealed partial class CertificateKeeper(ServerOptions server, IRegion region, CertificateStore store, TimeProvider time, ILogger<CertificateKeeper> log) : BackgroundService, IRegionCertificates
+{
+    // All nodes get a challenge at about the same time, so a few tell when it has arrived.
+    private const int AskedNodes = 16;
+    private const int MaxStatusBytes = 16 * 1024 * 1024;
+
+    // Nodes without a proxy never confirm, and one that starts its proxy needs a few seconds.
+    private static readonly TimeSpan SpreadWithin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(200);
+    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(2);
+
+    private readonly AcmeOptions _options = server.Acme;
+
+    // Failures that could not be stored.
+    private readonly ConcurrentDictionary<string, (string Problem, DateTimeOffset Until)> _unstored = new(StringComparer.Ordinal);
+    private (ulong? Index, IReadOnlySet<string> Hosts) _wanted = (null, new HashSet<string>());
+
+    public IReadOnlyList<CertificateStatus> List(RegionState state)
+    {
+        var stored = store.Read(state);
+        if (_options.Directory is null && stored.Records.Count == 0) return [];
+        var pausedUntil = CertificateRules.PausedUntil(stored.Records.Values, _options);
+        return [.. IngressRules.Routes(state.Services, _options.WithTags).Routes
+            .Where(route => route is { Conflict.Length: 0, Address: { Protocol: IngressProtocol.Https, Host.Length: > 0 } })
+            .Select(route => route.Address.Host).Distinct().Order(StringComparer.Ordinal).Select(StatusOf)];
+
+        CertificateStatus StatusOf(string host)
+        {
+            var record = stored.Records.GetValueOrDefault(host) ?? new HostRecord(host);
+            var due = CertificateRules.DueAt(record, _options, pausedUntil);
+            var never = _options.Directory is null ? $"Server {region.ServerName} orders no certificates. Set server.acme.directory on all servers." : CertificateRules.WhyNot(host, _options);
+            var paused = due == pausedUntil && due > time.GetUtcNow() ? "The ACME server has asked for a pause of all orders." : "";
+            var unstored = _unstored.TryGetValue(host, out var failure) && failure.Until > time.GetUtcNow() ? failure.Problem : "";
+            var problem = never ?? ((string[])[unstored, stored.Problem, record.Problem]).FirstOrDefault(text => text.Length > 0) ?? paused;
+            return new CertificateStatus(host, record.Expires, never is null && due > time.GetUtcNow() ? due : null, record.Attempts, problem, CertificateStore.PathOf(host));
+        }
+    }
+
+    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    {
+        while (_options.Directory is not null)
+        {
+            var host = "";
+            try
+            {
+                if (region.Leader?.Name == region.ServerName && await FindDueAsync(stoppingToken).ConfigureAwait(false) is { } due)
+                {
+                    _unstored.TryRemove(host = due, out _);
+                    if (await OrderAsync(host, stoppingToken).ConfigureAwait(false)) continue;
+                }
+            }
+            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
+            {
+                // No certificate is worth the end of a server.
+                LogUnstored(e is KeyringException or RegionUnavailableException or AcmeException ? null : e, host, e.Message);
+                _unstored[host] = (e.Message, time.GetUtcNow() + _options.Retry);
+            }
+
+            await Task.Delay(LookAgain, time, stoppingToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The host that has waited longest. Also deletes what no host needs any more.</summary>
+    private async Task<string?> FindDueAsync(CancellationToken cancellationToken)
+    {
+        var (state, now) = (region.State, time.GetUtcNow());
+        var index = state.TableIndex(StateTable.Services);
+        if (_wanted.Index != index) _wanted = (index, CertificateRules.Wanted(IngressRules.Routes(state.Services, _options.WithTags), _options));
+        var records = store.Read(state).Records;
+        foreach (var unused in records.Values.Where(record => !_wanted.Hosts.Contains(record.Host) && CertificateRules.IsGarbage(record, now)))
+            await store.DeleteAsync(state, unused.Host, cancellationToken).ConfigureAwait(false);
+
+        var pausedUntil = CertificateRules.PausedUntil(records.Values, _options);
+        return _wanted.Hosts.Where(host => _unstored.GetValueOrDefault(host).Until <= now)
+            .Select(host => records.GetValueOrDefault(host) ?? new HostRecord(host))
+            .Where(record => CertificateRules.DueAt(record, _options, pausedUntil) <= now)
+            .MinBy(record => record.NextAttempt)?.Host;
+    }
+
+    /// <returns>False: another server has begun the order.</returns>
+    private async Task<bool> OrderAsync(string host, CancellationToken cancellationToken)
+    {
+        var begun = await store.ChangeAsync(
+            host, record => CertificateRules.DueAt(record, _options, default) <= time.GetUtcNow() ? CertificateRules.Begin(record, _options, time.GetUtcNow()) : null, cancellationToken).ConfigureAwait(false);
+        if (begun is null) return false;
+        try
+        {
+            using var account = await store.GetAccountKeyAsync(cancellationToken).ConfigureAwait(false);
+            var order = new AcmeOrder(_options, host, CertificateRules.Challenges(begun, _options), (answer, token) => PublishAsync(host, answer, token), time);
+            var (pem, expires) = await order.RunAsync(account, cancellationToken).ConfigureAwait(false);
+            await store.ChangeAsync(host, record => CertificateRules.Succeed(record with { Directory = begun.Directory }, pem, expires, _options, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
+            LogObtained(host, expires);
+        }
+        catch (AcmeException e)
+        {
+            // A later leader may have made another attempt since.
+            await store.ChangeAsync(host, record => record.LastAttempt == begun.LastAttempt ? CertificateRules.Fail(record, e, _options, time.GetUtcNow()) : null, cancellationToken).ConfigureAwait(false);
+            LogFailed(host, e.Message);
+        }
+
+        return true;
+    }
+
+    /// <summary>Gives the nodes the answer to a challenge. A validation that comes too early fails, and counts against the authority's limits.</summary>
+    private async Task PublishAsync(string host, string answer, CancellationToken cancellationToken)
+    {
+        await store.ChangeAsync(host, record => record with { Challenge = answer }, cancellationToken).ConfigureAwait(false);
+        var nodes = region.State.Nodes.Where(node => node.Status == NodeStatus.Ready).Select(node => node.Id).Shuffle().Take(AskedNodes);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(SpreadWithin);
+        await Task.WhenAll(nodes.Select(node => UntilServedAsync(node, AcmeFiles.TokenOf(answer), deadline.Token))).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    private async Task UntilServedAsync(NodeId node, string token, CancellationToken cancellationToken)
+    {
+        while (await FindStatusAsync(node, cancellationToken).ConfigureAwait(false) is not { } status || !status.Challenges.Contains(token))
+            await Task.Delay(AskAgain, time, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<ProxyStatus?> FindStatusAsync(NodeId node, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await using var call = await region.CallClientAsync(node, StreamMethods.IngressStats, "{}"u8.ToArray(), cancellationToken).ConfigureAwait(false);
+            await call.CompleteAsync(cancellationToken).ConfigureAwait(false);
+            using var answer = new MemoryStream();
+            await foreach (var piece in call.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+            {
+                answer.Write(piece.Span);
+                if (answer.Length > MaxStatusBytes) return null;
+            }
+
+            return JsonSerializer.Deserialize(answer.ToArray(), ProxyJson.Default.ProxyStatus);
+        }
+        catch (Exception e) when (e is ClientUnreachableException or ClientCallException or JsonException)
+        {
+            // It may be connecting to another server.
+            return null;
+        }
+    }
+
+    [LoggerMessage(Level = LogLevel.Information, Message = "Obtained a certificate for {Host}, valid until {Expires:u}")]
+    private partial void LogObtained(string host, DateTimeOffset expires);
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "Cannot obtain a certificate for {Host}: {Problem}")]
+    private partial void LogFailed(string host, string problem);
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Cannot store the certificate of {Host}: {Problem}")]
+    private partial void LogUnstored(Exception? unexpected, string host, string problem);
+}
