@@ -1,5 +1,6 @@
 using Actors.Api.Hosting;
 using Actors.Server;
+using Actors.Server.Certificates;
 using Actors.Server.Following;
 using Actors.Server.Variables;
 using Actors.State;
@@ -8,7 +9,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Api.Alerts;
 
 /// <summary>Sends the alerts of a region from its leader.</summary>
-internal sealed class AlertService(ApiOptions options, IRegion region, RegionRecords records, TimeProvider time, ILogger<AlertService> log)
+internal sealed class AlertService(ApiOptions options, IRegion region, RegionRecords records, TimeProvider time, ILogger<AlertService> log, IRegionCertificates? ingress = null)
     : LeaderService(AlertSettings.Key.Name, "send alerts", region, time, log)
 {
     /// <summary>Certificates and servers change without an event in the log.</summary>
@@ -55,7 +56,8 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
     {
         if (_certificates is not { } read || _time.GetElapsedTime(read.At) >= (settings.Interval < ReadCertificatesEvery ? settings.Interval : ReadCertificatesEvery))
         {
-            _certificates = read = (options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [], _time.GetTimestamp());
+            var authorities = options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [];
+            _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(ingress?.List(state) ?? [], settings.CertificateWarning)], _time.GetTimestamp());
         }
 
         var facts = new AlertFacts(state, now) { Servers = _region.Members, Warning = _region.Warning, Certificates = read.All, Followed = Followed.All(records, state) };

@@ -4,6 +4,7 @@ using Actors.Api.Tests.Hosting;
 using Actors.Contracts.Nodes;
 using Actors.Server;
 using Actors.Server.Admission;
+using Actors.Server.Certificates;
 using Actors.Testing;
 using Actors.Tls;
 
@@ -134,6 +135,17 @@ public sealed class AlertRulesTests
         }
 
         Assert.Equal("The certificate of agent node-2 expired on 2026-03-09 12:30:45Z", Titles.Last());
+    }
+
+    [Fact]
+    public void An_automatic_certificate_is_reported_when_its_end_is_near_and_its_renewal_fails()
+    {
+        CertificateStatus Status(string host, int? days, string problem) => new(host, days is { } left ? _now.AddDays(left) : null, null, 0, problem, "");
+        CertificateStatus[] all = [Status("short.test", 3, ""), Status("early.test", 20, "Refused."), Status("new.test", null, "Refused."), Status("shop.test", 3, "Refused.")];
+
+        var alert = Assert.Single(AlertRules.Find(new AlertFacts(_region.State, _now) { Certificates = [.. WatchedCertificate.OfIngress(all, Settings.CertificateWarning)] }, Settings)).Describe();
+
+        Assert.Equal(("shop.test", "It cannot be renewed. Refused. Details: pbm ingress status"), (alert.Subject, alert.Reason));
     }
 
     [Fact]
