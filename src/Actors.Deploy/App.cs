@@ -8,13 +8,15 @@ public enum AppKind
     JobFile,
     Dockerfile,
     Dotnet,
+    Compose,
 }
 
 /// <summary>An application that was found in a folder.</summary>
-/// <param name="Path">The job file, the Dockerfile, the solution or the project.</param>
+/// <param name="Path">The job file, the compose file, the Dockerfile, the solution or the project.</param>
 public sealed partial record App(AppKind Kind, string Path)
 {
     private static readonly string[] JobFiles = ["*.nomad.hcl", "*.nomad", "*.nomad.json"];
+    private static readonly string[] ComposeFiles = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
     private static readonly string[] Solutions = ["*.slnx", "*.sln"];
     private static readonly string[] Projects = ["*.csproj", "*.fsproj", "*.vbproj"];
 
@@ -26,34 +28,35 @@ public sealed partial record App(AppKind Kind, string Path)
     /// <summary>A text as a name for jobs, groups, services and images: small letters, digits and dashes.</summary>
     public static string NameOf(string text) => Others().Replace(text.ToLowerInvariant(), "-").Trim('-') is { Length: > 0 } name ? name : "app";
 
-    /// <summary>Finds what a folder, or a file, contains: a job file, a Dockerfile, a solution, or a project, in this order.</summary>
+    /// <summary>Finds what a folder, or a file, contains: a job file, a compose file, a Dockerfile, a solution, or a project, in this order.</summary>
     /// <exception cref="DeployException">There is nothing to run, or several things.</exception>
     /// <param name="path">The folder or file.</param>
-    /// <param name="onlySource">Leave job files out.</param>
+    /// <param name="onlySource">Leave job files and compose files out.</param>
     public static App Find(string path, bool onlySource = false)
     {
         if (File.Exists(path))
             return new App(KindOf(path), path);
         if (!Directory.Exists(path))
             throw new DeployException($"There is no folder or file {path}.");
-        foreach (var (kind, patterns) in new[] { (AppKind.JobFile, JobFiles), (AppKind.Dockerfile, ["Dockerfile", "Containerfile"]), (AppKind.Dotnet, Solutions), (AppKind.Dotnet, Projects) })
+        foreach (var (kind, patterns) in new[] { (AppKind.JobFile, JobFiles), (AppKind.Compose, ComposeFiles), (AppKind.Dockerfile, ["Dockerfile", "Containerfile"]), (AppKind.Dotnet, Solutions), (AppKind.Dotnet, Projects) })
         {
-            var found = onlySource && kind == AppKind.JobFile ? [] : patterns.SelectMany(pattern => Directory.EnumerateFiles(path, pattern)).Distinct().Order(StringComparer.Ordinal).ToList();
+            var found = onlySource && kind is AppKind.JobFile or AppKind.Compose ? [] : patterns.SelectMany(pattern => Directory.EnumerateFiles(path, pattern)).Distinct().Order(StringComparer.Ordinal).ToList();
             if (found.Count == 1)
                 return new App(kind, found[0]);
             if (found.Count > 1)
                 throw new DeployException($"{path} has {string.Join(", ", found.Select(System.IO.Path.GetFileName))}. Name one of them: pbm up {System.IO.Path.GetFileName(found[0])}");
         }
 
-        throw new DeployException($"{path} has no job file (*.nomad.hcl), no Dockerfile, and no .NET solution or project. Name another folder: pbm up <folder>");
+        throw new DeployException($"{path} has no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project. Name another folder: pbm up <folder>");
     }
 
     private static AppKind KindOf(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() switch
     {
         ".slnx" or ".sln" or ".csproj" or ".fsproj" or ".vbproj" => AppKind.Dotnet,
         ".hcl" or ".nomad" or ".json" => AppKind.JobFile,
+        ".yaml" or ".yml" => AppKind.Compose,
         _ when System.IO.Path.GetFileName(path).Contains("file", StringComparison.OrdinalIgnoreCase) => AppKind.Dockerfile,
-        var extension => throw new DeployException($"{path} is none of a job file (.hcl, .nomad, .json), a Dockerfile, a .NET solution or a project: found the extension \"{extension}\"."),
+        var extension => throw new DeployException($"{path} is none of a job file (.hcl, .nomad, .json), a compose file (.yaml, .yml), a Dockerfile, a .NET solution or a project: found the extension \"{extension}\"."),
     };
 
     [GeneratedRegex("[^a-z0-9]+")]

@@ -12,6 +12,9 @@ public sealed record NodeSummary(IReadOnlyList<ReadyNode> Nodes)
     private static readonly string[] Engines = ["docker", "podman"];
     private static readonly string[] Processes = ["exec", "raw_exec"];
 
+    /// <summary>The architecture that was asked for, or null.</summary>
+    public string? Architecture { get; init; }
+
     /// <summary>The driver for container images, or null.</summary>
     public string? ContainerDriver => Engines.FirstOrDefault(Has);
 
@@ -21,12 +24,21 @@ public sealed record NodeSummary(IReadOnlyList<ReadyNode> Nodes)
     /// <summary>Whether a driver is for container images.</summary>
     public static bool IsContainerDriver(string driver) => Engines.Contains(driver);
 
-    /// <summary>The architecture of most nodes that have a driver.</summary>
-    public string ArchitectureFor(string driver) => Nodes.Where(node => node.Drivers.Contains(driver) && node.Architecture.Length > 0)
+    /// <summary>The architecture that was asked for, or else that of most nodes that have a driver.</summary>
+    public string ArchitectureFor(string driver) => Architecture ?? Nodes.Where(node => node.Drivers.Contains(driver) && node.Architecture.Length > 0)
         .CountBy(node => node.Architecture).OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal).Select(count => count.Key).FirstOrDefault("amd64");
 
     /// <summary>That architecture if some nodes with the driver have another one; null: all have it.</summary>
     public string? RestrictionFor(string driver) => Nodes.Where(node => node.Drivers.Contains(driver)).DistinctBy(node => node.Architecture).Skip(1).Any() ? ArchitectureFor(driver) : null;
+
+    /// <summary>Says which nodes with a driver cannot run what is built for <see cref="ArchitectureFor"/>; null: all can.</summary>
+    public string? DescribeLeftOut(string driver)
+    {
+        const int Shown = 3;
+        var architecture = ArchitectureFor(driver);
+        var others = Nodes.Where(node => node.Drivers.Contains(driver) && node.Architecture.Length > 0 && node.Architecture != architecture).Select(node => $"{node.Name} ({node.Architecture})").Order(StringComparer.Ordinal).ToList();
+        return others.Count == 0 ? null : $"The build is for {architecture}, so it does not run on {string.Join(", ", others.Take(Shown))}{(others.Count > Shown ? $" and {others.Count - Shown} more" : "")}. To choose another architecture, use -arch.";
+    }
 
     private bool Has(string driver) => Nodes.Any(node => node.Drivers.Contains(driver));
 }

@@ -13,7 +13,7 @@ internal sealed record PbmRun(int ExitCode, string Output, string Error)
     /// <summary>What it wrote as bytes, not as text.</summary>
     public IReadOnlyList<byte> Bytes { get; init; } = [];
 
-    public static async Task<PbmRun> InProcessAsync(IReadOnlyList<string> args, string input = "", IReadOnlyDictionary<string, string>? environment = null, string? workingDirectory = null, CancellationToken cancellation = default)
+    public static async Task<PbmRun> InProcessAsync(IReadOnlyList<string> args, string input = "", IReadOnlyDictionary<string, string>? environment = null, string? workingDirectory = null, CancellationToken cancellation = default, TimeProvider? time = null)
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
@@ -26,7 +26,7 @@ internal sealed record PbmRun(int ExitCode, string Output, string Error)
             In = new StringReader(input),
             Variable = name => environment?.GetValueOrDefault(name),
             WorkingDirectory = workingDirectory ?? Environment.CurrentDirectory,
-            Time = new FixedTime(),
+            Time = time ?? new FixedTime(),
         };
         var code = await Pbm.RunAsync(args, cli, cancellation);
         var raw = bytes.ToArray();

@@ -10,6 +10,8 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
 {
     private const int AspNetPort = 8080;
 
+    private string Engine => driver ?? nodes.ContainerDriver ?? throw new DeployException("A Dockerfile needs nodes with Docker or Podman, and no node that is ready has one.");
+
     /// <summary>Builds what was found.</summary>
     /// <exception cref="DeployException">It cannot be built, or no node could run it.</exception>
     public Task<BuiltApp> BuildAsync(App app, CancellationToken cancellation) => app.Kind == AppKind.Dockerfile
@@ -24,8 +26,8 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     public async Task<BuiltApp> BuildAsync(string root, IReadOnlyCollection<string> sources, CancellationToken cancellation)
     {
         var apps = sources.Select(source => (Source: source, App: App.Find(Path.GetFullPath(source, root), onlySource: true))).ToList();
-        if (apps.Find(entry => entry.App.Kind == AppKind.JobFile) is { Source: { } wrong })
-            throw new DeployException($"A task is built from \"{wrong}\", which is a job file. Name a project or a Dockerfile.");
+        if (apps.Find(entry => entry.App.Kind is AppKind.JobFile or AppKind.Compose) is { Source: { } wrong })
+            throw new DeployException($"A task is built from \"{wrong}\", which is a job file or a compose file. Name a project, a Dockerfile, or a service such as compose.yaml#web.");
         var services = new List<LocalService>();
         BuiltApp? last = null;
         foreach (var (source, app) in apps.Where(entry => entry.App.Kind == AppKind.Dockerfile))
@@ -48,11 +50,26 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         return last! with { Services = services };
     }
 
+    /// <summary>Builds the services of a compose file. Equal sources are built once.</summary>
+    /// <param name="file">The name of the compose file.</param>
+    /// <param name="sources">What to build, by service.</param>
+    /// <param name="cancellation">Ends the build.</param>
+    public async Task<BuiltApp> BuildServicesAsync(string file, IReadOnlyDictionary<string, DockerfileSource> sources, CancellationToken cancellation)
+    {
+        var services = new List<LocalService>();
+        foreach (var users in sources.GroupBy(source => source.Value, source => source.Key))
+        {
+            var image = await new DockerfileBuild(folder).BuildAsync(users.Key, nodes.ArchitectureFor(Engine), cancellation).ConfigureAwait(false);
+            services.AddRange(users.Select(name => new LocalService(App.NameOf(name), $"{file}#{name}", image, null, null, false)));
+        }
+
+        return new BuiltApp(services, Engine, nodes.RestrictionFor(Engine), [], null);
+    }
+
     private async Task<BuiltApp> BuildDockerfileAsync(App app, string root, string name, CancellationToken cancellation)
     {
-        var engine = driver ?? nodes.ContainerDriver ?? throw new DeployException("A Dockerfile needs nodes with Docker or Podman, and no node that is ready has one.");
-        var image = await new DockerfileBuild(folder).BuildAsync(app.Path, nodes.ArchitectureFor(engine), cancellation).ConfigureAwait(false);
-        return new BuiltApp([new LocalService(name, Relative(root, app.Path), image, null, image.ExposedPorts is [var port, ..] ? port : null, false)], engine, nodes.RestrictionFor(engine), [], null);
+        var image = await new DockerfileBuild(folder).BuildAsync(app.Path, nodes.ArchitectureFor(Engine), cancellation).ConfigureAwait(false);
+        return new BuiltApp([new LocalService(name, Relative(root, app.Path), image, null, image.ExposedPorts is [var port, ..] ? port : null, false)], Engine, nodes.RestrictionFor(Engine), [], null);
     }
 
     private async Task<BuiltApp> BuildDotnetAsync(string path, string root, string prefix, CancellationToken cancellation)

@@ -14,8 +14,9 @@ internal static class BuildProcess
 
     /// <summary>Runs a program to its end.</summary>
     /// <param name="onLine">Receives each line as it is written, or null.</param>
+    /// <param name="environment">Variables besides those of this process, or null.</param>
     /// <exception cref="DeployException">There is no such program.</exception>
-    public static async Task<(int ExitCode, string Output)> RunAsync(string program, IEnumerable<string> arguments, string folder, Action<string>? onLine, CancellationToken cancellation)
+    public static async Task<(int ExitCode, string Output)> RunAsync(string program, IEnumerable<string> arguments, string folder, Action<string>? onLine, CancellationToken cancellation, IEnumerable<KeyValuePair<string, string>>? environment = null)
     {
         var output = new StringBuilder();
         void Add(string? line)
@@ -35,6 +36,8 @@ internal static class BuildProcess
         {
             StartInfo = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true, UseShellExecute = false },
         };
+        foreach (var (name, value) in environment ?? [])
+            process.StartInfo.Environment[name] = value;
         process.OutputDataReceived += (_, line) => Add(line.Data);
         process.ErrorDataReceived += (_, line) => Add(line.Data);
         try

@@ -25,22 +25,30 @@ internal static class ProgramImage
     public static async Task<LocalImage> CreateAsync(string published, string program, string architecture, string folder, CancellationToken cancellation)
     {
         var shared = SharedFiles(Path.Combine(published, program + ".deps.json"));
-        var files = Directory.EnumerateFiles(published, "*", SearchOption.AllDirectories)
-            .Select(path => (Path: path, Name: Path.GetRelativePath(published, path).Replace('\\', '/')))
-            .OrderBy(file => file.Name, StringComparer.Ordinal).ToLookup(file => shared.Contains(file.Name));
+        var files = FilesOf(published).ToLookup(file => shared.Contains(file.Name));
         var layers = new List<LocalLayer>();
         foreach (var part in new[] { files[true], files[false] }.Where(part => part.Any()))
             layers.Add(await PackAsync(part, folder, cancellation).ConfigureAwait(false));
-        return new LocalImage(
-            new JsonObject
-            {
-                ["architecture"] = architecture,
-                ["os"] = "linux",
-                ["config"] = new JsonObject { ["Entrypoint"] = new JsonArray("/" + program) },
-                ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. layers.Select(layer => JsonValue.Create(layer.DiffId))]) },
-            },
-            layers);
+        return ImageOf(layers, architecture, new JsonObject { ["Entrypoint"] = new JsonArray("/" + program) });
     }
+
+    /// <summary>Packs a file, or the files of a folder, into an image of one layer.</summary>
+    public static async Task<LocalImage> OfFilesAsync(string path, string folder, CancellationToken cancellation) =>
+        ImageOf([await PackAsync(File.Exists(path) ? [(path, Path.GetFileName(path))] : FilesOf(path), folder, cancellation).ConfigureAwait(false)], "unknown", []);
+
+    private static IEnumerable<(string Path, string Name)> FilesOf(string root) => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories)
+        .Select(path => (Path: path, Name: Path.GetRelativePath(root, path).Replace('\\', '/')))
+        .OrderBy(file => file.Name, StringComparer.Ordinal);
+
+    private static LocalImage ImageOf(List<LocalLayer> layers, string architecture, JsonObject config) => new(
+        new JsonObject
+        {
+            ["architecture"] = architecture,
+            ["os"] = "linux",
+            ["config"] = config,
+            ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. layers.Select(layer => JsonValue.Create(layer.DiffId))]) },
+        },
+        layers);
 
     // Everything that the application did not build itself.
     private static HashSet<string> SharedFiles(string dependencies)

@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Deploy.Building;
 
 namespace Actors.Deploy.Images;
 
@@ -65,6 +66,16 @@ public sealed class ImageStore(SendToAgent send, string folder)
         return new StoredImage(repository, digest, [.. layers.Select(layer => layer.Digest)], uploaded, reused);
     }
 
+    /// <summary>Stores a file, or the files of a folder, as an image whose only layer tasks fetch as an artifact.</summary>
+    /// <exception cref="DeployException">The region did not take it.</exception>
+    public async Task<StoredImage> PushFilesAsync(string repository, string tag, string path, CancellationToken cancellation) =>
+        await PushAsync(repository, tag, await ProgramImage.OfFilesAsync(path, folder, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
+
+    /// <summary>The TCP ports in the configuration of a stored image. None if the region does not have it, or has it for several architectures.</summary>
+    /// <param name="reference">Its tag or digest.</param>
+    public async Task<IReadOnlyList<int>> FindPortsAsync(string repository, string reference, CancellationToken cancellation) =>
+        (await FindLayersAsync(repository, reference, cancellation).ConfigureAwait(false)).Ports;
+
     private async Task<(ManifestLayer Layer, long Uploaded)> EnsureAsync(string repository, LocalLayer local, IReadOnlyList<ManifestLayer> stored, CancellationToken cancellation)
     {
         if (stored.FirstOrDefault(layer => layer.DiffId == local.DiffId) is { } same && await ExistsAsync(repository, same.Digest, cancellation).ConfigureAwait(false))
@@ -91,22 +102,22 @@ public sealed class ImageStore(SendToAgent send, string folder)
         return layer with { IsCompressed = true, Open = () => File.OpenRead(path) };
     }
 
-    // The layers and the digest of the image that has the tag now.
-    private async Task<(string? Digest, IReadOnlyList<ManifestLayer> Layers)> FindLayersAsync(string repository, string tag, CancellationToken cancellation)
+    // The digest, the layers and the ports of the image that has the tag now.
+    private async Task<(string? Digest, IReadOnlyList<ManifestLayer> Layers, IReadOnlyList<int> Ports)> FindLayersAsync(string repository, string tag, CancellationToken cancellation)
     {
         if (await ReadAsync($"/v2/{repository}/manifests/{tag}", cancellation).ConfigureAwait(false) is not { } manifest)
-            return (null, []);
+            return (null, [], []);
         try
         {
             var node = JsonNode.Parse(manifest)!;
-            return await ReadAsync($"/v2/{repository}/blobs/{(string?)node["config"]?["digest"]}", cancellation).ConfigureAwait(false) is { } configuration
-                ? (Digest.Of(manifest), ImageManifest.ReadLayers(node, JsonNode.Parse(configuration)!))
-                : (null, []);
+            return await ReadAsync($"/v2/{repository}/blobs/{(string?)node["config"]?["digest"]}", cancellation).ConfigureAwait(false) is { } bytes && JsonNode.Parse(bytes) is JsonObject configuration
+                ? (Digest.Of(manifest), ImageManifest.ReadLayers(node, configuration), new LocalImage(configuration, []).ExposedPorts)
+                : (null, [], []);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or NullReferenceException or FormatException)
         {
             // Somebody else's image, such as one for several architectures.
-            return (null, []);
+            return (null, [], []);
         }
     }
 

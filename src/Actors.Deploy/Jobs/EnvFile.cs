@@ -10,6 +10,15 @@ public static class EnvFile
     {
         ArgumentNullException.ThrowIfNull(text);
         var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value, _) in Entries(text, escapesDollars: false))
+            variables[name] = value;
+        return variables;
+    }
+
+    /// <summary>The variables in the order of the file.</summary>
+    /// <param name="escapesDollars">A dollar sign in single quotes or after a backslash becomes <c>$$</c>, for a caller that replaces references.</param>
+    internal static IEnumerable<(string Name, string Value, int Line)> Entries(string text, bool escapesDollars)
+    {
         text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
         var line = 1;
         for (var position = 0; position < text.Length;)
@@ -33,24 +42,22 @@ public static class EnvFile
                 start++;
             if (start < end && text[start] is '"' or '\'')
             {
-                var (value, after) = Quoted(text, start, line);
-                variables[name] = value;
+                var (value, after) = Quoted(text, start, line, escapesDollars);
+                yield return (name, value, line);
                 end = text.IndexOf('\n', after) is >= 0 and var next ? next : text.Length;
             }
             else
             {
                 var comment = text.IndexOf(" #", start, end - start, StringComparison.Ordinal);
-                variables[name] = text[start..(comment < 0 ? end : comment)].Trim();
+                yield return (name, text[start..(comment < 0 ? end : comment)].Trim(), line);
             }
 
             line += text.AsSpan(position, end - position).Count('\n') + 1;
             position = end + 1;
         }
-
-        return variables;
     }
 
-    private static (string Value, int After) Quoted(string text, int start, int line)
+    private static (string Value, int After) Quoted(string text, int start, int line, bool escapesDollars)
     {
         var quote = text[start];
         var value = new StringBuilder();
@@ -58,6 +65,8 @@ public static class EnvFile
         {
             if (text[i] == quote)
                 return (value.ToString(), i + 1);
+            if (escapesDollars && (quote == '\'' ? text[i] == '$' : text.AsSpan(i).StartsWith("\\$")))
+                value.Append('$');
             if (quote == '\'' || text[i] != '\\' || i + 1 == text.Length)
                 value.Append(text[i]);
             else

@@ -36,9 +36,12 @@ public static class ServiceJob
     {
         Id = id,
         Namespace = settings.Namespace,
-        Constraints = architecture is null ? [] : [new Constraint { LeftTarget = "${attr.cpu.arch}", Operand = "=", RightTarget = architecture }],
+        Constraints = architecture is null ? [] : [OnArchitecture(architecture)],
         TaskGroups = services.Select(service => Group(id, service, settings.Services.GetValueOrDefault(service.Name) ?? new ServiceSettings(), driver, countOf)).ToEquatableList(),
     };
+
+    /// <summary>Keeps what was built for one architecture away from nodes with another one.</summary>
+    public static Constraint OnArchitecture(string architecture) => new() { LeftTarget = "${attr.cpu.arch}", Operand = Operands.Equal, RightTarget = architecture };
 
     /// <summary>The variables that such a job will need.</summary>
     public static IReadOnlyList<RequiredVariable> VariablesOf(string id, DeploySettings settings) =>
@@ -126,7 +129,7 @@ public static class ServiceJob
         return settings.Env.Aggregate(variables, (all, variable) => all.SetItem(variable.Key, variable.Value));
     }
 
-    private static Template Secrets(string id, IEnumerable<string> names) => new()
+    internal static Template Secrets(string id, IEnumerable<string> names) => new()
     {
         Destination = "secrets/app.env",
         Env = true,

@@ -8,6 +8,8 @@ public sealed class AppSpecs
 {
     [Theory]
     [InlineData("Shop.sln", "Shop.sln Dockerfile shop.nomad.hcl", AppKind.JobFile, "shop.nomad.hcl")]
+    [InlineData("", "compose.yaml shop.nomad.hcl", AppKind.JobFile, "shop.nomad.hcl")]
+    [InlineData("", "Shop.sln Dockerfile docker-compose.yml docker-compose.override.yml", AppKind.Compose, "docker-compose.yml")]
     [InlineData("", "Shop.sln Dockerfile Shop.csproj", AppKind.Dockerfile, "Dockerfile")]
     [InlineData("", "Shop.slnx Shop.Web.csproj", AppKind.Dotnet, "Shop.slnx")]
     [InlineData("", "Shop.Web.csproj deploy.hcl", AppKind.Dotnet, "Shop.Web.csproj")]
@@ -34,7 +36,7 @@ public sealed class AppSpecs
     public void An_empty_folder_has_nothing_to_run()
     {
         using var folder = new TemporaryFolder("pbm-app-");
-        Assert.Contains("no job file (*.nomad.hcl), no Dockerfile, and no .NET solution or project", Assert.Throws<DeployException>(() => App.Find(folder.Path)).Message, StringComparison.Ordinal);
+        Assert.Contains("no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project", Assert.Throws<DeployException>(() => App.Find(folder.Path)).Message, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -9,14 +9,16 @@ internal static partial class SampleSolution
 {
     private static readonly TimeSpan BuildLimit = TimeSpan.FromMinutes(10);
 
-    public static string CopyTo(string folder)
+    public static string CopyTo(string folder) => Copy(Path.Combine(AppContext.BaseDirectory, "notes"), folder);
+
+    /// <returns>The folder with the copy.</returns>
+    public static string Copy(string sample, string folder)
     {
-        var sample = Path.Combine(AppContext.BaseDirectory, "notes");
         foreach (var file in Directory.EnumerateFiles(sample, "*", SearchOption.AllDirectories))
         {
             var target = Path.Combine(folder, Path.GetRelativePath(sample, file));
             Directory.CreateDirectory(Path.GetDirectoryName(target)!);
-            File.Copy(file, target);
+            File.Copy(file, target, overwrite: true);
         }
 
         return folder;

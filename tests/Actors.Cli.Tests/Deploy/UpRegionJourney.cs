@@ -12,28 +12,24 @@ public sealed partial class UpRegionJourney(BaseImage dotnet) : IAsyncLifetime
     private readonly TemporaryFolder _folder = new("pbm-region-");
     private readonly List<PbmProcess> _processes = [];
     private TestHosts _hosts = null!;
+    private HostEngines _engines = null!;
 
     public async Task InitializeAsync()
     {
         _hosts = await TestHosts.CreateAsync(Machines);
         await File.WriteAllTextAsync(_folder.At("agent.hocon"), "actors.client.cloud-metadata = \"\"");
-        for (var machine = 0; machine < Machines; machine++)
-        {
-            var (root, socket) = (_folder.At($"engine-{machine}"), Socket(machine));
-            Start(machine, [], "dockerd", "--data-root", $"{root}/data", "--exec-root", $"{root}/exec", "--pidfile", $"{root}/pid", "--host", socket);
-        }
+        _engines = new HostEngines(_hosts);
     }
 
     public async Task DisposeAsync()
     {
-        for (var machine = 0; machine < Machines; machine++)
-            await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --all --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} rm --force");
         foreach (var process in Enumerable.Reverse(_processes))
         {
             await process.StopAsync();
             await process.DisposeAsync();
         }
 
+        await _engines.DisposeAsync();
         await _hosts.DisposeAsync();
         await BaseImage.RunAsync("bash", "-c", $"grep -o ' {_folder.Path}[^ ]*' /proc/self/mountinfo | xargs --no-run-if-empty umount --lazy");
         _folder.Dispose();
@@ -46,7 +42,7 @@ public sealed partial class UpRegionJourney(BaseImage dotnet) : IAsyncLifetime
         for (var machine = 0; machine < Machines; machine++)
         {
             Start(
-                machine, new() { ["DOCKER_HOST"] = Socket(machine), ["ACTORS_TLS"] = "" }, "dotnet", "exec", PbmProcess.Program, "agent", "-config", _folder.At("agent.hocon"),
+                machine, new() { ["DOCKER_HOST"] = _engines.Socket(machine), ["ACTORS_TLS"] = "" }, "dotnet", "exec", PbmProcess.Program, "agent", "-config", _folder.At("agent.hocon"),
                 "-node-name", $"node-{machine}", "-data-dir", _folder.At($"agent-{machine}"), "-bind", _hosts.Address(machine), "-server", "-client", "-bootstrap-expect", "3", "-join", servers);
         }
 
@@ -62,8 +58,6 @@ public sealed partial class UpRegionJourney(BaseImage dotnet) : IAsyncLifetime
         Assert.Contains("worker  1 of 1 healthy", output, StringComparison.Ordinal);
         Assert.Equal("Hello from Notes\n", await SampleSolution.ReadAsync(output));
     }
-
-    private string Socket(int machine) => $"unix://{_folder.At($"engine-{machine}")}.sock";
 
     private void Start(int machine, Dictionary<string, string> environment, string program, params string[] arguments)
     {

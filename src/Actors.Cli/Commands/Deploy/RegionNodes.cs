@@ -7,23 +7,41 @@ using Actors.Deploy;
 namespace Actors.Cli.Commands.Deploy;
 
 /// <summary>Reads what the nodes of a region can run.</summary>
-internal static class RegionNodes
+/// <param name="All">The entries of the list of nodes.</param>
+/// <param name="Details">Nodes that are ready, with their attributes and volumes.</param>
+internal sealed record RegionNodes(NodeSummary Summary, IReadOnlyList<JsonElement> All, IReadOnlyList<JsonElement> Details)
 {
-    // Enough to see which architectures a region has.
-    private const int Examined = 20;
+    // Each node costs a request.
+    private const int Examined = 100;
+    private const int AtOnce = 20;
 
-    /// <exception cref="CommandFailedException">No node is ready.</exception>
-    public static async Task<NodeSummary> ReadAsync(ApiClient api, CancellationToken cancellation)
+    /// <inheritdoc cref="ExamineAsync" />
+    public static async Task<NodeSummary> ReadAsync(Invocation invocation, ApiClient api, string? required = null) => (await ExamineAsync(invocation, api, required).ConfigureAwait(false)).Summary;
+
+    /// <param name="required">The architecture that a job file requires, or null.</param>
+    /// <exception cref="CommandFailedException">No node is ready, or none has the architecture.</exception>
+    public static async Task<RegionNodes> ExamineAsync(Invocation invocation, ApiClient api, string? required = null)
     {
-        var all = (await api.GetAsync("/v1/nodes", cancellation).ConfigureAwait(false)).Body;
-        var ready = all.ValueKind != JsonValueKind.Array ? [] : all.EnumerateArray().Where(node => node.Text("Status") == "ready" && node.Text("SchedulingEligibility") == "eligible").ToList();
+        var list = (await api.GetAsync("/v1/nodes", invocation.Cancellation).ConfigureAwait(false)).Body;
+        List<JsonElement> all = list.ValueKind != JsonValueKind.Array ? [] : [.. list.EnumerateArray()];
+        var ready = all.FindAll(node => node.Text("Status") == "ready" && node.Text("SchedulingEligibility") == "eligible");
         if (ready.Count == 0)
             throw new CommandFailedException("No node is ready. To see why: pbm node status");
-        var details = await Task.WhenAll(ready.Take(Examined).Select(node => api.GetAsync($"/v1/node/{node.Text("ID")}", cancellation))).ConfigureAwait(false);
-        var architectures = details.ToDictionary(node => node.Body.Text("ID"), node => node.Body.Child("Attributes")?.Text("cpu.arch") ?? "", StringComparer.Ordinal);
-        return new NodeSummary([.. ready.Select(node => new ReadyNode(
+        var details = new List<JsonElement>();
+        foreach (var some in ready.Take(Examined).Chunk(AtOnce))
+            details.AddRange((await Task.WhenAll(some.Select(node => api.GetAsync($"/v1/node/{node.Text("ID")}", invocation.Cancellation))).ConfigureAwait(false)).Select(answer => answer.Body));
+        var architectures = details.ToDictionary(node => node.Text("ID"), node => node.Child("Attributes")?.Text("cpu.arch") ?? "", StringComparer.Ordinal);
+        var wanted = invocation.Flags.Text("arch") ?? required;
+        if (required is not null && wanted != required)
+            throw new UsageException($"-arch {wanted}: a constraint of the job file requires {required}");
+        if (wanted is not null && ready.Count <= Examined && !architectures.ContainsValue(wanted))
+            throw new CommandFailedException($"No node that is ready has the architecture {wanted}. There are: {string.Join(", ", architectures.Values.Distinct().Order(StringComparer.Ordinal))}");
+        var summary = new NodeSummary([.. ready.Select(node => new ReadyNode(
             node.Text("Name"),
             architectures.GetValueOrDefault(node.Text("ID"), ""),
             node.Members("Drivers").Where(driver => driver.Value.Flag("Healthy")).Select(driver => driver.Name).ToHashSet(StringComparer.Ordinal)))]);
+        return new RegionNodes(summary with { Architecture = wanted }, all, details);
     }
+
+    public string NameOf(string id) => All.Where(node => node.Text("ID") == id).Select(node => node.Text("Name")).FirstOrDefault(id);
 }

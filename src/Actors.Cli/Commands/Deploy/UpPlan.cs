@@ -11,9 +11,10 @@ namespace Actors.Cli.Commands.Deploy;
 internal static class UpPlan
 {
     /// <summary>Shows the plan and asks, unless nothing would change or <c>-yes</c> was given.</summary>
+    /// <param name="unplaced">Groups that no node can take yet, because their volumes are created after the confirmation.</param>
     /// <returns>Whether to run it, and whether an earlier version runs.</returns>
     /// <exception cref="CommandFailedException">Nobody can be asked.</exception>
-    public static async Task<(bool Run, bool HasPrevious)> ConfirmAsync(Invocation invocation, ApiClient api, Job job, string place)
+    public static async Task<(bool Run, bool HasPrevious)> ConfirmAsync(Invocation invocation, ApiClient api, Job job, string place, IReadOnlyCollection<string>? unplaced = null)
     {
         var cli = invocation.Cli;
         void Body(Utf8JsonWriter writer)
@@ -33,15 +34,29 @@ internal static class UpPlan
             cli.Out.WriteLine((i == 0 ? "Plan     " : "         ") + lines[i]);
         if (invocation.Flags.IsOn("verbose"))
             cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
-        foreach (var line in PlacementFailures.Describe(plan, plan.Members("Failed").ToDictionary(group => group.Name, group => group.Value, StringComparer.Ordinal)))
+        foreach (var line in Failures(plan, unplaced ?? []))
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
-        if (invocation.Flags.IsOn("yes") || diff.Text("Type") == "None")
+        if (invocation.Flags.IsOn("yes") || (diff.Text("Type") == "None" && unplaced is not { Count: > 0 }))
             return (true, hasPrevious);
         if (!cli.IsInteractive)
             throw new CommandFailedException("Nothing was changed. To skip the confirmation, use -yes.");
         cli.Out.Write("Run it? [Y/n] ");
         cli.Out.Flush();
         return (cli.In.ReadLine()?.Trim() is "" or "y" or "Y" or "yes", hasPrevious);
+    }
+
+    private static IEnumerable<string> Failures(JsonElement plan, IReadOnlyCollection<string> unplaced)
+    {
+        using var rest = JsonDocument.Parse(JsonText.Write(writer =>
+        {
+            writer.WriteStartObject();
+            writer.WriteStartObject("FailedTGAllocs");
+            foreach (var group in plan.Members("FailedTGAllocs").Where(group => !unplaced.Contains(group.Name)))
+                group.WriteTo(writer);
+            writer.WriteEndObject();
+            writer.WriteEndObject();
+        }));
+        return [.. PlacementFailures.Describe(rest.RootElement, plan.Members("Failed").ToDictionary(group => group.Name, group => group.Value, StringComparer.Ordinal))];
     }
 
     private static string Line(JsonElement diff, Job job, CliContext cli)

@@ -50,6 +50,10 @@ internal static class UpResult
         var listed = group.Services.SelectMany(service => service.Meta.GetValueOrDefault("ingress", "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).ToList();
         if (listed.Count > 0)
             return string.Join(", ", listed.Select(address => address.Contains("://:", StringComparison.Ordinal) && ports.Count > 0 ? address.Replace("://:", $"://{ports[0][..ports[0].LastIndexOf(':')]}:", StringComparison.Ordinal) : address));
+
+        // Other services reach it by name. It may be a database, which would log the request as an attack.
+        if (group.Services.Any(service => service.Meta.ContainsKey("hostnames")))
+            return string.Join(", ", group.Services.Select(service => service.Meta.GetValueOrDefault("ingress_port")).OfType<string>().Select(port => $"127.0.0.1:{port} on every node"));
         foreach (var port in ports)
         {
             try

@@ -47,8 +47,12 @@ internal sealed partial record UpSettings(DeploySettings Values, string? Environ
     }
 
     /// <summary>The name of the job that an application has without settings.</summary>
-    public static async Task<string> NameAsync(Invocation invocation, App app) =>
-        app.Kind == AppKind.JobFile ? (await JobSource.LoadAsync(invocation, app.Path).ConfigureAwait(false)).Job.Id : app.Name;
+    public static async Task<string> NameAsync(Invocation invocation, App app) => app.Kind switch
+    {
+        AppKind.JobFile => (await JobSource.LoadAsync(invocation, app.Path).ConfigureAwait(false)).Job.Id,
+        AppKind.Compose => UpCompose.Read(invocation, app.Path).Name,
+        _ => app.Name,
+    };
 
     /// <summary>The namespace that the command line or the settings name, or null.</summary>
     public string? Namespace(Invocation invocation) => invocation.Setting("namespace") ?? (Values.Namespace.Length > 0 ? Values.Namespace : null);
@@ -78,7 +82,7 @@ internal sealed partial record UpSettings(DeploySettings Values, string? Environ
     {
         CheckServices(job.TaskGroups.Select(group => group.Name));
         foreach (var (name, _) in Values.Services.Where(service => service.Value is not { Health: "", Port: null, Cpu: null, Memory: null, Secrets.Count: 0 }))
-            cli.Out.WriteLine($"{cli.Paint(Paint.Yellow, "Note")}     {DeployFile.Name}, service \"{name}\": only count, address and env have an effect, because the job file sets the rest.");
+            UpSteps.Note(cli, $"{DeployFile.Name}, service \"{name}\": only count, address and env have an effect, because the job file sets the rest.");
         return job with
         {
             Id = Environment is null && Values.Name.Length == 0 ? job.Id : JobId(job.Id),

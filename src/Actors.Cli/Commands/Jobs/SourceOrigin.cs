@@ -22,7 +22,7 @@ internal sealed record SourceOrigin(string? Commit, string User)
         return new SourceOrigin(commit is { Length: > 0 } ? commit + (isChanged ? " (with changes)" : "") : null, user);
     }
 
-    private static async Task<string?> GitAsync(string folder, CancellationToken cancellation, params string[] arguments)
+    public static async Task<string?> GitAsync(string folder, CancellationToken cancellation, params string[] arguments)
     {
         using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         limit.CancelAfter(GitLimit);

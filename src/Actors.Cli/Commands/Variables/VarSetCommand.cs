@@ -96,7 +96,7 @@ internal static class VarSetCommand
         }
     }
 
-    private static async Task<(SortedDictionary<string, string> Items, string Index)> ReadAsync(Invocation invocation, ApiClient api, string path, string? place)
+    public static async Task<(SortedDictionary<string, string> Items, string Index)> ReadAsync(Invocation invocation, ApiClient api, string path, string? place)
     {
         try
         {

@@ -49,6 +49,17 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
             volume = volume with { Id = known.Text("ID"), Namespace = known.Text("Namespace") };
         }
 
+        var made = await ApplyAsync(api, volume, waits: !invocation.Flags.IsOn("detach"), invocation.Cancellation).ConfigureAwait(false);
+        if (Output.TryRaw(invocation, made))
+            return 0;
+        await invocation.Cli.Out.WriteLineAsync($"{Past} host volume {made.Text("Name")} with ID {made.Text("ID")}").ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, made)).ConfigureAwait(false);
+        return made.Text("State") == "unavailable" ? 1 : 0;
+    }
+
+    /// <param name="waits">Return only when the volume is not pending any more.</param>
+    public async Task<JsonElement> ApplyAsync(ApiClient api, HostVolume volume, bool waits, CancellationToken cancellation)
+    {
         void Body(Utf8JsonWriter writer)
         {
             writer.WriteStartObject();
@@ -57,15 +68,9 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
             writer.WriteEndObject();
         }
 
-        var answer = await api.PutAsync($"/v1/volume/host/{Verb}", Body, invocation.Cancellation).ConfigureAwait(false);
+        var answer = await api.PutAsync($"/v1/volume/host/{Verb}", Body, cancellation).ConfigureAwait(false);
         var made = answer.Body.Child("Volume") ?? throw new CommandFailedException("the agent did not return the volume");
-        if (!invocation.Flags.IsOn("detach"))
-            made = await ReadyAsync(api, made, invocation.Cancellation).ConfigureAwait(false);
-        if (Output.TryRaw(invocation, made))
-            return 0;
-        await invocation.Cli.Out.WriteLineAsync($"{Past} host volume {made.Text("Name")} with ID {made.Text("ID")}").ConfigureAwait(false);
-        await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, made)).ConfigureAwait(false);
-        return made.Text("State") == "unavailable" ? 1 : 0;
+        return waits ? await ReadyAsync(api, made, cancellation).ConfigureAwait(false) : made;
     }
 
     private async Task<HostVolume> LoadAsync(Invocation invocation)

@@ -1,0 +1,57 @@
+using System.Globalization;
+using System.Text.Json;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Volumes;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Volumes;
+using Actors.Deploy.Compose;
+
+namespace Actors.Cli.Commands.Deploy;
+
+/// <summary>Finds and creates the host volumes of a compose file.</summary>
+internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, RegionNodes nodes, string place)
+{
+    /// <summary>Includes those of nodes that are down: an empty volume must not take the place of one with data.</summary>
+    public async Task<IReadOnlyList<NodeVolume>> ReadAsync()
+    {
+        var listed = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", place)).ConfigureAwait(false)).Body;
+        List<NodeVolume> created = listed.ValueKind != JsonValueKind.Array ? [] : [.. listed.EnumerateArray().Select(volume => new NodeVolume(volume.Text("Name"), volume.Text("NodeID"), nodes.NameOf(volume.Text("NodeID")), ""))];
+        var offered = nodes.Details.SelectMany(node => node.Members("HostVolumes")
+            .Where(volume => volume.Value.Text("ID").Length == 0 || created.Exists(own => own.Name == volume.Name && own.NodeId == node.Text("ID")))
+            .Select(volume => new NodeVolume(volume.Name, node.Text("ID"), node.Text("Name"), volume.Value.Text("Path"))));
+        return [.. offered.Concat(created).DistinctBy(volume => (volume.Name, volume.NodeId))];
+    }
+
+    public void Describe(IReadOnlyList<VolumeSet> sets)
+    {
+        foreach (var set in sets)
+            invocation.Cli.Out.WriteLine($"Volume   + {string.Join(", ", set.Missing.Select(volume => volume.Name))}: the data will be on one node{(set.NodeId.Length > 0 ? $", {nodes.NameOf(set.NodeId)}" : "")}");
+    }
+
+    public async Task CreateAsync(IReadOnlyList<VolumeSet> sets)
+    {
+        foreach (var set in sets)
+        {
+            var node = set.NodeId;
+            foreach (var volume in set.Missing)
+            {
+                var wanted = new HostVolume
+                {
+                    Name = volume.Name,
+                    Namespace = place,
+                    NodeId = node,
+                    NodePool = node.Length == 0 ? "default" : "",
+                    Constraints = [.. set.Constraints],
+                    RequestedCapabilities = [new(VolumeModes.FileSystem, VolumeModes.Writer), new(VolumeModes.FileSystem, VolumeModes.Reader)],
+
+                    // Docker gives a new volume to the user that the image names, which is not known here.
+                    Parameters = volume.Owner is { } owner ? EquatableMap.Of(("mode", "0755"), ("uid", owner.ToString(CultureInfo.InvariantCulture))) : EquatableMap.Of(("mode", "0777")),
+                };
+                node = (await VolumeApplyCommands.Create.ApplyAsync(api, wanted, waits: true, invocation.Cancellation).ConfigureAwait(false)).Text("NodeID");
+                invocation.Cli.Out.WriteLine($"Created  volume {volume.Name} on {nodes.NameOf(node)}");
+            }
+        }
+    }
+}

@@ -1,0 +1,149 @@
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Jobs;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+using Actors.Contracts;
+using Actors.Deploy;
+using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+using Actors.JobSpec;
+using Actors.Machine;
+
+namespace Actors.Cli.Commands.Deploy;
+
+/// <summary><c>pbm up</c> for a compose file. Secrets, volumes and the job reach the region only after the plan was confirmed.</summary>
+/// <param name="folder">An existing folder for what is built.</param>
+internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, UpSettings settings, string folder)
+{
+    private readonly ComposeFile _file = Read(invocation, app.Path);
+    private readonly string _place = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
+
+    public static ComposeFile Read(Invocation invocation, string path) => ComposeFile.Read(path, file => TextFile.Read(file, Path.GetFileName(file)), invocation.Cli.Variable);
+
+    /// <summary>The file of a source such as <c>compose.yaml#web</c>; null for other sources.</summary>
+    public static string? FileOf(string source) => source.Split('#') is [var file, _] && Path.GetExtension(file) is ".yaml" or ".yml" ? file : null;
+
+    /// <summary>How a compose file builds the services that a job file names as sources.</summary>
+    /// <exception cref="DeployException">The file does not exist, or does not build one of them.</exception>
+    public static Dictionary<string, DockerfileSource> BuildsOf(Invocation invocation, string root, string file, IEnumerable<string> sources)
+    {
+        var path = Path.GetFullPath(file, root);
+        var builds = File.Exists(path) ? ComposeJob.Create(Read(invocation, path), new ComposeTarget("", "", "") { Profiles = ["*"] }).Builds : throw new DeployException($"A task is built from {file}, which does not exist.");
+        return sources.Select(source => source[(file.Length + 1)..]).ToDictionary(name => name, name => builds.GetValueOrDefault(name) ?? throw new DeployException($"A task is built from the service {name} of {file}, which has no such service with \"build\"."));
+    }
+
+    public async Task<int> RunAsync()
+    {
+        var target = new ComposeTarget(settings.JobId(_file.Name), _place, "docker") { Profiles = invocation.Flags.List("profile"), Settings = settings.Values };
+        var nodes = await ExamineNodesAsync(target).ConfigureAwait(false);
+        var (volumes, secrets) = (new ComposeVolumes(invocation, api, nodes, _place), new ComposeSecrets(invocation, api, _place));
+        target = await WithRegionAsync(target, nodes, volumes).ConfigureAwait(false);
+        var result = ComposeJob.Create(_file, target);
+        await secrets.ReadAsync(result.Secrets).ConfigureAwait(false);
+        Check([.. result.Problems, .. secrets.Problems(result.Secrets)]);
+        settings.CheckServices(result.Services);
+        await UpSteps.CheckVariablesAsync(invocation, api, target.JobId, _place, ServiceJob.VariablesOf(target.JobId, settings.Values)).ConfigureAwait(false);
+
+        // The images tell further ports.
+        target = await WithUploadsAsync(target, result, nodes.Summary).ConfigureAwait(false);
+        result = ComposeJob.Create(_file, target);
+        Check(result.Problems);
+        ShowNotes([.. result.Problems, .. secrets.Problems(result.Secrets)]);
+        secrets.Describe(result.Secrets);
+        volumes.Describe(result.Volumes);
+
+        var name = $"{target.JobId}.nomad.hcl";
+        var planned = await JobSource.ParseAsync(invocation, name, JobHcl.Write(ComposeJob.WithSecretVersions(result, secrets.Versions(result.Secrets)))).ConfigureAwait(false);
+        if (invocation.Flags.IsOn("write") && File.Exists(Path.Combine(app.Folder, name)))
+            throw new UsageException($"-write: {name} exists already");
+        var missing = result.Volumes.SelectMany(set => set.Missing).Select(volume => volume.Name).ToList();
+        var (run, hasPrevious) = await UpPlan.ConfirmAsync(invocation, api, planned.Job, _place, [.. result.Job.TaskGroups.Where(group => missing.Exists(group.Volumes.ContainsKey)).Select(group => group.Name)]).ConfigureAwait(false);
+        if (!run)
+        {
+            await UpSteps.WriteAsync(invocation, app, name, planned.Text).ConfigureAwait(false);
+            return 0;
+        }
+
+        await volumes.CreateAsync(result.Volumes).ConfigureAwait(false);
+        await secrets.StoreAsync(result.Secrets).ConfigureAwait(false);
+        var text = JobHcl.Write(ComposeJob.WithSecretVersions(result, secrets.Versions(result.Secrets)));
+        await UpSteps.WriteAsync(invocation, app, name, text).ConfigureAwait(false);
+        return await UpSteps.RunAsync(invocation, api, app, await JobSource.ParseAsync(invocation, name, text).ConfigureAwait(false), _place, hasPrevious).ConfigureAwait(false);
+    }
+
+    private async Task<RegionNodes> ExamineNodesAsync(ComposeTarget target)
+    {
+        try
+        {
+            return await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is CommandFailedException or ApiException)
+        {
+            // The mistakes of the file can be corrected without a region.
+            Check(ComposeJob.Create(_file, target).Problems);
+            throw;
+        }
+    }
+
+    private async Task<ComposeTarget> WithRegionAsync(ComposeTarget target, RegionNodes nodes, ComposeVolumes volumes)
+    {
+        var driver = invocation.Flags.Text("driver") ?? nodes.Summary.ContainerDriver ?? throw new DeployException("A compose file needs nodes with Docker or Podman, and no node that is ready has one.");
+        if (!NodeSummary.IsContainerDriver(driver))
+            throw new UsageException($"-driver: a compose file needs docker or podman, found {driver}");
+        var (store, ports) = (UpSteps.StoreOf(api, folder), new Dictionary<string, IReadOnlyList<int>>(StringComparer.Ordinal));
+        foreach (var (service, name) in ComposeJob.Create(_file, target).Images)
+        {
+            if (Contracts.Images.RegionImage.Parse(name) is { } image)
+                ports[service] = await store.FindPortsAsync(image.Repository, image.Digest.Length > 0 ? image.Digest : image.Tag, invocation.Cancellation).ConfigureAwait(false);
+        }
+
+        return target with
+        {
+            Driver = driver,
+            ImagePorts = ports,
+            Volumes = await volumes.ReadAsync().ConfigureAwait(false),
+            Counts = await UpSteps.CountsAsync(invocation, api, target.JobId, _place).ConfigureAwait(false),
+            AllowsPrivileged = nodes.Details.Any(node => node.Child("Attributes")?.Text($"driver.{driver}.privileged.enabled") == "true"),
+        };
+    }
+
+    private async Task<ComposeTarget> WithUploadsAsync(ComposeTarget target, ComposeResult needs, NodeSummary nodes)
+    {
+        var prefix = $"{_place}/{App.NameOf(target.JobId)}";
+        if (needs.Builds.Count > 0)
+        {
+            var built = await UpSteps.BuildAsync(invocation, app, nodes, () => new AppBuilder(nodes, target.Driver, folder).BuildServicesAsync(Path.GetFileName(app.Path), needs.Builds, invocation.Cancellation)).ConfigureAwait(false);
+            var stored = await UpSteps.UploadAsync(invocation, api, built, prefix, settings.Tag, folder).ConfigureAwait(false);
+            static string NameOf(string source) => source[(source.LastIndexOf('#') + 1)..];
+            target = target with
+            {
+                Architecture = built.Architecture,
+                Built = stored.ToDictionary(service => NameOf(service.Source), service => service.Image),
+                ImagePorts = target.ImagePorts.Concat(built.Services.Select(service => KeyValuePair.Create(NameOf(service.Source), service.Image.ExposedPorts))).ToDictionary(),
+            };
+        }
+
+        var (store, uploads) = (UpSteps.StoreOf(api, folder), new Dictionary<string, StoredImage>(StringComparer.Ordinal));
+        foreach (var path in needs.Uploads)
+            uploads[path] = await store.PushFilesAsync($"{prefix}/files/{App.NameOf(Path.GetRelativePath(app.Folder, path))}", settings.Tag, path, invocation.Cancellation).ConfigureAwait(false);
+        return target with { Uploads = uploads };
+    }
+
+    /// <exception cref="CommandFailedException">There are errors: they were shown.</exception>
+    private void Check(IReadOnlyList<Diagnostic> problems)
+    {
+        var errors = problems.Where(problem => problem.Severity == DiagnosticSeverity.Error).OrderBy(problem => problem.Span?.Offset).ToList();
+        foreach (var error in errors)
+            invocation.Cli.Error.WriteLine(_file.Render(error, invocation.Cli.UseColor));
+        if (errors.Count > 0)
+            throw new CommandFailedException($"{Path.GetFileName(app.Path)} has {errors.Count} problem{(errors.Count == 1 ? "" : "s")}. Nothing was started.");
+    }
+
+    private void ShowNotes(IReadOnlyList<Diagnostic> notes)
+    {
+        foreach (var same in notes.OrderBy(note => note.Span?.Offset).GroupBy(note => note.Message))
+            UpSteps.Note(invocation.Cli, $"{Path.GetFileName(app.Path)}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key}.");
+    }
+}

@@ -1,0 +1,76 @@
+using Actors.Deploy.Compose;
+
+namespace Actors.Deploy.Ci;
+
+/// <summary>A workflow of GitHub Actions that runs <c>pbm up</c> after each push. It contains no secret, and needs none.</summary>
+/// <param name="Name">Of the workflow and its file.</param>
+/// <param name="Settings">Environment variables that lead to the region, among them <c>NOMAD_ADDR</c>, which is the audience of the token.</param>
+/// <param name="Arguments">Those of <c>pbm up</c>.</param>
+public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDictionary<string, string> Settings, IReadOnlyList<string> Arguments)
+{
+    /// <summary>The variable of the repository that has the address of <c>pbm-linux-x64.tar.gz</c>.</summary>
+    public const string DownloadVariable = "PBM_URL";
+
+    /// <summary>That address if the variable is not set, or null.</summary>
+    public string? Download { get; init; }
+
+    /// <summary>The certificates of the region's CA as PEM, or "".</summary>
+    public string Authority { get; init; } = "";
+
+    /// <summary>The application is built with the .NET SDK.</summary>
+    public bool NeedsDotnet { get; init; }
+
+    /// <summary>Relative to the root of the repository.</summary>
+    public string Path => $".github/workflows/{Name}.yml";
+
+    public string Write() => $$$"""
+        # Deploys each push. The region trusts the token that GitHub signs for this run, so no secret is stored.
+        name: {{{Name}}}
+
+        on:
+          push:
+            branches: [{{{Quote(Branch)}}}]
+          workflow_dispatch:
+
+        permissions:
+          contents: read
+          id-token: write
+
+        concurrency: {{{Name}}}
+
+        defaults:
+          run:
+            shell: bash
+
+        jobs:
+          deploy:
+            # The runner must reach NOMAD_ADDR. For a region in a private network, use a self-hosted runner.
+            runs-on: ubuntu-latest
+            timeout-minutes: 45
+            steps:
+              - uses: actions/checkout@v5
+                with:
+                  persist-credentials: false{{{(NeedsDotnet ? "\n      - uses: actions/setup-dotnet@v5\n        with:\n          dotnet-version: 10.0.x" : "")}}}
+              - name: Install pbm
+                env:
+                  PBM_URL: ${{ vars.{{{DownloadVariable}}}{{{(Download is null ? "" : $" || {Quote(Download)}")}}} }}
+                run: |
+                  curl --fail --silent --show-error --location "${PBM_URL:?Set this variable of the repository to the address of pbm-linux-x64.tar.gz}" | tar -xz -C "$RUNNER_TEMP"
+                  echo "$RUNNER_TEMP/pbm-linux-x64" >> "$GITHUB_PATH"
+              - name: Sign in and deploy
+                env:{{{string.Concat(Settings.Select(setting => $"\n          {setting.Key}: {Quote(setting.Value)}"))}}}{{{AuthoritySettings}}}
+                run: |{{{(Authority.Length == 0 ? "" : "\n          echo \"$REGION_CA\" > \"$NOMAD_CACERT\"")}}}
+                  jwt=$(curl --fail --silent --show-error --get --data-urlencode "audience=$NOMAD_ADDR" --header @- "$ACTIONS_ID_TOKEN_REQUEST_URL" <<< "Authorization: Bearer $ACTIONS_ID_TOKEN_REQUEST_TOKEN" | jq -r .value)
+                  NOMAD_TOKEN=$(NOMAD_LOGIN_TOKEN=$jwt pbm login -method {{{GitHubAccess.Method}}} -json | jq -r .SecretID)
+                  export NOMAD_TOKEN
+                  pbm up -yes {{{string.Join(' ', Arguments.Select(Word))}}}
+
+        """.ReplaceLineEndings("\n");
+
+    private string AuthoritySettings => Authority.Length == 0 ? "" :
+        "\n          NOMAD_CACERT: ${{ runner.temp }}/region-ca.pem\n          REGION_CA: |" + string.Concat(Authority.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(line => "\n            " + line));
+
+    private static string Quote(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+
+    private static string Word(string text) => text.All(character => char.IsAsciiLetterOrDigit(character) || "-_./=".Contains(character)) ? text : ShellWords.Join([text]);
+}

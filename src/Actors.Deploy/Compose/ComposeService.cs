@@ -1,0 +1,32 @@
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>A service of a compose file that will run.</summary>
+internal sealed class ComposeService(YamlValue value, ComposeTarget target)
+{
+    public YamlValue Value => value;
+
+    public string Name => value.Key;
+
+    /// <summary>The name of its task, and of its group. Paths of variables cannot have dots.</summary>
+    public string TaskName => Name.Replace('.', '-');
+
+    public ServiceSettings Settings => target.Settings.Services.GetValueOrDefault(Name) ?? new ServiceSettings();
+
+    /// <summary>The service in whose group it runs to completion first; null: it has a group of its own.</summary>
+    public ComposeService? Host { get; set; }
+
+    /// <summary>The services whose groups must be ready before its own starts.</summary>
+    public HashSet<ComposeService> After { get; } = [];
+
+    /// <summary>The names by which other services reach it.</summary>
+    public SortedSet<string> Hostnames { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Settings, commands and files in which it may name other services.</summary>
+    public List<(string Name, string Text, YamlValue Place)> Texts { get; } = [];
+
+    public List<ServicePort> Ports { get; } = [];
+
+    public YamlValue? this[string key] => value[key];
+}

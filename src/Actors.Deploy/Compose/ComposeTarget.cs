@@ -1,0 +1,74 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Building;
+using Actors.Deploy.Images;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>Where a compose file will run, and what is known about its images.</summary>
+public sealed record ComposeTarget(string JobId, string Namespace, string Driver)
+{
+    public IReadOnlyList<string> Profiles { get; init; } = [];
+
+    public DeploySettings Settings { get; init; } = new();
+
+    /// <summary>The counts of the job that runs, by group.</summary>
+    public IReadOnlyDictionary<string, int> Counts { get; init; } = new Dictionary<string, int>();
+
+    /// <summary>The host volumes that jobs of the namespace can use; null: the region was not asked.</summary>
+    public IReadOnlyList<NodeVolume>? Volumes { get; init; }
+
+    /// <summary>A node allows privileged containers.</summary>
+    public bool AllowsPrivileged { get; init; }
+
+    /// <summary>The images that were built, by service.</summary>
+    public IReadOnlyDictionary<string, StoredImage> Built { get; init; } = new Dictionary<string, StoredImage>();
+
+    /// <summary>The architecture for which they were built, or null.</summary>
+    public string? Architecture { get; init; }
+
+    /// <summary>The ports in the configuration of images, by service.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<int>> ImagePorts { get; init; } = new Dictionary<string, IReadOnlyList<int>>();
+
+    /// <summary>The files and folders that were uploaded, by their full path.</summary>
+    public IReadOnlyDictionary<string, StoredImage> Uploads { get; init; } = new Dictionary<string, StoredImage>();
+}
+
+/// <summary>A host volume of a node.</summary>
+/// <param name="Path">Its folder on the node; "" if unknown.</param>
+public sealed record NodeVolume(string Name, string NodeId, string NodeName, string Path);
+
+/// <summary>The job of a compose file, and what the region must have before it runs.</summary>
+/// <param name="Job">Complete if there are no errors, and the target had all builds and uploads.</param>
+/// <param name="Problems">Errors and notes, in the order of the file.</param>
+/// <param name="Services">The names of all services, also those of other profiles.</param>
+/// <param name="Builds">What must be built, by service.</param>
+/// <param name="Images">The images of the other services.</param>
+/// <param name="Uploads">Full paths of the files and folders that must be uploaded.</param>
+public sealed record ComposeResult(
+    Job Job,
+    IReadOnlyList<Diagnostic> Problems,
+    IReadOnlyList<string> Services,
+    IReadOnlyDictionary<string, DockerfileSource> Builds,
+    IReadOnlyDictionary<string, string> Images,
+    IReadOnlyList<string> Uploads,
+    IReadOnlyList<ComposeSecret> Secrets,
+    IReadOnlyList<VolumeSet> Volumes);
+
+/// <summary>An item of a region's variable.</summary>
+/// <param name="Task">The task that reads it.</param>
+/// <param name="Origin">Only a given value replaces the one that the region has.</param>
+/// <param name="Problem">What to report if the value is not given and the region has none, or null.</param>
+public sealed record ComposeSecret(string Task, string Path, string Key, string Value, ValueOrigin Origin, Diagnostic? Problem)
+{
+    public override string ToString() => $"{Path} {Key}";
+}
+
+/// <summary>Volumes that must be on one node, because services use them together.</summary>
+/// <param name="Missing">Those that must be created.</param>
+/// <param name="NodeId">The node that has the others; "" if all are missing.</param>
+/// <param name="Constraints">What the services require of a node.</param>
+public sealed record VolumeSet(IReadOnlyList<NewVolume> Missing, string NodeId, IReadOnlyList<Constraint> Constraints);
+
+/// <param name="Owner">The number of the user of its services, or null if it is unknown.</param>
+public sealed record NewVolume(string Name, int? Owner);

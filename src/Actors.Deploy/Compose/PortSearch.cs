@@ -1,0 +1,119 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>Finds the ports that a compose file does not declare. On one machine a name leads to all ports of a container; in a region it leads to those that are known.</summary>
+internal static partial class PortSearch
+{
+    private static readonly (int[] Ports, string[] Images)[] KnownImages =
+    [
+        ([5432], ["postgres", "postgresql", "postgis", "pgvector", "pgvecto-rs", "timescaledb", "timescaledb-ha", "pgautoupgrade"]),
+        ([3306], ["mysql", "mariadb", "percona", "percona-server"]),
+        ([1433], ["mssql/server", "azure-sql-edge"]),
+        ([6379], ["redis", "redis-stack", "redis-stack-server", "valkey", "keydb", "dragonfly", "garnet"]),
+        ([27017], ["mongo", "mongodb", "mongodb-community-server"]),
+        ([5672, 15672], ["rabbitmq"]),
+        ([11211], ["memcached"]),
+        ([9200], ["elasticsearch", "opensearch"]),
+        ([8123, 9000], ["clickhouse", "clickhouse-server"]),
+        ([9092], ["kafka", "cp-kafka", "redpanda"]),
+        ([2181], ["zookeeper", "cp-zookeeper"]),
+        ([4222], ["nats"]),
+        ([9000], ["minio"]),
+        ([7700], ["meilisearch"]),
+        ([6333, 6334], ["qdrant"]),
+        ([8086], ["influxdb"]),
+        ([1883], ["eclipse-mosquitto"]),
+        ([1025, 8025], ["mailpit", "mailhog"]),
+        ([9090], ["prometheus"]),
+        ([3000], ["grafana", "gotenberg"]),
+        ([80, 5341], ["seq"]),
+        ([80], ["nginx", "httpd", "caddy"]),
+    ];
+
+    private static readonly Dictionary<string, int> SchemePorts = new(StringComparer.OrdinalIgnoreCase)
+    {
+        ["http"] = 80,
+        ["ws"] = 80,
+        ["https"] = 443,
+        ["wss"] = 443,
+        ["postgres"] = 5432,
+        ["postgresql"] = 5432,
+        ["mysql"] = 3306,
+        ["redis"] = 6379,
+        ["mongodb"] = 27017,
+        ["amqp"] = 5672,
+        ["nats"] = 4222,
+    };
+
+    /// <param name="images">The images of the services that are not built.</param>
+    public static void Complete(ComposeReader reader, ComposeTarget target, List<ComposeService> services, IReadOnlyDictionary<string, string> images)
+    {
+        var uses = services.SelectMany(user => user.Texts.SelectMany(text => UsesIn(user, text.Name, text.Text).Select(use => (use.Host, use.Port, User: user, text.Place))))
+            .ToLookup(use => use.Host, StringComparer.OrdinalIgnoreCase);
+        foreach (var service in services.Where(service => service.Host is null))
+        {
+            var own = service.Hostnames.SelectMany(name => uses[name]).Where(use => use.User != service).ToList();
+            foreach (var port in own.Select(use => use.Port).OfType<int>().Order())
+                ServicePorts.Add(service, port, isUsed: true);
+            var isNeeded = own.Count > 0 || services.Exists(other => other.After.Contains(service));
+            IReadOnlyList<int> ofImage = [.. target.ImagePorts.GetValueOrDefault(service.Name) ?? [], .. OfImage(images.GetValueOrDefault(service.Name, ""))];
+
+            // Others wait until the port is open, if there is no doubt which one it is.
+            var isOnly = isNeeded && service.Ports.Count == 0 && ofImage.Distinct().Count() == 1;
+            foreach (var port in ofImage)
+                ServicePorts.Add(service, port, isOnly);
+
+            // The image is not built yet, or the region was not asked for it.
+            var mayFollow = images.ContainsKey(service.Name) ? target.Volumes is null : !target.Built.ContainsKey(service.Name);
+            if (mayFollow || !isNeeded || service.Ports.Exists(port => !port.IsUdp))
+                continue;
+            if (own.Count > 0)
+                reader.Error(service.Value, $"the port of {service.Name} is unknown, and {own[0].User.Name} uses this name in line {own[0].Place.Span.Line}", $"add the port on which {service.Name} listens, such as: expose: [\"8080\"]", DiagnosticCodes.Required);
+            else
+                reader.Note(service.Value, $"{service.Name} has no known port, so others cannot reach it. If they must, add one such as: expose: [\"8080\"]");
+        }
+    }
+
+    private static int[] OfImage(string image)
+    {
+        var name = image.Split('@')[0];
+        var repository = "/" + (name.LastIndexOf(':') > name.LastIndexOf('/') ? name[..name.LastIndexOf(':')] : name);
+        return KnownImages.FirstOrDefault(known => known.Images.Any(end => repository.EndsWith("/" + end, StringComparison.Ordinal))).Ports ?? [];
+    }
+
+    // Everything that looks like a host. Most of it is none, and no service has such a name.
+    private static IEnumerable<(string Host, int? Port)> UsesIn(ComposeService user, string name, string text)
+    {
+        foreach (Match match in HostAndPort().Matches(text))
+            yield return (match.Groups["host"].Value, PortOf(match.Groups["port"].Value));
+        foreach (Match match in Url().Matches(text))
+            yield return (match.Groups["host"].Value, SchemePorts.TryGetValue(match.Groups["scheme"].Value, out var port) ? port : null);
+        foreach (Match match in HostSetting().Matches(text))
+            yield return (match.Groups["host"].Value, PortOf((match.Groups["port"].Success ? match : PortSetting().Match(text)).Groups["port"].Value));
+        if (HostVariable().Match(name) is { Success: true } variable)
+            yield return (text, PortOf(user.Texts.Find(other => other.Name.Equals(variable.Groups["prefix"].Value + "PORT", StringComparison.OrdinalIgnoreCase)).Text));
+    }
+
+    private static int? PortOf(string? text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : null;
+
+    // db:5432, but not the user and password of postgres://db:1234@host, nor an image with its tag.
+    [GeneratedRegex(@"(?<![\w.-])(?<![^/]/)(?<host>[\w.-]{1,253}):(?<port>[0-9]{2,5})(?![\w.-]|[^\s/,;]{0,100}@)")]
+    private static partial Regex HostAndPort();
+
+    [GeneratedRegex(@"(?<![a-z])(?<scheme>[a-z]{2,20})(\+\w{1,20})?://([^\s/]{0,200}@)?(?<host>[\w.-]{1,253})(?![\w.:@-])", RegexOptions.IgnoreCase)]
+    private static partial Regex Url();
+
+    // Connection strings: Host=db;Port=5432 and Server=tcp:db,1433.
+    [GeneratedRegex(@"\b(host|server|data source) ?= ?(tcp:)?(?<host>[\w.-]{1,253})(,(?<port>[0-9]+))?", RegexOptions.IgnoreCase)]
+    private static partial Regex HostSetting();
+
+    [GeneratedRegex(@"\bport ?= ?(?<port>[0-9]+)", RegexOptions.IgnoreCase)]
+    private static partial Regex PortSetting();
+
+    // DB_HOST, whose port is in DB_PORT.
+    [GeneratedRegex("^(?<prefix>.*)(HOST|HOSTNAME|SERVER|ADDR|ADDRESS)$", RegexOptions.IgnoreCase)]
+    private static partial Regex HostVariable();
+}

@@ -1,0 +1,111 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Actors.Contracts.Jobs;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>Reads <c>deploy</c>, <c>restart</c> and the limits of a service.</summary>
+internal sealed partial class ServicePolicies(ComposeReader reader, ComposeService service)
+{
+    private const int MhzPerCore = 1000;
+    private const int ReservedMb = 256;
+    private const int MinimumMb = 10;
+
+    // Compose has no limit by default, and every task has one. Only Docker's driver lets it be higher than what is reserved.
+    private const int DockerLimitMb = 4096;
+    private const int PodmanLimitMb = 1024;
+
+    // Includes the time to pull the image.
+    private static readonly TimeSpan HealthyDeadline = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan HealthyTime = TimeSpan.FromSeconds(2);
+
+    private readonly YamlValue? _deploy = reader.Map(service["deploy"], ["replicas", "mode", "resources", "placement", "update_config", "restart_policy"], "labels", "rollback_config", "endpoint_mode");
+
+    public int? Count()
+    {
+        if (reader.OneOf(_deploy?["mode"], "replicated", "global") == "global")
+            reader.Error(_deploy!["mode"]!, "the mode global is not supported", "write \"replicas\", or run the service in a job of type system", DiagnosticCodes.NotSupported);
+        return service.Settings.Count ?? reader.Number(_deploy?["replicas"] ?? service["scale"]);
+    }
+
+    /// <returns>The resources, and the limit for Docker's <c>memory_hard_limit</c> or null.</returns>
+    public (Resources Resources, int? LimitMb) Resources(bool isDocker)
+    {
+        var resources = reader.Map(_deploy?["resources"], ["limits", "reservations"]);
+        var (limits, reservations) = (reader.Map(resources?["limits"], ["memory", "pids"], "cpus"), reader.Map(resources?["reservations"], ["memory", "cpus", "devices"]));
+        if (reservations?["devices"] is { } devices)
+            reader.Error(devices, "reserved devices are not supported", "remove them, save the job with \"pbm up -write\", and add a device block", DiagnosticCodes.NotSupported);
+        var (limit, reserved) = (service.Settings.Memory ?? Megabytes(limits?["memory"] ?? service["mem_limit"]), service.Settings.Memory ?? Megabytes(reservations?["memory"] ?? service["mem_reservation"]));
+        var memory = isDocker ? reserved ?? Math.Min(limit ?? ReservedMb, ReservedMb) : limit ?? Math.Max(reserved ?? 0, PodmanLimitMb);
+        var cpu = service.Settings.Cpu ?? (reader.Cores(reservations?["cpus"]) is { } cores and > 0 ? (int)Math.Ceiling(cores * MhzPerCore) : null);
+        return (new Resources { MemoryMb = memory, CpuMhz = cpu }, isDocker && (limit ?? DockerLimitMb) > memory ? limit ?? DockerLimitMb : null);
+    }
+
+    /// <summary>The restart policy, or null for the default.</summary>
+    public RestartPolicy? Restart()
+    {
+        var policy = reader.Map(_deploy?["restart_policy"], ["condition", "delay", "max_attempts", "window"]);
+        var (attempts, delay) = (reader.Number(policy?["max_attempts"]), reader.Duration(policy?["delay"]));
+        reader.Duration(policy?["window"]);
+        var restart = reader.Text(service["restart"]);
+        if (reader.OneOf(policy?["condition"], "none", "on-failure", "any") == "none" || restart is "no" or "false")
+            return new RestartPolicy { Attempts = 0, Mode = "fail" };
+        if (restart?.Split(':') is ["on-failure", var written] && ushort.TryParse(written, CultureInfo.InvariantCulture, out var limit))
+            attempts ??= limit;
+        else if (restart is not (null or "" or "always" or "unless-stopped" or "on-failure"))
+            reader.Expected(service["restart"]!, "no, always, on-failure or unless-stopped");
+        return attempts is null && delay is null ? null : new RestartPolicy { Attempts = attempts, Delay = delay, Interval = TimeSpan.FromHours(24) };
+    }
+
+    /// <param name="mayOverlap">New instances may start beside the old ones, unless the file says otherwise.</param>
+    /// <param name="startPeriod">The time that its health check allows for a start.</param>
+    public UpdateStrategy Update(int count, bool mayOverlap, TimeSpan startPeriod)
+    {
+        var config = reader.Map(_deploy?["update_config"], ["parallelism", "delay", "order", "failure_action", "monitor"], "max_failure_ratio");
+        var overlaps = reader.OneOf(config?["order"], "start-first", "stop-first") is { } order ? order == "start-first" : mayOverlap;
+        var (all, monitor) = (Math.Max(1, count), reader.Duration(config?["monitor"]) ?? HealthyTime);
+        var parallel = reader.Number(config?["parallelism"]) switch { null => overlaps ? all : 1, 0 => all, { } given => given };
+        var deadline = HealthyDeadline + startPeriod + (monitor > HealthyTime ? monitor : TimeSpan.Zero);
+        return new UpdateStrategy
+        {
+            MaxParallel = parallel,
+            Canary = overlaps ? Math.Min(parallel, all) : null,
+            AutoPromote = overlaps ? true : null,
+            AutoRevert = reader.OneOf(config?["failure_action"], "rollback", "pause", "continue") is null or "rollback",
+            Stagger = reader.Duration(config?["delay"]) is { Ticks: > 0 } delay ? delay : null,
+            MinHealthyTime = monitor,
+            HealthyDeadline = deadline,
+            ProgressDeadline = deadline + TimeSpan.FromMinutes(1),
+        };
+    }
+
+    public IEnumerable<Constraint> Constraints()
+    {
+        var placement = reader.Map(_deploy?["placement"], ["constraints", "max_replicas_per_node"], "preferences");
+        if (reader.Number(placement?["max_replicas_per_node"]) is { } most and > 0)
+            yield return new Constraint { LeftTarget = "${node.unique.id}", Operand = Operands.DistinctProperty, RightTarget = most.ToString(CultureInfo.InvariantCulture) };
+        foreach (var item in reader.Items(placement?["constraints"]))
+        {
+            var match = Comparison().Match(reader.Text(item) ?? "");
+            var (left, right) = (match.Groups["left"].Value, match.Groups["right"].Value);
+            var attribute = left switch
+            {
+                "node.hostname" => "node.unique.name",
+                "node.id" => "node.unique.id",
+                "node.platform.os" => "attr.kernel.name",
+                "node.platform.arch" => "attr.cpu.arch",
+                _ => left.StartsWith("node.labels.", StringComparison.Ordinal) ? $"meta.{left["node.labels.".Length..]}" : null,
+            };
+            if (attribute is null)
+                reader.Error(item, "expected a comparison of node.hostname, node.id, node.platform.os, node.platform.arch or node.labels.<name>", "write one such as \"node.labels.disk == ssd\". Labels are the meta of a node", DiagnosticCodes.InvalidPlacementRule);
+            else
+                yield return new Constraint { LeftTarget = $"${{{attribute}}}", Operand = match.Groups["operator"].Value == "!=" ? Operands.NotEqual : Operands.Equal, RightTarget = right switch { "x86_64" => "amd64", "aarch64" => "arm64", _ => right } };
+        }
+    }
+
+    private int? Megabytes(YamlValue? value) => reader.Bytes(value) is { } bytes and > 0 ? (int)Math.Clamp(bytes / 1024 / 1024, MinimumMb, int.MaxValue) : null;
+
+    [GeneratedRegex(@"^\s*(?<left>[\w.-]+)\s*(?<operator>==|!=|=)\s*(?<right>\S+)\s*$")]
+    private static partial Regex Comparison();
+}

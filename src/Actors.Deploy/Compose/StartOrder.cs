@@ -1,0 +1,76 @@
+using Actors.Contracts.Text;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>
+/// Reads <c>depends_on</c>. A service that others wait for until it has completed becomes a prestart task of the first of them, and the others start after that one.
+/// A batch job could not do it: host names such as <c>db</c> exist only within a job.
+/// </summary>
+internal static class StartOrder
+{
+    private const string Completed = "service_completed_successfully";
+
+    /// <summary>Sets <see cref="ComposeService.Host"/> and <see cref="ComposeService.After"/>.</summary>
+    public static void Arrange(ComposeReader reader, List<ComposeService> services)
+    {
+        var needs = services.ToDictionary(service => service, service => Read(reader, service, services).ToList());
+        var order = new List<ComposeService>();
+        foreach (var service in services.OrderBy(service => service.Name, StringComparer.Ordinal))
+            Visit(reader, service, needs, [], order);
+        var oneOffs = needs.Values.SelectMany(list => list).Where(need => need.MustComplete).Select(need => need.Service).ToHashSet();
+        foreach (var service in order)
+        {
+            foreach (var need in needs[service].Where(need => oneOffs.Contains(need.Service)))
+            {
+                if (oneOffs.Contains(service))
+                    reader.Error(need.Place, $"{service.Name} and {need.Service.Name} both run to completion, and one cannot wait for the other", "run both commands in one service: sh -c \"first && second\"", DiagnosticCodes.NotSupported);
+                else
+                    need.Service.Host ??= service;
+            }
+        }
+
+        foreach (var service in order)
+        {
+            var group = service.Host ?? service;
+            group.After.UnionWith(needs[service].Select(need => need.Service.Host ?? need.Service).Where(other => other != group));
+        }
+    }
+
+    private static void Visit(ComposeReader reader, ComposeService service, Dictionary<ComposeService, List<Need>> needs, List<ComposeService> path, List<ComposeService> order)
+    {
+        if (order.Contains(service))
+            return;
+        path.Add(service);
+        foreach (var need in needs[service])
+        {
+            if (path.Contains(need.Service))
+                reader.Error(need.Place, $"services wait for each other: {string.Join(" → ", path.Skip(path.IndexOf(need.Service)).Append(need.Service).Select(step => step.Name))}", "remove one of these dependencies", DiagnosticCodes.Conflict);
+            else
+                Visit(reader, need.Service, needs, path, order);
+        }
+
+        path.Remove(service);
+        order.Add(service);
+    }
+
+    private static IEnumerable<Need> Read(ComposeReader reader, ComposeService service, List<ComposeService> services)
+    {
+        var all = reader.Entries(reader.File.Root["services"]).Select(other => other.Key).ToList();
+        var named = service["depends_on"]?.Entries?.Select(entry => (Name: (string?)entry.Key, Place: entry)) ?? reader.Items(service["depends_on"]).Select(item => (Name: reader.Text(item), Place: item));
+        foreach (var (name, place) in named.Concat(reader.Items(service["links"]).Select(link => (Name: reader.Text(link)?.Split(':')[0], Place: link))))
+        {
+            if (place.Entries is not null)
+                reader.Map(place, ["condition", "required"], "restart");
+            var condition = reader.OneOf(place["condition"], "service_started", "service_healthy", Completed);
+            if (services.Find(other => other.Name == name) is { } found)
+                yield return new Need(found, condition == Completed, place);
+            else if (name is not null && !all.Contains(name))
+                reader.Error(place, $"{service.Name} depends on \"{name}\", which is no service of this file", NearestName.Suggest(name, all), DiagnosticCodes.DanglingReference);
+            else if (name is not null && reader.Flag(place["required"]) != false)
+                reader.Error(place, $"{service.Name} depends on {name}, whose profile is not active", "choose it with -profile, or write \"required: false\"", DiagnosticCodes.DanglingReference);
+        }
+    }
+
+    private sealed record Need(ComposeService Service, bool MustComplete, YamlValue Place);
+}

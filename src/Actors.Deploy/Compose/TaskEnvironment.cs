@@ -1,0 +1,164 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>The environment of a service's task. Secrets are kept out of the job: they are items of a variable that only this task's group can read.</summary>
+/// <param name="path">The variable.</param>
+internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeService service, string path)
+{
+    // Nodes replace ${NAME} in arguments. ${COMPOSE_DOLLAR}{NAME} arrives as ${NAME}, for the container's shell.
+    private const string Dollar = "COMPOSE_DOLLAR";
+
+    // Shorter values, such as "postgres" or "true", also occur where they are no secret.
+    private const int DistinctiveLength = 10;
+
+    private readonly SortedDictionary<string, string> _plain = new(StringComparer.Ordinal);
+    private readonly SortedSet<string> _hidden = new(StringComparer.Ordinal);
+    private readonly HashSet<string> _knownSecrets = [];
+    private Dictionary<string, (Expanded Value, YamlValue Place)> _declared = [];
+    private int _arguments;
+
+    public List<ComposeSecret> Secrets { get; } = [];
+
+    public EquatableMap<string> Plain => _plain.ToEquatableMap();
+
+    /// <summary>The template that sets the secret environment variables, if there are any.</summary>
+    public IEnumerable<Template> Templates => _hidden.Count == 0 ? [] :
+        [Reading("secrets/compose.env", $"\n{string.Concat(_hidden.Select(name => $"{name}={{{{ {Item(name)} | toJSON }}}}\n"))}", "\n") with { Env = true }];
+
+    /// <summary>Reads <c>env_file</c> and <c>environment</c> of all services. A secret of one is a secret wherever its value occurs.</summary>
+    public static void Read(IReadOnlyCollection<TaskEnvironment> all)
+    {
+        var secrets = all.SelectMany(environment => environment.ReadDeclared()).Where(secret => secret.Length >= DistinctiveLength).ToList();
+        foreach (var environment in all)
+        {
+            environment._knownSecrets.UnionWith(secrets);
+            foreach (var (name, (value, place)) in environment._declared)
+                environment.Set(name, value, place);
+        }
+    }
+
+    public bool IsSecret(Expanded value) => value.IsSecret || SecretRules.HasSecret(value.Text) || _knownSecrets.Any(secret => value.Text.Contains(secret, StringComparison.Ordinal));
+
+    /// <summary>Whether a word of a command is a secret, or follows an option such as <c>--password</c>.</summary>
+    public bool IsSecret(List<Expanded> words, int index) => IsSecret(words[index]) || (index > 0 && words[index - 1].Text is ['-', ..] option && !option.Contains('=') && SecretRules.IsSecretName(option));
+
+    /// <summary>The words of a command as the job has them.</summary>
+    public List<string> Arguments(YamlValue? place)
+    {
+        var words = reader.Words(place);
+        if (place is not null)
+            service.Texts.Add(("", string.Join(' ', words.Select(word => word.Text)), place));
+        return [.. words.Select((word, index) => IsSecret(words, index) ? $"${{{Hide(string.Create(CultureInfo.InvariantCulture, $"COMPOSE_ARGUMENT_{++_arguments}"), word, place!)}}}" : Literal(reader.Plain(place!, word)))];
+    }
+
+    /// <summary>Makes a value a secret environment variable.</summary>
+    /// <returns>The name.</returns>
+    public string Hide(string name, Expanded value, YamlValue place)
+    {
+        _hidden.Add(name);
+        Store(name, value, place);
+        return name;
+    }
+
+    /// <summary>Makes a value a secret file of the task.</summary>
+    /// <param name="name">Unique among the files of the task.</param>
+    public Template File(string name, Expanded value, YamlValue place)
+    {
+        var key = "file_" + NoIdentifier().Replace(name, "_");
+        while (Secrets.Exists(secret => secret.Key == key))
+            key += "_";
+        Store(key, value, place);
+        return Reading($"secrets/{key}", $"{{{{ {Item(key)} }}}}", "");
+    }
+
+    private IEnumerable<string> ReadDeclared()
+    {
+        _declared = new(StringComparer.Ordinal);
+        foreach (var item in reader.Items(service["env_file"]))
+        {
+            foreach (var (name, value) in ReadEnvFile(item))
+                _declared[name] = (value, item);
+        }
+
+        foreach (var (name, written, place) in reader.Pairs(service["environment"]))
+        {
+            if (name.Length == 0 || name.Any(char.IsWhiteSpace))
+                reader.Error(place, "the name of an environment variable is empty or has a blank", "write NAME=value", DiagnosticCodes.InvalidName);
+            else if ((written ?? reader.File.Variables.Find(name)) is { } value)
+                _declared[name] = (value, place);
+            else if (SecretRules.IsSecretName(name) && !_declared.ContainsKey(name))
+                _declared[name] = (new Expanded("", true, ValueOrigin.Unset, $"the variable {name} is not set and counts as empty"), place);
+        }
+
+        foreach (var (name, value) in service.Settings.Env)
+            _declared[name] = (new Expanded(value), service.Value);
+        foreach (var name in service.Settings.Secrets)
+            _declared.Remove(name);
+        return _declared.Where(variable => SecretRules.IsSecretName(variable.Key)).Select(variable => variable.Value.Value.Text);
+    }
+
+    private IReadOnlyDictionary<string, Expanded> ReadEnvFile(YamlValue item)
+    {
+        var variables = new ComposeVariables(reader.File.Variables.Find);
+        if (reader.Text(item.Entries is null ? item : reader.Map(item, ["path", "required"])!["path"] ?? item) is not { } name)
+            return variables.Own;
+        var full = reader.File.FullPath(name);
+        try
+        {
+            if (reader.ReadFile(item, full) is { } text)
+                variables.Read(text);
+            else if (!System.IO.File.Exists(full) && reader.Flag(item["required"]) != false)
+                reader.Error(item, $"there is no file {name}", $"create it, or write: - {{ path: {name}, required: false }}", DiagnosticCodes.DanglingReference);
+        }
+        catch (DeployException e)
+        {
+            reader.Error(item, $"{name} is invalid. {e.Message}", null, DiagnosticCodes.InvalidVariableFile);
+        }
+
+        return variables.Own;
+    }
+
+    private void Set(string name, Expanded value, YamlValue place)
+    {
+        service.Texts.Add((name, value.Text, place));
+
+        // Nodes would replace ${…} in a plain value, unless it is one of deploy.hcl, where that is meant.
+        if (SecretRules.IsSecretName(name) || IsSecret(value) || (value.Text.Contains("${", StringComparison.Ordinal) && !service.Settings.Env.ContainsKey(name)))
+            Hide(name, value, place);
+        else
+            _plain[name] = reader.Plain(place, value);
+    }
+
+    private void Store(string key, Expanded value, YamlValue place)
+    {
+        var problem = value.Origin switch
+        {
+            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: $"provide it here, or store it in the region: pbm var set {path} {key}=<value>"),
+            ValueOrigin.Unset => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.UnsetVariable, value.Problem, place.Span),
+            _ => null,
+        };
+        Secrets.Add(new ComposeSecret(service.TaskName, path, key, value.Text, value.Origin, problem));
+    }
+
+    private string Literal(string text)
+    {
+        if (!text.Contains("${", StringComparison.Ordinal))
+            return text;
+        _plain[Dollar] = "$";
+        return text.Replace("${", $"${{{Dollar}}}{{", StringComparison.Ordinal);
+    }
+
+    // A changed secret arrives with a new version of the job, so that it is rolled out and watched like any other change.
+    private Template Reading(string destination, string content, string end) =>
+        new() { Destination = destination, Data = $"{{{{ with nomadVar \"{path}\" }}}}{content}{{{{ end }}}}{end}", ChangeMode = "noop", ErrorOnMissingKey = true };
+
+    private static string Item(string key) => NoIdentifier().IsMatch(key) || char.IsAsciiDigit(key[0]) ? $"index . \"{key}\"" : $".{key}";
+
+    [GeneratedRegex("[^A-Za-z0-9_]")]
+    private static partial Regex NoIdentifier();
+}

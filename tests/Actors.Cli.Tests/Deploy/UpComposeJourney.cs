@@ -1,0 +1,141 @@
+using System.Text.RegularExpressions;
+using Actors.Cli.Tests.Agents;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary><c>pbm up</c> with the files in <c>ComposeFiles</c>: five come up on two nodes, and seven are refused.</summary>
+public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixture<ComposeRegion>
+{
+    [Fact]
+    public async Task Compose_files_come_up_and_volumes_keep_their_data_through_updates_and_restarts_of_agents()
+    {
+        var shop = region.Copy("shop");
+        await Task.WhenAll(ShopAsync(shop), FilesAsync(), LimitsAsync(), MigrationAsync(), PortsAsync());
+        var before = await InstancesAsync("shop");
+        await Task.WhenAll(region.StartAsync(0), region.StartAsync(1));
+        await region.Nodes.Api.ReadyAsync(nodes: 2, TwoNodes.Patience);
+        Assert.Equal(before, await InstancesAsync("shop"));
+
+        // As in CI, which has no .env: the password stays.
+        File.Delete(Path.Combine(shop, ".env"));
+        var output = await region.UpAsync(shop, ["-write"], ("EDITION", "third"));
+        Assert.Contains("DB_PASSWORD, COMPOSE_HEALTHCHECK: not set here, so variable nomad/jobs/shop/db keeps its value", output, StringComparison.Ordinal);
+        Assert.Contains("web: unchanged", output, StringComparison.Ordinal);
+        await region.AnswersAsync(1, 18080, "/cgi-bin/page", "Hello http://shop:secondSecret@db:8080\nfirst\nfirst\nthird\n");
+
+        before = await InstancesAsync("shop");
+        Assert.DoesNotContain("secondSecret", await File.ReadAllTextAsync(Path.Combine(shop, "shop.nomad.hcl")), StringComparison.Ordinal);
+        Assert.Contains("Building shop.nomad.hcl", await region.UpAsync(shop, []), StringComparison.Ordinal);
+        Assert.Equal(before, await InstancesAsync("shop"));
+    }
+
+    [Theory]
+    [InlineData("machine.yaml")]
+    [InlineData("unknown-port.yaml")]
+    [InlineData("order.yaml")]
+    [InlineData("mistakes.yaml")]
+    [InlineData("missing.yaml")]
+    [InlineData("data.yaml")]
+    [InlineData("several-files.yaml")]
+    public async Task All_problems_of_a_file_are_named_with_their_lines_and_nothing_is_changed(string name)
+    {
+        var folder = region.Copy("refused");
+        var expected = File.ReadLines(Path.Combine(folder, name)).Select((text, index) => (Line: index + 1, Text: text.Split(" # ").ElementAtOrDefault(1))).Where(line => line.Text is not null).ToList();
+
+        var run = await region.TryUpAsync(folder, ["-yes", name]);
+
+        // Without the lines of the file, which have the expected texts as comments.
+        var errors = Excerpt().Replace(run.Error, "").Split("error[")[1..];
+        Assert.True(run.ExitCode == 1 && errors.Length > 0, run.Output + run.Error);
+        Assert.Equal(expected.Select(line => $"{name}:{line.Line}"), errors.Select(error => Place().Match(error).Groups[1].Value).Distinct());
+        Assert.All(expected, line => Assert.Contains(errors, error => error.Contains($"{name}:{line.Line}:", StringComparison.Ordinal) && error.Contains(line.Text!, StringComparison.Ordinal)));
+        Assert.Contains("Nothing was started.", run.Error, StringComparison.Ordinal);
+        foreach (var list in (string[])["/v1/jobs", "/v1/vars", "/v1/volumes?type=host"])
+            Assert.DoesNotContain("refused", await region.Nodes.Api.Http.GetStringAsync(list), StringComparison.Ordinal);
+    }
+
+    private async Task ShopAsync(string folder)
+    {
+        var unconfirmed = await region.TryUpAsync(folder, []);
+        Assert.True(unconfirmed.Output.Contains("Volume   + shop--db-data: the data will be on one node", StringComparison.Ordinal), unconfirmed.Output + unconfirmed.Error);
+        Assert.DoesNotContain("cannot be placed", unconfirmed.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("shop", await region.Nodes.Api.Http.GetStringAsync("/v1/vars") + await region.Nodes.Api.Http.GetStringAsync("/v1/volumes?type=host"), StringComparison.Ordinal);
+
+        var first = await region.UpAsync(folder, []);
+        Assert.Contains("Secret   DATABASE_URL → variable nomad/jobs/shop/web", first, StringComparison.Ordinal);
+        await region.AnswersAsync(0, 18080, "/cgi-bin/page", "Hello http://shop:first$Secret@db:8080\nfirst\n");
+        Assert.DoesNotContain("first$Secret", first + await region.StoredAsync("shop"), StringComparison.Ordinal);
+
+        var before = await InstancesAsync("shop");
+        await region.UpAsync(folder, ["compose.yaml"]);
+        Assert.Equal(before, await InstancesAsync("shop"));
+        Assert.Equal(0, (int)(await region.Nodes.Api.GetAsync("/v1/job/shop"))["Version"]!);
+
+        // A new secret replaces both. The old database has ended before the new one starts, or the page would say "overlap".
+        await File.WriteAllTextAsync(Path.Combine(folder, ".env"), "DB_PASSWORD=secondSecret\n");
+        await region.UpAsync(folder, []);
+        Assert.Empty(before.Intersect(await InstancesAsync("shop")));
+        await region.AnswersAsync(1, 18080, "/cgi-bin/page", "Hello http://shop:secondSecret@db:8080\nfirst\nfirst\n");
+    }
+
+    private async Task FilesAsync()
+    {
+        var folder = region.Copy("files");
+        Assert.Contains("./uploads is the volume files--uploads on a node", await region.UpAsync(folder, []), StringComparison.Ordinal);
+        Assert.Equal(
+            """
+            [--name][two words][--password][hunter2-hunter2][${HOME}]
+            environment blue mail blue $1 in /site
+            from the folder
+            license-4711
+            {{ .Title }} costs $5
+            from the machine
+            api-value-42
+            7
+            uploads are writable
+            shared is read-only
+
+            """,
+            await region.OutputAsync("files", "reader", "read-only\n"));
+        Assert.DoesNotMatch("hunter2|mail blue|license-4711|api-value-42", await region.StoredAsync("files"));
+
+        File.SetLastWriteTimeUtc(Path.Combine(folder, "site", "docs", "index.txt"), DateTime.UnixEpoch);
+        Assert.Contains("reader: unchanged", await region.UpAsync(folder, []), StringComparison.Ordinal);
+    }
+
+    private async Task LimitsAsync()
+    {
+        Assert.Contains("worker  2 of 2 healthy on node-1", await region.UpAsync(region.Copy("limits"), []), StringComparison.Ordinal);
+        Assert.Matches(
+            @"^user 1234:5678, files 500/600, init docker-init\n/dev/shm 32768\n/scratch 8192\npids 77\nmemory 67108864\nNoNewPrivs:\s1\n127.0.0.9\s+mail\n.*Read-only file system",
+            await region.OutputAsync("strict", "worker", "file system"));
+    }
+
+    private async Task MigrationAsync()
+    {
+        var output = await region.UpAsync(region.Copy("migration"), ["-profile", "reports"]);
+        Assert.Contains("migrate runs before each new instance of api", output, StringComparison.Ordinal);
+        Assert.Equal(["api", "reports", "store"], (await region.RunningAsync("migration")).Select(allocation => (string?)allocation["TaskGroup"]));
+        foreach (var service in (string[])["api", "reports"])
+            Assert.Equal("schema\ntoken-of-migrate\n", await region.OutputAsync("migration", service, "migrate\n"));
+    }
+
+    private async Task PortsAsync()
+    {
+        const string Page = "db\ncache\nadmin\n";
+        Assert.Contains("127.0.0.1:9000 becomes 127.0.0.1:19000", await region.UpAsync(region.Copy("ports"), []), StringComparison.Ordinal);
+        await region.AnswersAsync(0, 18081, "/", Page);
+        await region.AnswersAsync(1, 18082, "/", Page);
+        var (program, arguments) = region.Nodes.Hosts.InNetworkOf(1, "sh", "-c", "http_proxy= busybox wget -qO- 127.0.0.1:19000 | grep admin && grep ':46A3 ' /proc/net/udp /proc/net/udp6");
+        await BaseImage.RunAsync(program, arguments);
+    }
+
+    private async Task<List<string>> InstancesAsync(string job) =>
+        [.. (await region.RunningAsync(job)).Select(allocation => $"{allocation["ID"]} {allocation["TaskStates"]![(string)allocation["TaskGroup"]!]!["Restarts"]}")];
+
+    [GeneratedRegex(@"^ *[0-9]* \|.*\n", RegexOptions.Multiline)]
+    private static partial Regex Excerpt();
+
+    [GeneratedRegex(@"--> (\S+?:[0-9]+):")]
+    private static partial Regex Place();
+}
