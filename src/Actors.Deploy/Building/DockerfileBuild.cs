@@ -47,9 +47,7 @@ public sealed class DockerfileBuild(string folder)
         if (code != 0)
             throw new DeployException($"Cannot build {Path.GetFileName(path)} with {engine}:\n{string.Join('\n', log.TrimEnd().Split('\n').TakeLast(ShownLines).Select(line => "  " + line))}");
         var image = (await File.ReadAllTextAsync(identifier, cancellation).ConfigureAwait(false)).Trim();
-        var archive = Path.Combine(folder, Path.GetRandomFileName());
-        (code, log) = await BuildProcess.RunAsync(engine, ["save", "--output", archive, image], context, null, cancellation).ConfigureAwait(false);
-        return code == 0 ? await ImageArchive.ReadAsync(archive, cancellation).ConfigureAwait(false) : throw new DeployException($"Cannot save the image with {engine}: {log.Trim()}");
+        return await EngineImage.ExportAsync(engine, image, folder, cancellation).ConfigureAwait(false);
     }
 
     private static async Task<string> FindEngineAsync(string folder, CancellationToken cancellation)

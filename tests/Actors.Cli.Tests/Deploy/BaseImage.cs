@@ -17,7 +17,7 @@ public sealed class BaseImage : IAsyncLifetime
         cp -r "$home/dotnet" "$home/host" "$home/shared" "$1/usr/share/dotnet"
         ln -s ../share/dotnet/dotnet "$1/usr/bin/dotnet"
         echo 'root:x:0:0::/:/' > "$1/etc/passwd"
-        { ldd "$home/dotnet"; find "$home/shared" -name '*.so' -exec ldd {} + 2>/dev/null; } | grep -o '/[^ :]*\.so[^ :)]*' | grep -v "^$home" | sort -u | while read -r library; do
+        { ldd "$home/dotnet"; ldconfig -p | grep -E 'lib(ssl|crypto)\.so\.3 '; find "$home/shared" -name '*.so' -exec ldd {} + 2>/dev/null; } | grep -o '/[^ :]*\.so[^ :)]*' | grep -v "^$home" | sort -u | while read -r library; do
           mkdir -p "$1$(dirname "$library")"
           cp -L "$library" "$1$library"
         done

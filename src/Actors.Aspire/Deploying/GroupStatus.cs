@@ -1,0 +1,32 @@
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Aspire.Deploying;
+
+/// <summary>How far one version of a group is.</summary>
+/// <param name="Problem">Why an instance fails; null: none does.</param>
+/// <param name="Addresses">Where users reach it.</param>
+internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, string? Problem, IReadOnlyList<string> Addresses)
+{
+    /// <param name="firstIndex">The index before this deployment. Older instances were not replaced.</param>
+    public static GroupStatus Of(TaskGroup group, ulong version, ulong firstIndex, IEnumerable<Allocation> allocations)
+    {
+        var current = allocations.Where(allocation => allocation.TaskGroup == group.Name && allocation.JobVersion == version).ToList();
+        var healthy = current.FindAll(allocation => allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Running } && (allocation.Health?.Healthy ?? allocation.DeploymentId is null));
+        var wanted = group.Count ?? 1;
+        var isHealthy = healthy.Count >= wanted;
+        var problem = isHealthy ? null : current.Except(healthy).OrderByDescending(allocation => allocation.CreateIndex).Select(RootCause.Of).FirstOrDefault(cause => cause is not null);
+        var nodes = healthy.Count == 0 ? "" : " on " + string.Join(", ", healthy.Select(allocation => allocation.NodeName).Distinct().Order(StringComparer.Ordinal));
+        var unchanged = isHealthy && healthy.TrueForAll(allocation => allocation.CreateIndex <= firstIndex) ? ", not replaced" : "";
+        return new GroupStatus(group.Name, isHealthy, $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}", problem, AddressesOf(group, healthy));
+    }
+
+    // An address without a host answers on every node.
+    private static IReadOnlyList<string> AddressesOf(TaskGroup group, IEnumerable<Allocation> instances)
+    {
+        var ip = instances.SelectMany(allocation => allocation.Resources.Ports).Select(port => port.HostIp).Order(StringComparer.Ordinal).FirstOrDefault("");
+        var host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip;
+        return [.. group.Services.SelectMany(service => service.Meta.GetValueOrDefault("ingress", "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+            .Select(address => address.Replace("://:", $"://{host}:", StringComparison.Ordinal))];
+    }
+}

@@ -1,0 +1,30 @@
+using System.Text.Json.Nodes;
+using Actors.Deploy;
+
+namespace Actors.Aspire.Deploying;
+
+internal static class RegionNodes
+{
+    // Enough to see which architectures a region has.
+    private const int Examined = 20;
+    private const string What = "read the nodes";
+
+    /// <exception cref="DeployException">No node can run containers.</exception>
+    public static async Task<NodeSummary> ReadAsync(RegionApi api, CancellationToken cancellation)
+    {
+        var listed = await api.FindAsync("/v1/nodes", What, cancellation).ConfigureAwait(false) as JsonArray ?? [];
+        List<ReadyNode> nodes = [];
+        foreach (var node in listed.Where(node => (string?)node!["Status"] == "ready" && (string?)node["SchedulingEligibility"] == "eligible"))
+        {
+            var drivers = (node!["Drivers"] as JsonObject ?? []).Where(driver => (bool?)driver.Value?["Healthy"] == true).Select(driver => driver.Key).ToHashSet(StringComparer.Ordinal);
+            if (!drivers.Any(NodeSummary.IsContainerDriver))
+                continue;
+            if (await api.FindAsync($"/v1/node/{node["ID"]}", What, cancellation).ConfigureAwait(false) is { } details)
+                nodes.Add(new ReadyNode((string)node["Name"]!, (string?)details["Attributes"]?["cpu.arch"] ?? "", drivers));
+            if (nodes.Count == Examined)
+                break;
+        }
+
+        return nodes.Count > 0 ? new NodeSummary(nodes) : throw new DeployException($"The region at {api.Address} has no ready node with Docker or Podman. To see why: pbm node status");
+    }
+}

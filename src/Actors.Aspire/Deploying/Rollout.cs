@@ -1,0 +1,101 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Actors.Contracts;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Queries;
+using Actors.Deploy;
+using Actors.JobSpec;
+using Aspire.Hosting.Pipelines;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Aspire.Deploying;
+
+/// <summary>Registers a job and reports each of its groups as a task, until all are healthy or the deployment has failed.</summary>
+internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId id)
+{
+    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
+
+    // An instance may find no node for a moment: until its volume is ready, or its predecessor has stopped.
+    private static readonly TimeSpan PlacementLimit = TimeSpan.FromSeconds(30);
+
+    private readonly CancellationToken _cancellation = context.CancellationToken;
+    private readonly Dictionary<string, IReportingTask> _open = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, GroupStatus> _shown = new(StringComparer.Ordinal);
+    private Stopwatch? _unplaced;
+
+    /// <exception cref="DeployException">The region refused the job, or the job did not become healthy. The message has the region's explanation.</exception>
+    public async Task RunAsync(Job job)
+    {
+        var firstIndex = (await FindAsync(0).ConfigureAwait(false)).Index;
+        var register = new RegisterJob(RegionApi.NewContext(), id, job with { Namespace = id.Namespace }, Submission: new JobSubmission { Source = JobHcl.Write(job) });
+        var registered = await api.AskAsync<JobChanged>(register, $"register the job {id.Id}", _cancellation).ConfigureAwait(false);
+        foreach (var warning in registered.Warnings)
+            context.ReportingStep.Log(LogLevel.Warning, warning);
+        foreach (var group in job.TaskGroups)
+            _open[group.Name] = await context.ReportingStep.CreateTaskAsync($"Deploying {group.Name}", _cancellation).ConfigureAwait(false);
+
+        var found = await FindAsync(0).ConfigureAwait(false);
+        var version = found.Report?.Job.Version ?? 0;
+        while (true)
+        {
+            var isCurrent = found.Report?.Job.Version == version;
+            var allocations = await ListAllocationsAsync().ConfigureAwait(false);
+            foreach (var status in job.TaskGroups.Select(group => GroupStatus.Of(group, version, firstIndex, allocations)).Where(status => isCurrent || status.Problem is not null))
+                await ShowAsync(status).ConfigureAwait(false);
+            if (isCurrent && found.Report!.Health == JobHealth.Healthy)
+                break;
+            var explanation = await api.FindAsync($"/v1/job/{id.Id}/explain", "read the state of the job", _cancellation).ConfigureAwait(false);
+            _unplaced = explanation?["Failed"] is JsonObject { Count: > 0 } ? _unplaced ?? Stopwatch.StartNew() : null;
+            if (!isCurrent || found.Report!.Health != JobHealth.Pending || _unplaced?.Elapsed > PlacementLimit)
+                throw await FailAsync(explanation).ConfigureAwait(false);
+            found = await FindAsync(found.Index).ConfigureAwait(false);
+        }
+
+        foreach (var (name, task) in _open)
+            await task.SucceedAsync($"{name}: {_shown[name].Text}", _cancellation).ConfigureAwait(false);
+        context.Summary.Add("Job", $"{id.Id}, version {version}");
+        foreach (var status in job.TaskGroups.Select(group => _shown[group.Name]))
+            context.Summary.Add(status.Name, status.Addresses.Count > 0 ? string.Join(", ", status.Addresses) : status.Text);
+    }
+
+    private async Task ShowAsync(GroupStatus status)
+    {
+        var isNews = _shown.TryGetValue(status.Name, out var before) ? before.Text != status.Text : status.Problem is not null;
+        _shown[status.Name] = status;
+        if (status.IsHealthy && _open.Remove(status.Name, out var done))
+            await done.SucceedAsync($"{status.Name}: {status.Text}", _cancellation).ConfigureAwait(false);
+        else if (isNews && _open.TryGetValue(status.Name, out var task))
+            await task.UpdateAsync($"{status.Name}: {status.Text}", _cancellation).ConfigureAwait(false);
+    }
+
+    private async Task<DeployException> FailAsync(JsonNode? explanation)
+    {
+        foreach (var (name, task) in _open)
+        {
+            var status = _shown.GetValueOrDefault(name);
+            var isUnplaced = explanation?["Failed"]?[name] is not null;
+            var state = isUnplaced || status?.Problem is not null ? CompletionState.CompletedWithError : CompletionState.CompletedWithWarning;
+            await task.CompleteAsync($"{name}: {(isUnplaced ? "no node can run it" : status?.Text ?? "not started")}", state, _cancellation).ConfigureAwait(false);
+        }
+
+        var lines = (explanation?["Text"] as JsonArray ?? []).Select(line => $"\n  {line}");
+        return new DeployException($"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {(id.Namespace == JobId.DefaultNamespace ? "" : $"-namespace {id.Namespace} ")}{id.Id}");
+    }
+
+    private Task<JobFound> FindAsync(ulong after) =>
+        api.AskAsync<JobFound>(new FindJob(id) { AfterIndex = after, Wait = after == 0 ? TimeSpan.Zero : Wait }, $"read the job {id.Id}", _cancellation);
+
+    private async Task<List<Allocation>> ListAllocationsAsync()
+    {
+        List<Allocation> all = [];
+        AllocationsListed page;
+        do
+        {
+            page = await api.AskAsync<AllocationsListed>(new ListAllocations(id, all.LastOrDefault()?.Id), $"read the allocations of {id.Id}", _cancellation).ConfigureAwait(false);
+            all.AddRange(page.Allocations);
+        }
+        while (page.HasMore);
+        return all;
+    }
+}

@@ -1,0 +1,47 @@
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Jobs;
+using Actors.JobSpec;
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+
+namespace Actors.Aspire.Mapping;
+
+/// <summary>The job of an environment, and what it needs in the region.</summary>
+/// <param name="Items">The items of its variable.</param>
+/// <param name="Built">The resources whose images are built from source.</param>
+/// <param name="Notes">What works differently than in <c>aspire run</c>.</param>
+internal sealed record AppJob(JobSettings Settings, Job Job, IReadOnlyList<VariableItem> Items, IReadOnlyList<IResource> Built, IReadOnlyList<string> Notes)
+{
+    /// <summary>The image of a resource that is built from source, before its digest is known.</summary>
+    public static string ImageOf(JobSettings settings, IResource resource) => $"{RegionImage.Host}/{settings.RepositoryOf(resource)}:{ServiceJob.Tag}";
+
+    /// <summary>The project file, if building it is all that the image needs. Null: only Aspire knows how to build the image.</summary>
+    public static string? ProjectOf(IResource resource) =>
+        !resource.IsContainer() && !resource.HasAnnotationOfType<ContainerFilesDestinationAnnotation>() && !resource.HasAnnotationOfType<DockerfileBaseImageAnnotation>()
+        && resource.Annotations.OfType<IProjectMetadata>().LastOrDefault() is { IsFileBasedApp: false } project
+            ? Path.GetFullPath(project.ProjectPath)
+            : null;
+
+    /// <summary>Changes all tasks that run the image of a resource.</summary>
+    public AppJob WithTasksOf(IResource resource, Func<JobTask, JobTask> change) => this with
+    {
+        Job = Job with { TaskGroups = Job.TaskGroups.Map(group => group with { Tasks = group.Tasks.Map(task => task.Config.GetValueOrDefault("image")?.AsString() == ImageOf(Settings, resource) ? change(task) : task) }) },
+    };
+
+    /// <summary>The job file for a folder. <c>pbm up</c> can build its projects from there.</summary>
+    public string ToFile(string folder)
+    {
+        var app = Built.Aggregate(this, (changed, resource) => ProjectOf(resource) is { } project
+            ? changed.WithTasksOf(resource, task => task with { Meta = task.Meta.SetItem(ServiceJob.SourceKey, Path.GetRelativePath(folder, project).Replace('\\', '/')) })
+            : changed);
+        string[] needs =
+        [
+            .. Built.Select(resource => $"image {ImageOf(Settings, resource)}"),
+            .. Job.TaskGroups.SelectMany(group => group.Volumes.Values).Select(volume => $"host volume {volume.Source}").Distinct(),
+            .. Items.Select(item => $"item {item.Key} of the variable {Settings.VariablePath}{(item.IsEscaped ? $": {VariableItem.KeyOf(item.Parameter)}, escaped for URIs" : "")}"),
+        ];
+        var list = needs.Length == 0 ? "" : $"#\n# The job needs what \"aspire deploy\" creates in the region:\n{string.Concat(needs.Select(need => $"#   {need}\n"))}";
+        return $"# Written by \"aspire publish\".\n{list}\n{JobHcl.Write(app.Job)}";
+    }
+}

@@ -1,0 +1,82 @@
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Actors.JobSpec;
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+
+namespace Actors.Aspire.Mapping;
+
+/// <summary>Turns the resources of an environment into one job.</summary>
+internal sealed class JobMapper
+{
+    private const int FurtherHttpPorts = 8080;
+
+    private readonly IReadOnlyList<IResource> _resources;
+    private readonly CancellationToken _cancellation;
+    private int _publicPorts;
+
+    public JobMapper(JobSettings settings, IReadOnlyList<IResource> resources, DistributedApplicationModel model, DistributedApplicationExecutionContext execution, CancellationToken cancellation)
+    {
+        (Settings, _resources, Model, Execution, _cancellation) = (settings, resources, model, execution, cancellation);
+        Ports = resources.ToDictionary(resource => resource, resource => new ResourcePorts(resource));
+        Values = new ValueRenderer(Ports, cancellation);
+    }
+
+    public JobSettings Settings { get; }
+
+    public DistributedApplicationModel Model { get; }
+
+    public DistributedApplicationExecutionContext Execution { get; }
+
+    public IReadOnlyDictionary<IResource, ResourcePorts> Ports { get; }
+
+    public ValueRenderer Values { get; }
+
+    public HashSet<VariableItem> Items { get; } = [];
+
+    public List<string> Notes { get; } = [];
+
+    /// <exception cref="DeployException">The message names all resources that cannot run in a region.</exception>
+    public async Task<AppJob> MapAsync()
+    {
+        if (_resources.Count == 0)
+            throw new DeployException("The environment has no project and no container. Add one with AddProject or AddContainer.");
+        var (groups, problems) = (new List<TaskGroup>(), new List<string>());
+        foreach (var resource in _resources)
+        {
+            try
+            {
+                groups.Add(await new ResourceGroup(resource, this).CreateAsync(_cancellation).ConfigureAwait(false));
+            }
+            catch (DeployException e)
+            {
+                problems.Add($"{resource.Name}: {e.Message}");
+            }
+        }
+
+        Notes.AddRange(Model.Resources.OfType<ExecutableResource>().Where(resource => !resource.IsExcludedFromPublish() && !resource.IsContainer() && !resource.RequiresImageBuild())
+            .Select(resource => $"{resource.Name} is an executable and is not deployed. Add PublishAsDockerFile, or ExcludeFromManifest."));
+        var job = new Job { Id = Settings.Name, Namespace = Settings.Namespace == JobId.DefaultNamespace ? "" : Settings.Namespace, Constraints = Settings.Constraints, TaskGroups = [.. groups] };
+        if (problems.Count == 0)
+            problems.AddRange(JobValidator.Validate(JobCanonicalizer.Canonicalize(job)).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message));
+        return problems.Count == 0
+            ? new AppJob(Settings, job, [.. Items.OrderBy(item => item.Key, StringComparer.Ordinal)], [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes)
+            : throw new DeployException($"Job \"{Settings.Name}\" cannot be created:\n{string.Join('\n', problems.Select(problem => "  " + problem))}");
+    }
+
+    /// <summary>80 for the first external HTTP endpoint of the AppHost, then 8081, 8082 and so on.</summary>
+    public int NextHttpPort() => _publicPorts++ is > 0 and var taken ? FurtherHttpPorts + taken : 80;
+
+    public bool IsAwaitedToComplete(IResource resource) =>
+        _resources.SelectMany(WaitsOf).Any(wait => wait.Resource == resource && wait.WaitType == WaitType.WaitForCompletion);
+
+    /// <summary>The groups that a resource waits for. A database stands for its server.</summary>
+    public IReadOnlyList<string> PrerequisitesOf(IResource resource) => WaitsOf(resource).FirstOrDefault(wait => wait.ExitCode != 0) is { } failure
+        ? throw new DeployException($"It waits for the exit code {failure.ExitCode} of \"{failure.Resource.Name}\". In a region, only 0 means success.")
+        : [.. WaitsOf(resource).Select(wait => GroupOf(wait.Resource)).OfType<string>().Distinct()];
+
+    private string? GroupOf(IResource resource) => Ports.GetValueOrDefault(resource)?.Host ?? (resource is IResourceWithParent child ? GroupOf(child.Parent) : null);
+
+    private static IEnumerable<WaitAnnotation> WaitsOf(IResource resource) => resource.Annotations.OfType<WaitAnnotation>();
+}

@@ -1,0 +1,48 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+using Microsoft.Extensions.Hosting;
+
+namespace Actors.Aspire.Mapping;
+
+/// <summary>What an environment says about its job.</summary>
+internal sealed partial record JobSettings(string Name, string Namespace)
+{
+    public string? OtlpEndpoint { get; init; }
+
+    public string Driver { get; init; } = "docker";
+
+    /// <summary>Restricts the job to nodes of one architecture; null: it runs on all nodes.</summary>
+    public string? Architecture { get; init; }
+
+    public JobId Id => new(Namespace, Name);
+
+    public string VariablePath => $"nomad/jobs/{Name}";
+
+    public EquatableList<Constraint> Constraints => Architecture is null ? [] : [new Constraint { LeftTarget = "${attr.cpu.arch}", Operand = "=", RightTarget = Architecture }];
+
+    /// <summary>The defaults. <c>aspire deploy --environment Staging</c> gets a job of its own, so that it cannot replace production.</summary>
+    public static JobSettings Of(IDistributedApplicationBuilder builder, string environment)
+    {
+        var stage = builder.Environment.IsProduction() ? "" : builder.Environment.EnvironmentName;
+        return new(
+            App.NameOf($"{AppHostSuffix().Replace(builder.Environment.ApplicationName, "")}-{environment}-{stage}"),
+            builder.Configuration["NOMAD_NAMESPACE"] is { Length: > 0 } place ? place : JobId.DefaultNamespace);
+    }
+
+    /// <summary>Where the region stores the image of a resource. <c>pbm up</c> uses the same names.</summary>
+    public string RepositoryOf(IResource resource) => $"{Namespace}/{Name}-{App.NameOf(resource.Name)}";
+
+    [GeneratedRegex("AppHost$", RegexOptions.IgnoreCase)]
+    private static partial Regex AppHostSuffix();
+}
+
+internal sealed record AddressAnnotation(string Address, string? EndpointName) : IResourceAnnotation;
+
+internal sealed record MemoryAnnotation(int Megabytes) : IResourceAnnotation;
+
+internal sealed record GroupAnnotation(Func<TaskGroup, TaskGroup> Change) : IResourceAnnotation;

@@ -1,0 +1,148 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
+using Actors.Deploy;
+using Aspire.Hosting;
+using Aspire.Hosting.ApplicationModel;
+
+namespace Actors.Aspire.Mapping;
+
+/// <summary>Turns a project or container into a task group.</summary>
+internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
+{
+    private const int MemoryMb = 512;
+    private const int HelperMemoryMb = 32;
+    private const int HelperCpuMhz = 10;
+    private static readonly UpdateStrategy Rolling = new() { AutoRevert = true, MinHealthyTime = TimeSpan.FromSeconds(2) };
+
+    private readonly ResourcePorts _ports = job.Ports[resource];
+    private readonly TaskValues _values = new(job.Settings.VariablePath);
+    private readonly List<ContainerMountAnnotation> _volumes = [.. VolumesOf(resource)];
+
+    /// <summary>A small task that runs another program of a task's image.</summary>
+    public static JobTask Helper(JobTask main, string suffix, string program, params IEnumerable<string> arguments) => new()
+    {
+        Name = $"{main.Name}-{suffix}",
+        Driver = main.Driver,
+        Config = EquatableMap.Of(("image", main.Config["image"]), ("entrypoint", ListOf([program])), ("args", ListOf(arguments))),
+        Resources = new Resources { CpuMhz = HelperCpuMhz, MemoryMb = HelperMemoryMb },
+    };
+
+    /// <exception cref="DeployException">The resource uses something that a job cannot express.</exception>
+    public async Task<TaskGroup> CreateAsync(CancellationToken cancellation)
+    {
+        await ReadValuesAsync(cancellation).ConfigureAwait(false);
+        job.Items.UnionWith(_values.Items);
+        var task = ToTask(await ContainerFiles.ReadAsync(resource, job.Execution.Services, cancellation).ConfigureAwait(false));
+        var isOneOff = job.IsAwaitedToComplete(resource);
+        var count = resource.GetReplicaCount();
+        var group = new TaskGroup
+        {
+            Name = _ports.Host,
+            Count = count,
+            Meta = job.PrerequisitesOf(resource) is { Count: > 0 } names ? EquatableMap.Of((GroupOrder.MetaKey, string.Join(',', names))) : EquatableMap<string>.Empty,
+
+            // Two versions of a database or a queue must not run side by side.
+            Update = !isOneOff && _volumes.Count == 0 && resource.RequiresImageBuild() && _ports.All.Any(port => port.IsHttp) ? Rolling with { MaxParallel = count, Canary = count, AutoPromote = true } : Rolling,
+            Networks = [isOneOff ? _ports.ToNetwork() with { DynamicPorts = [] } : _ports.ToNetwork()],
+            Services = isOneOff ? [] : _ports.ToServices(job.Settings.Name, job.NextHttpPort),
+            Volumes = _volumes.Select(ToRequest).DistinctBy(volume => volume.Name).Select(volume => KeyValuePair.Create(volume.Name, volume)).ToEquatableMap(),
+
+            // A group of a service job cannot complete. This one is healthy as soon as its work has succeeded, which the start order can wait for.
+            Tasks = isOneOff
+                ? [task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } }, Helper(task, "done", "sleep", $"{int.MaxValue}") with { KillSignal = "SIGKILL" }]
+                : [task, .. DatabaseTasks(task)],
+        };
+        if (resource.HasAnnotationOfType<ContainerRuntimeArgsCallbackAnnotation>())
+            job.Notes.Add($"{resource.Name}: WithContainerRuntimeArgs has no effect. Change the task's config with PublishAsActorsGroup.");
+        return resource.Annotations.OfType<GroupAnnotation>().Aggregate(group, (changed, annotation) => annotation.Change(changed));
+    }
+
+    private async Task ReadValuesAsync(CancellationToken cancellation)
+    {
+        var environment = new EnvironmentCallbackContext(job.Execution, resource, cancellationToken: cancellation);
+        foreach (var annotation in resource.Annotations.OfType<EnvironmentCallbackAnnotation>().ToList())
+            await annotation.Callback(environment).ConfigureAwait(false);
+        var variables = environment.EnvironmentVariables;
+        if (resource is not ContainerResource && (variables.Remove("HTTPS_PORTS") || variables.ContainsKey("HTTP_PORTS")))
+            variables["HTTP_PORTS"] = string.Join(';', _ports.All.Where(port => port.IsHttp).Select(port => port.Number));
+        if (job.Settings.OtlpEndpoint is { } collector && resource.TryGetLastAnnotation<OtlpExporterAnnotation>(out var exporter))
+        {
+            variables.TryAdd("OTEL_EXPORTER_OTLP_ENDPOINT", collector);
+            variables.TryAdd("OTEL_SERVICE_NAME", resource.Name);
+            if (exporter.RequiredProtocol is { } protocol)
+                variables.TryAdd("OTEL_EXPORTER_OTLP_PROTOCOL", protocol switch { OtlpProtocol.HttpProtobuf => "http/protobuf", OtlpProtocol.HttpJson => "http/json", _ => "grpc" });
+        }
+
+        foreach (var (name, value) in variables)
+        {
+            // Service discovery prefers HTTPS, and requires that the URL has the scheme of its name.
+            var isDiscovery = name.StartsWith("services__", StringComparison.Ordinal) && job.Values.IsTerminated(value);
+            var renamed = isDiscovery ? name.Replace("__https__", "__http__", StringComparison.Ordinal) : name;
+            if (renamed == name || !variables.ContainsKey(renamed))
+                _values.Set(renamed, await job.Values.RenderAsync(value).ConfigureAwait(false));
+        }
+
+        var arguments = new CommandLineArgsCallbackContext([], resource, cancellation) { ExecutionContext = job.Execution };
+        foreach (var annotation in resource.Annotations.OfType<CommandLineArgsCallbackAnnotation>().ToList())
+            await annotation.Callback(arguments).ConfigureAwait(false);
+        foreach (var argument in arguments.Args)
+            _values.AddArgument(await job.Values.RenderAsync(argument).ConfigureAwait(false));
+    }
+
+    private JobTask ToTask(ContainerFiles files)
+    {
+        var image = resource.RequiresImageBuild() ? AppJob.ImageOf(job.Settings, resource)
+            : resource.TryGetContainerImageName(out var name) ? name
+            : throw new DeployException("It has no image. Name one with WithImage.");
+        (string Key, IReadOnlyList<string> Values)[] lists = [("entrypoint", resource is ContainerResource { Entrypoint: { } entrypoint } ? [entrypoint] : []), ("args", _values.Arguments), ("volumes", files.Mounts)];
+        return new JobTask
+        {
+            Name = _ports.Host,
+            Driver = job.Settings.Driver,
+            Config = EquatableMap.Of([("image", ConfigValue.Of(image)), .. lists.Where(list => list.Values.Count > 0).Select(list => (list.Key, ListOf(list.Values)))]),
+            Env = _values.Env,
+            Templates = [.. _values.ToTemplates(), .. files.Templates],
+            VolumeMounts = [.. _volumes.Select(mount => new VolumeMount { Volume = NameOf(resource, mount), Destination = mount.Target, ReadOnly = mount.IsReadOnly ? true : null })],
+            Resources = new Resources { MemoryMb = resource.TryGetLastAnnotation<MemoryAnnotation>(out var memory) ? memory.Megabytes : MemoryMb },
+        };
+    }
+
+    private IEnumerable<JobTask> DatabaseTasks(JobTask server)
+    {
+        var databases = Databases.Of(resource, job.Model.Resources);
+        if (databases.Count > 0 && _volumes.Count == 0)
+            job.Notes.Add($"{resource.Name} has no volume, so its databases are lost when it restarts. Add WithDataVolume.");
+        foreach (var other in databases.Where(database => !Databases.IsPostgres(database.Resource)))
+            job.Notes.Add($"{resource.Name}: the deployment does not create the database \"{other.Name}\". Let the application or a migration create it.");
+        return databases.Where(database => Databases.IsPostgres(database.Resource)).ToList() is { Count: > 0 } postgres
+            ? [Databases.ToTask(server, _values, _ports.All[0].Number, postgres, job.Settings.VariablePath)]
+            : [];
+    }
+
+    // With a single writer, a new instance starts only after the old one has ended.
+    private VolumeRequest ToRequest(ContainerMountAnnotation mount)
+    {
+        var name = NameOf(resource, mount);
+        var instances = job.Ports.Keys.Where(other => VolumesOf(other).Any(volume => NameOf(other, volume) == name)).Sum(other => other.GetReplicaCount());
+        return new VolumeRequest
+        {
+            Name = name,
+            Type = "host",
+            Source = $"{job.Settings.Name}-{name}",
+            AttachmentMode = VolumeModes.FileSystem,
+            AccessMode = instances == 1 ? VolumeModes.SingleWriter : VolumeModes.MultiWriter,
+        };
+    }
+
+    private static IEnumerable<ContainerMountAnnotation> VolumesOf(IResource owner) => owner.Annotations.OfType<ContainerMountAnnotation>().Where(mount => mount.Type == ContainerMountType.Volume);
+
+    private static string NameOf(IResource owner, ContainerMountAnnotation volume) => App.NameOf(volume.Source is null ? $"{owner.Name}-{volume.Target}" : AppHostPrefix().Replace(volume.Source, ""));
+
+    private static ConfigValue ListOf(IEnumerable<string> texts) => ConfigValue.Of(texts.Select(ConfigValue.Of));
+
+    // Aspire begins generated names with the AppHost's name and its hash. Without them, the data survives a renamed AppHost.
+    [GeneratedRegex("^.+?-[0-9a-f]{10}-")]
+    private static partial Regex AppHostPrefix();
+}
