@@ -61,12 +61,12 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
 
     private async Task ShowAsync(GroupStatus status)
     {
-        var isNews = _shown.TryGetValue(status.Name, out var before) ? before.Text != status.Text : status.Problem is not null;
+        var before = _shown.GetValueOrDefault(status.Name);
         _shown[status.Name] = status;
         if (status.IsHealthy && _open.Remove(status.Name, out var done))
             await done.SucceedAsync($"{status.Name}: {status.Text}", _cancellation).ConfigureAwait(false);
-        else if (isNews && _open.TryGetValue(status.Name, out var task))
-            await task.UpdateAsync($"{status.Name}: {status.Text}", _cancellation).ConfigureAwait(false);
+        else if (status.Problem is not null && status.Problem != before?.Problem)
+            context.ReportingStep.Log(LogLevel.Warning, $"{status.Name}: {status.Problem}");
     }
 
     private async Task<DeployException> FailAsync(JsonNode? explanation)

@@ -11,7 +11,7 @@ internal sealed class SecretParameters
 {
     private readonly HashSet<ParameterResource> _supplied = [];
 
-    /// <summary>Gives the secrets that have no setting a value, so that Aspire does not ask for them.</summary>
+    /// <summary>Gives the secrets that have no setting a value, so that Aspire does not ask for them. An empty setting is none: CI systems pass an unknown secret that way.</summary>
     /// <param name="find">The value for a key of the variable, or null.</param>
     public void Supply(PipelineStepContext context, Func<string, string?> find)
     {
@@ -20,7 +20,7 @@ internal sealed class SecretParameters
         {
             var setting = ValueRenderer.SettingOf(parameter);
             var portable = setting.Replace('-', '_');
-            if (string.IsNullOrEmpty(settings[setting]) && settings[portable] is null && find(VariableItem.KeyOf(parameter)) is { } value)
+            if (string.IsNullOrEmpty(settings[setting]) && string.IsNullOrEmpty(settings[portable]) && find(VariableItem.KeyOf(parameter)) is { } value)
             {
                 settings[portable] = value;
                 _supplied.Add(parameter);

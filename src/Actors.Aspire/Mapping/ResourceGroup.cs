@@ -14,7 +14,9 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private const int MemoryMb = 512;
     private const int HelperMemoryMb = 32;
     private const int HelperCpuMhz = 10;
-    private static readonly UpdateStrategy Rolling = new() { AutoRevert = true, MinHealthyTime = TimeSpan.FromSeconds(2) };
+
+    // Somebody waits for the answer. Without a progress deadline, the first unhealthy instance fails the deployment.
+    private static readonly UpdateStrategy Rolling = new() { AutoRevert = true, MinHealthyTime = TimeSpan.FromSeconds(2), ProgressDeadline = TimeSpan.Zero };
 
     private readonly ResourcePorts _ports = job.Ports[resource];
     private readonly TaskValues _values = new(job.Settings.VariablePath);

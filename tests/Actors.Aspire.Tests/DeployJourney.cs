@@ -1,0 +1,144 @@
+using System.Text.Json.Nodes;
+using Actors.Cli.Tests.Deploy;
+using Actors.Testing;
+using Xunit.Abstractions;
+
+namespace Actors.Aspire.Tests;
+
+/// <summary>The Aspire CLI deploys <c>samples/aspire</c> to an encrypted region of three machines.</summary>
+public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, PackedSample sample, ITestOutputHelper log)
+    : IClassFixture<BaseImage>, IClassFixture<ContainerRegion>, IClassFixture<PackedSample>, IDisposable
+{
+    private const string Job = "visits-prod";
+    private const string AdminKey = "key with \"quotes\" & ${HOME}";
+
+    // The rights that the documentation lists.
+    private const string Policy = """
+        namespace "default" {
+          capabilities = ["submit-job", "read-job", "host-volume-create", "host-volume-read"]
+          variables {
+            path "nomad/jobs/visits-prod" { capabilities = ["read", "write"] }
+          }
+        }
+        host_volume "visits-prod-*" { policy = "write" }
+        node { policy = "read" }
+        """;
+
+    // What the sample does not have: one-off work that needs a file, a secret and a database, and a resource that fails.
+    private const string More = """
+        var seed = builder.AddContainer("seed", "library/postgres", "18.3").WithImageRegistry("docker.io").WithEntrypoint("psql")
+            .WithContainerFiles("/seed", [new ContainerFile { Name = "seed.sql", Contents = "CREATE TABLE visits (at timestamptz); INSERT INTO visits SELECT now() FROM generate_series(1, 100);" }])
+            .WithArgs("--set", "ON_ERROR_STOP=1", "--file", "/seed/seed.sql", visits.Resource.UriExpression)
+            .WaitFor(visits);
+        builder.CreateResourceBuilder<ProjectResource>("worker").WaitForCompletion(seed);
+        if (builder.Configuration["Broken"] is not null)
+        {
+            builder.AddContainer("broken", "library/redis", "8.6").WithImageRegistry("docker.io").WithEntrypoint("sh").WithArgs("-c", "echo no licence >&2; exit 3")
+                .PublishAsActorsGroup(group => group with { RestartPolicy = new() { Attempts = 0 }, Tasks = group.Tasks.Map(task => task with { RestartPolicy = new() { Attempts = 0 } }) });
+        }
+        """;
+
+    private readonly TemporaryFolder _folder = new("aspire-journey-");
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly Dictionary<string, string> _user = new(region.User) { ["ContainerBaseImage"] = dotnet.Name };
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task The_sample_runs_and_later_deployments_replace_only_what_changed()
+    {
+        await ImportImagesAsync();
+        await File.WriteAllTextAsync(_folder.At("policy.hcl"), Policy);
+        await PbmAsync("acl", "policy", "apply", "deploy", _folder.At("policy.hcl"));
+        _user["NOMAD_TOKEN"] = ContainerRegion.SecretOf(await PbmAsync("acl", "token", "create", "-name", "deploy", "-policy", "deploy"));
+        var first = await sample.CheckOutAsync("first", More);
+
+        await AspireAsync(first, [], "publish", "--output-path", _folder.At("published"));
+        await PbmAsync("validate", Assert.Single(Directory.GetFiles(_folder.At("published"))));
+
+        var output = await AspireAsync(first, [new("Parameters__admin_key", AdminKey)], "deploy", "--no-build");
+        Assert.Matches(@"web: 2 of 2 healthy on node-\d", output);
+        Assert.Matches(@"web: http://[\d.]+:8000", output);
+        Assert.All((string[])["queue", "postgres", "seed", "worker"], name => Assert.Contains($"{name}: 1 of 1 healthy", output, StringComparison.Ordinal));
+        await PageSaysAsync("Hello from Visits");
+        var running = await RunningAsync();
+        var secrets = await PbmAsync("var", "get", "-out", "json", $"nomad/jobs/{Job}");
+        var password = (string)JsonNode.Parse(secrets)!["Items"]!["postgres_password"]!;
+        var readable = string.Concat([output, await PbmAsync("job", "inspect", Job), .. Directory.GetFiles(Path.Combine(first, ".home"), "*.json", SearchOption.AllDirectories).Select(File.ReadAllText)]);
+        Assert.All((string[])["key with", password], secret => Assert.DoesNotContain(secret, readable, StringComparison.Ordinal));
+
+        // It has neither the generated passwords nor the key, which is empty as an unknown secret is in CI.
+        var second = await sample.CheckOutAsync("second", More);
+        output = await AspireAsync(second, [new("Parameters__admin_key", "")], "deploy");
+        Assert.Contains($"{Job}, version 0", output, StringComparison.Ordinal);
+        Assert.Equal(secrets, await PbmAsync("var", "get", "-out", "json", $"nomad/jobs/{Job}"));
+        Assert.Equal(running, await RunningAsync());
+
+        await PackedSample.ChangeAsync(second, "Visits.Web/Program.cs", text => text.Replace("Hello from", "Welcome to", StringComparison.Ordinal));
+        await AspireAsync(second, [], "deploy", "--no-build");
+        await PageSaysAsync("Welcome to Visits");
+        var updated = await RunningAsync();
+        Assert.Equal(["web", "web"], running.Except(updated).Select(instance => instance.Group));
+        Assert.Equal(["web", "web"], updated.Except(running).Select(instance => instance.Group));
+
+        (var exitCode, output) = await sample.AspireAsync(second, [.. _user, new("Broken", "true")], "deploy", "--no-build");
+        log.WriteLine(output);
+        Assert.NotEqual(0, exitCode);
+        Assert.Matches("broken: 0 of 1 healthy.{0,40}code 3.{0,40}no licence", output);
+        await PageSaysAsync("Welcome to Visits");
+
+        await AspireAsync(second, [], "destroy", "--yes", "--no-build");
+        await Eventually.IsSoAsync(async () => (await RunningAsync()).Count == 0, "nothing runs", TimeSpan.FromMinutes(2));
+        Assert.Contains($"{Job}-postgres-data", await PbmAsync("volume", "status"), StringComparison.Ordinal);
+    }
+
+    private async Task ImportImagesAsync()
+    {
+        await BaseImage.RunAsync("bash", Path.Combine(AppContext.BaseDirectory, "services-image.sh"), _folder.At("services"));
+        await Task.WhenAll(Enumerable.Range(0, ContainerRegion.Machines).Select(machine => BaseImage.RunAsync(
+            "bash", "-euc", "docker -H $1 import -c 'ENV PATH=/bin' -c 'CMD [\"start-postgres\"]' $2 postgres:18.3; docker -H $1 tag postgres:18.3 redis:8.6", "bash", region.Socket(machine), _folder.At("services.tar"))));
+    }
+
+    // Every node answers. More than the seed's 100 visits have passed through Redis, the worker and PostgreSQL.
+    private async Task PageSaysAsync(string greeting)
+    {
+        for (var machine = 0; machine < ContainerRegion.Machines; machine++)
+        {
+            var page = new Uri($"http://{region.Address(machine)}:8000");
+            await Eventually.BecomesAsync(
+                async () => await (await _http.GetAsync(page)).Content.ReadAsStringAsync(),
+                text => text.Split("\nStored visits: ") is [var start, var count] && start == greeting && int.Parse(count) > 100,
+                $"{page} answers",
+                TimeSpan.FromMinutes(1));
+        }
+
+        using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{region.Address(0)}:8000/last") { Headers = { { "Admin-Key", AdminKey } } };
+        Assert.StartsWith("Last visit", await (await _http.SendAsync(request)).Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    private async Task<List<(string Group, string Id, string Starts)>> RunningAsync() =>
+    [
+        .. JsonNode.Parse(await PbmAsync("job", "allocs", "-json", Job))!.AsArray().Where(allocation => (string)allocation!["DesiredStatus"]! == "run")
+            .Select(allocation => ((string)allocation!["TaskGroup"]!, (string)allocation["ID"]!, string.Join(' ', allocation["TaskStates"]?.AsObject().Select(task => task.Value!["StartedAt"]) ?? [])))
+            .Order(),
+    ];
+
+    private async Task<string> AspireAsync(string folder, KeyValuePair<string, string>[] settings, params string[] arguments)
+    {
+        var (exitCode, output) = await sample.AspireAsync(folder, _user.Concat(settings), arguments);
+        log.WriteLine(output);
+        Assert.True(exitCode == 0, output);
+        return output;
+    }
+
+    private async Task<string> PbmAsync(params string[] arguments)
+    {
+        var (exitCode, output) = await PbmProcess.RunAsync(arguments, region.User);
+        Assert.True(exitCode == 0, output);
+        return output;
+    }
+}

@@ -1,0 +1,82 @@
+using System.Text.RegularExpressions;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>An encrypted region with access control on three machines that were set up as README says, each with a container engine.</summary>
+public sealed partial class ContainerRegion : IAsyncLifetime
+{
+    public const int Machines = 3;
+
+    private readonly TemporaryFolder _folder = new("pbm-region-");
+    private readonly List<PbmProcess> _processes = [];
+    private TestHosts _hosts = null!;
+
+    /// <summary>The environment variables of a user with a management token.</summary>
+    public Dictionary<string, string> User { get; } = [];
+
+    public string Address(int machine) => _hosts.Address(machine);
+
+    /// <summary>The address of a machine's engine.</summary>
+    public string Socket(int machine) => $"unix://{_folder.At($"engine-{machine}")}.sock";
+
+    public async Task InitializeAsync()
+    {
+        _hosts = await TestHosts.CreateAsync(Machines);
+        await File.WriteAllTextAsync(_folder.At("agent.hocon"), "actors.client.cloud-metadata = \"\"");
+        var servers = string.Join(',', Enumerable.Range(0, Machines).Select(machine => $"{Address(machine)}:4648"));
+        for (var machine = 0; machine < Machines; machine++)
+        {
+            var root = _folder.At($"engine-{machine}");
+            Start(machine, [], "dockerd", "--data-root", $"{root}/data", "--exec-root", $"{root}/exec", "--pidfile", $"{root}/pid", "--host", Socket(machine));
+        }
+
+        for (var machine = 0; machine < Machines; machine++)
+        {
+            Start(
+                machine, new() { ["DOCKER_HOST"] = Socket(machine), ["ACTORS_TLS"] = "" }, "dotnet", "exec", PbmProcess.Program, "agent", "-config", _folder.At("agent.hocon"),
+                "-node-name", $"node-{machine}", "-data-dir", _folder.At($"agent-{machine}"), "-bind", Address(machine), "-server", "-client", "-bootstrap-expect", "3", "-join", servers);
+        }
+
+        (User["NOMAD_ADDR"], User["NOMAD_CACERT"]) = ($"https://{Address(0)}:4646", _folder.At("agent-0", "tls", "ca.pem"));
+        User["NOMAD_TOKEN"] = await Eventually.BecomesAsync(async () => SecretOf((await PbmProcess.RunAsync(["acl", "bootstrap"], User)).Output), secret => secret.Length > 0, "the region exists", TimeSpan.FromMinutes(3));
+        await Eventually.IsSoAsync(async () => ReadyNode().Count((await PbmProcess.RunAsync(["node", "status"], User)).Output) == Machines, "all nodes are ready", TimeSpan.FromMinutes(2));
+    }
+
+    public async Task DisposeAsync()
+    {
+        // Agents first, or they would start the containers again.
+        foreach (var agent in _processes.Skip(Machines))
+            await agent.DisposeAsync();
+        for (var machine = 0; machine < Machines; machine++)
+            await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --all --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} rm --force");
+        foreach (var engine in _processes.Take(Machines))
+        {
+            await engine.StopAsync();
+            await engine.DisposeAsync();
+        }
+
+        // The proxies outlive their agents.
+        await BaseImage.RunAsync("bash", "-c", $"for n in {_hosts.Hub[..^"hub".Length]}n{{0..{Machines - 1}}}; do ip netns pids $n; done | xargs --no-run-if-empty kill -KILL || true");
+        await _hosts.DisposeAsync();
+
+        // One at a time, because a mount can take others with it.
+        await BaseImage.RunAsync("bash", "-ec", $"while mount=$(grep -o -m 1 ' {_folder.Path}[^ ]*' <(cut -d ' ' -f 4,5 /proc/self/mountinfo | tac)); do umount --lazy $mount; done");
+        _folder.Dispose();
+    }
+
+    /// <summary>The secret ID in what <c>pbm acl</c> wrote; "": there is none.</summary>
+    public static string SecretOf(string output) => SecretId().Match(output).Groups[1].Value;
+
+    private void Start(int machine, Dictionary<string, string> environment, string program, params string[] arguments)
+    {
+        var (command, all) = _hosts.InNetworkOf(machine, program, arguments);
+        _processes.Add(PbmProcess.StartProgram(command, all, environment));
+    }
+
+    [GeneratedRegex(@"Secret ID\s*= (\S+)")]
+    private static partial Regex SecretId();
+
+    [GeneratedRegex(@" ready\s*$", RegexOptions.Multiline)]
+    private static partial Regex ReadyNode();
+}
