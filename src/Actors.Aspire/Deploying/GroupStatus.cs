@@ -15,11 +15,15 @@ internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, str
         var healthy = current.FindAll(allocation => allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Running } && (allocation.Health?.Healthy ?? allocation.DeploymentId is null));
         var wanted = group.Count ?? 1;
         var isHealthy = healthy.Count >= wanted;
-        var problem = isHealthy ? null : current.Except(healthy).OrderByDescending(allocation => allocation.CreateIndex).Select(RootCause.Of).FirstOrDefault(cause => cause is not null);
+        var problem = isHealthy ? null : current.Where(IsFailing).OrderByDescending(allocation => allocation.CreateIndex).Select(RootCause.Of).FirstOrDefault(cause => cause is not null);
         var nodes = healthy.Count == 0 ? "" : " on " + string.Join(", ", healthy.Select(allocation => allocation.NodeName).Distinct().Order(StringComparer.Ordinal));
         var unchanged = isHealthy && healthy.TrueForAll(allocation => allocation.CreateIndex <= firstIndex) ? ", not replaced" : "";
         return new GroupStatus(group.Name, isHealthy, $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}", problem, AddressesOf(group, healthy));
     }
+
+    // Checks also fail while an instance starts.
+    private static bool IsFailing(Allocation allocation) =>
+        allocation.Health is { Healthy: false } || (allocation.Health is null && allocation.TaskStates.Values.Any(task => task.Failed || task.Restarts > 0));
 
     // An address without a host answers on every node.
     private static IReadOnlyList<string> AddressesOf(TaskGroup group, IEnumerable<Allocation> instances)

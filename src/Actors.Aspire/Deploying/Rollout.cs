@@ -79,7 +79,9 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
             await task.CompleteAsync($"{name}: {(isUnplaced ? "no node can run it" : status?.Text ?? "not started")}", state, _cancellation).ConfigureAwait(false);
         }
 
-        var lines = (explanation?["Text"] as JsonArray ?? []).Select(line => $"\n  {line}");
+        // After a rollback, the explanation is mostly about the version that returns.
+        var lines = _shown.Values.Where(status => status.Problem is not null).Select(status => $"{status.Name}: {status.Problem}.")
+            .Concat((explanation?["Text"] as JsonArray ?? []).Select(line => $"{line}")).Select(line => "\n  " + line);
         return new DeployException($"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {(id.Namespace == JobId.DefaultNamespace ? "" : $"-namespace {id.Namespace} ")}{id.Id}");
     }
 
