@@ -72,15 +72,16 @@ public sealed record PublicAddress(IngressProtocol Protocol, string Host, int Po
     public string? ToUrl(ProxySettings settings, string anyHost)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        if (Host.StartsWith('*')) return null;
-        var port = (Protocol, Port) switch
-        {
-            (IngressProtocol.Http, HttpPort) => settings.HttpPort,
-            (IngressProtocol.Https or IngressProtocol.Tls, HttpsPort) => settings.HttpsPort,
-            _ => Port,
-        };
-        return (this with { Host = Host.Length > 0 ? Host : anyHost, Port = port }).ToString();
+        return Host.StartsWith('*') ? null : (On(settings) with { Host = Host.Length > 0 ? Host : anyHost }).ToString();
     }
+
+    /// <summary>The address with the port that a node really has.</summary>
+    public PublicAddress On(ProxySettings settings) => (Protocol, Port) switch
+    {
+        (IngressProtocol.Http, HttpPort) => this with { Port = settings.HttpPort },
+        (IngressProtocol.Https or IngressProtocol.Tls, HttpsPort) => this with { Port = settings.HttpsPort },
+        _ => this,
+    };
 
     public override string ToString()
     {

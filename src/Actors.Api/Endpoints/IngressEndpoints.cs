@@ -46,13 +46,14 @@ internal static class IngressEndpoints
             throw ApiException.BadRequest($"url: expected one such as https://shop.example.com/api, found \"{text}\"");
 
         var (state, index) = await request.ReadAsync(WatchTarget.Services);
-        var found = RouteFinder.Explain(Table(request, state), url);
+        var ports = IngressPorts.Of(state.Nodes, url.Port);
+        var found = RouteFinder.Explain(Table(request, state), url, ports);
 
         // The answer is the same whether a service that the caller can't read has the address, or none.
         if (found.Route is null || !request.Sees(found.Route.Service.Namespace))
         {
             var visible = state.Services.Where(i => request.Sees(i.JobId.Namespace)).ToList();
-            found = new RouteSearch(null, RouteFinder.Explain(IngressRules.Routes(visible, request.Options.IngressTags), url).Reasons);
+            found = new RouteSearch(null, RouteFinder.Explain(IngressRules.Routes(visible, request.Options.IngressTags), url, ports).Reasons);
             if (state.Services.Any(i => !request.Sees(i.JobId.Namespace))) found = found with { Reasons = [.. found.Reasons, "Services that your token cannot read are left out."] };
         }
 

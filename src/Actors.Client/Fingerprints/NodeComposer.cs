@@ -2,6 +2,7 @@ using Actors.Client.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Drivers;
+using Actors.Ingress;
 
 namespace Actors.Client.Fingerprints;
 
@@ -22,6 +23,7 @@ internal static class NodeComposer
             foreach (var (name, value) in found.Attributes) attributes[name] = value;
         }
 
+        foreach (var (name, value) in IngressPorts.AttributesOf(options.Services.Ingress.Proxy)) attributes[name] = value;
         if (options.HttpAddress.Length > 0)
         {
             attributes["unique.advertise.address"] = options.HttpAddress;

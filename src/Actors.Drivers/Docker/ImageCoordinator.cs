@@ -105,7 +105,7 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     {
         var path = Path.GetFullPath(archive, task.Paths.Local);
         if (!path.StartsWith(task.Paths.Local + "/", StringComparison.Ordinal)) throw new DriverException($"config.load: \"{archive}\" leaves the task's directory", recoverable: false);
-        if (!File.Exists(path)) throw new DriverException($"config.load: there is no file \"{archive}\" in the task's local directory", recoverable: false);
+        if (!File.Exists(path)) throw new DriverException($"config.load: there is no file \"{archive}\" in the task's directory local/. The path is relative to it, so an artifact in local/app.tar is load = \"app.tar\"", recoverable: false);
         events.Report(new DriverEvent($"Loading image from {archive}"));
         var problem = "";
         await EngineErrors.AskAsync($"could not load {archive}", async () =>

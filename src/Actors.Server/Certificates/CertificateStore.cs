@@ -15,12 +15,12 @@ internal sealed record StoredCertificates(IReadOnlyDictionary<string, HostRecord
 
 /// <summary>
 /// Keeps certificates and the key of the ACME account as variables of the region. Their only item is sealed with the master key once more,
-/// because users of the default namespace may read and write variables, but must not get or plant the keys of other namespaces' hosts.
+/// because users may read and write these variables without access control or on servers of earlier releases, but must not get or plant the keys of other namespaces' hosts.
 /// </summary>
 internal sealed class CertificateStore(IRegion region, Keyring keyring, TimeProvider time) : IDisposable
 {
-    private const string Hosts = "nomad/ingress/acme/hosts/";
-    private const string Account = "nomad/ingress/acme/account";
+    private const string Hosts = ReservedVariables.Certificates + "hosts/";
+    private const string Account = ReservedVariables.Certificates + "account";
     private const string Item = "sealed";
 
     // A certificate that is issued and not stored counts against the authority's limits, so a change of leader is waited for.

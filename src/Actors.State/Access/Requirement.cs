@@ -21,7 +21,7 @@ public sealed record Requirement(string Kind, string Name, IReadOnlyList<string>
     public static Requirement InNamespace(string name, params IReadOnlyList<string> anyOf) => new(AccessKinds.Namespace, name, anyOf);
 
     public static Requirement OfVariable(string ofNamespace, string path, string capability) =>
-        Variables.ReservedVariables.Contains(path) ? Management : new(AccessKinds.Variable, Rights.VariableName(ofNamespace, path), [capability]);
+        Variables.ReservedVariables.NeedsManagement(path) ? Management : new(AccessKinds.Variable, Rights.VariableName(ofNamespace, path), [capability]);
 
     public static Requirement Of(string kind, string capability) => new(kind, "", [capability]);
 

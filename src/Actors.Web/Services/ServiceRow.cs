@@ -29,7 +29,7 @@ public sealed record ServiceRow(string Name, JobId Job, IReadOnlyList<string> Ur
     /// <inheritdoc cref="Of(RegionState, JobId, bool)"/>
     internal static ServiceRow Of(RegionState state, IReadOnlyList<ServiceRegistration> instances, bool withTags)
     {
-        var (rule, settings) = (IngressRules.Of(instances, withTags), new ProxySettings());
+        var (rule, settings) = (IngressRules.Of(instances, withTags), IngressPorts.Of(state.FindNode(instances[0].NodeId)));
         var anyHost = state.FindNode(instances[0].NodeId)?.Resources.Networks.FirstOrDefault()?.Ip ?? "localhost";
         return new ServiceRow(
             instances[0].Service.Name,

@@ -11,6 +11,7 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     private readonly TemporaryFolder _folder = new("pbm-region-");
     private readonly List<PbmProcess> _processes = [];
     private TestHosts _hosts = null!;
+    private HostEngines _engines = null!;
 
     /// <summary>The environment variables of a user with a management token.</summary>
     public Dictionary<string, string> User { get; } = [];
@@ -18,19 +19,14 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     public string Address(int machine) => _hosts.Address(machine);
 
     /// <summary>The address of a machine's engine.</summary>
-    public string Socket(int machine) => $"unix://{_folder.At($"engine-{machine}")}.sock";
+    public string Socket(int machine) => _engines.Socket(machine);
 
     public async Task InitializeAsync()
     {
         _hosts = await TestHosts.CreateAsync(Machines);
         await File.WriteAllTextAsync(_folder.At("agent.hocon"), "actors.client.cloud-metadata = \"\"");
         var servers = string.Join(',', Enumerable.Range(0, Machines).Select(machine => $"{Address(machine)}:4648"));
-        for (var machine = 0; machine < Machines; machine++)
-        {
-            var root = _folder.At($"engine-{machine}");
-            Start(machine, [], "dockerd", "--data-root", $"{root}/data", "--exec-root", $"{root}/exec", "--pidfile", $"{root}/pid", "--host", Socket(machine));
-        }
-
+        _engines = new HostEngines(_hosts);
         for (var machine = 0; machine < Machines; machine++)
         {
             Start(
@@ -46,15 +42,9 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     public async Task DisposeAsync()
     {
         // Agents first, or they would start the containers again.
-        foreach (var agent in _processes.Skip(Machines))
+        foreach (var agent in _processes)
             await agent.DisposeAsync();
-        for (var machine = 0; machine < Machines; machine++)
-            await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --all --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} rm --force");
-        foreach (var engine in _processes.Take(Machines))
-        {
-            await engine.StopAsync();
-            await engine.DisposeAsync();
-        }
+        await _engines.DisposeAsync();
 
         // The proxies outlive their agents.
         await BaseImage.RunAsync("bash", "-c", $"for n in {_hosts.Hub[..^"hub".Length]}n{{0..{Machines - 1}}}; do ip netns pids $n; done | xargs --no-run-if-empty kill -KILL || true");

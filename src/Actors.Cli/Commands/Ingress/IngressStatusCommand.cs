@@ -28,6 +28,7 @@ internal static class IngressStatusCommand
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
+        await OtherNamespaces.MentionAsync(invocation, api, "/v1/ingress/routes", "public addresses").ConfigureAwait(false);
         await ShowCertificatesAsync(invocation, wanted).ConfigureAwait(false);
         if (rows.Count > 0) await ShowProxyAsync(invocation, api).ConfigureAwait(false);
         return 0;
