@@ -3,7 +3,7 @@ namespace Actors.Proxy;
 /// <summary>A connection to an instance that takes turns with others.</summary>
 internal sealed class FairStream(Stream inner) : Stream
 {
-    private Turn _turn;
+    private ThreadShare _turn;
 
     public override bool CanRead => inner.CanRead;
 

@@ -123,7 +123,7 @@ internal sealed class TcpGate(ProxyTables tables)
 
     private static async Task CopyAsync(Socket from, Socket to)
     {
-        var turn = new Turn();
+        var turn = new ThreadShare();
         try
         {
             while (true)

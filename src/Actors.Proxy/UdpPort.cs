@@ -62,7 +62,7 @@ internal sealed class UdpPort : IOpenPort
         var buffer = new byte[MaxDatagram];
         var any = new IPEndPoint(_socket.AddressFamily is AddressFamily.InterNetwork ? IPAddress.Any : IPAddress.IPv6Any, 0);
         var caller = default(Caller);
-        var turn = new Turn();
+        var turn = new ThreadShare();
         while (!_stop.IsCancellationRequested)
         {
             try
@@ -122,7 +122,7 @@ internal sealed class UdpPort : IOpenPort
 
     private async Task ReturnAsync(Flow flow)
     {
-        var turn = new Turn();
+        var turn = new ThreadShare();
         var caller = flow.Caller.EndPoint.Serialize();
         while (true)
         {

@@ -25,7 +25,7 @@ internal static class Changes
     /// <summary>Executes the change and returns the address of the page to show next.</summary>
     /// <returns>The page to show then.</returns>
     /// <exception cref="ApiException">It was refused, or there is no such form.</exception>
-    public static Task<string> RunAsync(Visit visit) => visit.Path switch
+    public static Task<string> RunAsync(PageRequest visit) => visit.Path switch
     {
         ["jobs", "run"] => RegisterAsync(visit),
         ["jobs", var job, "restart"] => RestartAsync(visit, visit.Job(job)),
@@ -36,9 +36,9 @@ internal static class Changes
         _ => throw NoForm(visit),
     };
 
-    private static ApiException NoForm(Visit visit) => ApiException.NotFound($"{visit.Address} does not accept changes.");
+    private static ApiException NoForm(PageRequest visit) => ApiException.NotFound($"{visit.Address} does not accept changes.");
 
-    private static async Task<string> JobAsync(Visit visit, JobState job, string change)
+    private static async Task<string> JobAsync(PageRequest visit, JobState job, string change)
     {
         var context = visit.Api.NewCommand();
         IJobCommand command = change switch
@@ -56,7 +56,7 @@ internal static class Changes
         return change == "purge" ? "jobs" : Links.Job(job.Id);
     }
 
-    private static async Task<string> RestartAsync(Visit visit, JobState job)
+    private static async Task<string> RestartAsync(PageRequest visit, JobState job)
     {
         var running = visit.State.AllocationsOfJob(job.Id).Where(a => a.ClientStatus == AllocationClientStatus.Running && a.DesiredStatus == AllocationDesiredStatus.Run).ToList();
         if (running.Count == 0) throw ApiException.BadRequest($"No allocation of {job.Id.Id} is running.");
@@ -75,14 +75,14 @@ internal static class Changes
         return problems.IsEmpty ? Links.Job(job.Id) : throw ApiException.BadRequest($"{problems.Count} of {running.Count} allocations could not be restarted: {string.Join("; ", problems.Take(3))}");
     }
 
-    private static async Task RestartAsync(Visit visit, Allocation allocation, bool inTurn)
+    private static async Task RestartAsync(PageRequest visit, Allocation allocation, bool inTurn)
     {
         var arguments = JsonSerializer.SerializeToUtf8Bytes(new AllocationArguments { AllocationId = allocation.Id, InTurn = inTurn }, StreamJson.Default.AllocationArguments);
         await using var call = await visit.Api.Region.CallClientAsync(allocation.NodeId, StreamMethods.Restart, arguments, visit.Api.Aborted);
         await ClientReply.ReadWholeAsync(visit.Api, call);
     }
 
-    private static async Task<string> DeploymentAsync(Visit visit, Deployment deployment, string change)
+    private static async Task<string> DeploymentAsync(PageRequest visit, Deployment deployment, string change)
     {
         await visit.Api.SendAnyAsync(new OperateDeployment(visit.Api.NewCommand(), deployment.JobId, deployment.Id, change switch
         {
@@ -95,7 +95,7 @@ internal static class Changes
         return Links.Job(deployment.JobId);
     }
 
-    private static async Task<string> RegisterAsync(Visit visit)
+    private static async Task<string> RegisterAsync(PageRequest visit)
     {
         var (text, variables) = (await visit.FieldAsync("text"), await visit.FieldAsync("variables"));
         var job = JobTexts.Parse(visit.Api, new JobsParseRequest { JobHcl = text, Variables = variables });
@@ -107,7 +107,7 @@ internal static class Changes
         return Links.Job(id);
     }
 
-    private static async Task<string> NodeAsync(Visit visit, Node node, string change)
+    private static async Task<string> NodeAsync(PageRequest visit, Node node, string change)
     {
         var context = visit.Api.NewCommand();
         INodeCommand command = change switch
@@ -124,10 +124,10 @@ internal static class Changes
     }
 
     // A deadline of 0 minutes means none.
-    private static async Task<DrainStrategy> DrainAsync(Visit visit) =>
+    private static async Task<DrainStrategy> DrainAsync(PageRequest visit) =>
         new(Number(await visit.FieldAsync("deadline")) is > 0 and var minutes ? TimeSpan.FromMinutes(minutes) : null, await visit.FieldAsync("system") == "keep", visit.Now);
 
-    private static async Task<string> AllocationAsync(Visit visit, Allocation allocation, string change)
+    private static async Task<string> AllocationAsync(PageRequest visit, Allocation allocation, string change)
     {
         switch (change)
         {

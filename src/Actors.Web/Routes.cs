@@ -39,7 +39,7 @@ internal static class Routes
     private static readonly WatchTarget[] Everything = [WatchTarget.Jobs, WatchTarget.Nodes, WatchTarget.Allocations, WatchTarget.Evaluations, WatchTarget.Deployments];
 
     /// <exception cref="ApiException">There is no such page, or nothing of the name that it has: 404.</exception>
-    public static async Task<Page> PageAsync(Visit visit) => visit.Path switch
+    public static async Task<Page> PageAsync(PageRequest visit) => visit.Path switch
     {
         [] => Overview(visit),
         [PageAccess.SignIn] => Page.Of<SignInPage>("Sign in", null, new SignInModel("This region requires a token.", visit.Query("ott"))),
@@ -73,17 +73,17 @@ internal static class Routes
         _ => throw NoPage(visit),
     };
 
-    private static ApiException NoPage(Visit visit) => ApiException.NotFound($"There is no page {visit.Address}.");
+    private static ApiException NoPage(PageRequest visit) => ApiException.NotFound($"There is no page {visit.Address}.");
 
-    private static Page Overview(Visit visit) => Page.Of<OverviewPage>("Overview", Sections.Overview, OverviewModel.Of(visit.State, visit.May, visit.Needs, visit.Now), Everything);
+    private static Page Overview(PageRequest visit) => Page.Of<OverviewPage>("Overview", Sections.Overview, OverviewModel.Of(visit.State, visit.May, visit.Needs, visit.Now), Everything);
 
-    private static Page Jobs(Visit visit)
+    private static Page Jobs(PageRequest visit)
     {
         var query = new JobsQuery(visit.Query("q"), visit.Query("status"), visit.Query("type"), visit.Query("namespace"), visit.Query("after"));
         return Page.Of<JobsPage>("Jobs", Sections.Jobs, JobsModel.Of(visit.State, query, visit.May.Sees), WatchTarget.Jobs, WatchTarget.Allocations);
     }
 
-    private static Page Job(Visit visit, JobState job, string[] rest)
+    private static Page Job(PageRequest visit, JobState job, string[] rest)
     {
         var name = job.Id.Id;
         WatchTarget[] watches =
@@ -110,7 +110,7 @@ internal static class Routes
         };
     }
 
-    private static JobAllocationsModel JobAllocations(Visit visit, JobState job)
+    private static JobAllocationsModel JobAllocations(PageRequest visit, JobState job)
     {
         var group = visit.Query("group");
         return new JobAllocationsModel(JobHeadModel.Of(visit.State, job, "allocations"), group, AllocationsModel.Of(visit.State.AllocationsOfJob(job.Id).Where(a => group.Length == 0 || a.TaskGroup == group), PageNumber(visit), visit.Now));
@@ -129,7 +129,7 @@ internal static class Routes
         new ActionButton($"Restart {job.Id.Id}", Links.Job(job.Id, "restart"), true),
         Links.Job(job.Id));
 
-    private static async Task<Page> WhyAsync(Visit visit, JobState job)
+    private static async Task<Page> WhyAsync(PageRequest visit, JobState job)
     {
         var group = visit.Query("group") is { Length: > 0 } named ? named : job.Job.TaskGroups[0].Name;
         var nodes = await NodeSurvey.AskAsync(visit.Api, visit.State, job.Job, [group]);
@@ -137,24 +137,24 @@ internal static class Routes
         return Page.Of<NodeByNodePage>($"{job.Id.Id} node by node", Sections.Jobs, model);
     }
 
-    private static Page Nodes(Visit visit)
+    private static Page Nodes(PageRequest visit)
     {
         var query = QueryOf(visit);
         return Page.Of<NodesPage>("Nodes", Sections.Nodes, NodesModel.Of(visit.State, visit.May, query), WatchTarget.Nodes, WatchTarget.Allocations);
     }
 
-    public static NodeMap Map(Visit visit) => NodeMap.Of(visit.State, visit.May, QueryOf(visit));
+    public static NodeMap Map(PageRequest visit) => NodeMap.Of(visit.State, visit.May, QueryOf(visit));
 
-    private static NodesQuery QueryOf(Visit visit) => new(visit.Query("q"), visit.Query("status"), visit.Query("view"), visit.Query("by"), visit.Query("color"), visit.Query("job"), PageNumber(visit));
+    private static NodesQuery QueryOf(PageRequest visit) => new(visit.Query("q"), visit.Query("status"), visit.Query("view"), visit.Query("by"), visit.Query("color"), visit.Query("job"), PageNumber(visit));
 
-    private static Page Node(Visit visit, Node node, string[] rest) => rest switch
+    private static Page Node(PageRequest visit, Node node, string[] rest) => rest switch
     {
         [] => Page.Of<NodePage>(node.Name, Sections.Nodes, NodeModel.Of(visit.State, visit.May, node, PageNumber(visit), visit.Now), WatchTarget.Of(node.Id), WatchTarget.AllocationsOf(node.Id)),
         ["drain"] => Page.Of<DrainPage>($"Drain {node.Name}", Sections.Nodes, DrainModel.Of(visit.State, node)),
         _ => throw NoPage(visit),
     };
 
-    private static Page Allocation(Visit visit, Allocation allocation, string[] rest)
+    private static Page Allocation(PageRequest visit, Allocation allocation, string[] rest)
     {
         var link = Links.Allocation(allocation.Id);
         return rest switch
@@ -167,7 +167,7 @@ internal static class Routes
         };
     }
 
-    private static async Task<Page> AllocationAsync(Visit visit, Allocation allocation)
+    private static async Task<Page> AllocationAsync(PageRequest visit, Allocation allocation)
     {
         var model = AllocationModel.Of(visit.State, allocation, await ClientAnswers.AskAsync(visit.Api, allocation), visit.Now);
         return Page.Of<AllocationPage>(allocation.Name, Sections.Jobs, model, WatchTarget.Of(allocation.Id)) with { Every = allocation.Terminal ? 0 : SecondsBetweenMeasures };
@@ -176,13 +176,13 @@ internal static class Routes
     private static Page Terminal(Allocation allocation, string task) =>
         Page.Of<TerminalPage>($"{Uri.UnescapeDataString(task)} terminal", Sections.Jobs, new TerminalModel(AllocationRow.Of(allocation), Uri.UnescapeDataString(task)));
 
-    private static async Task<Page> FilesAsync(Visit visit, Allocation allocation, string[] path) =>
+    private static async Task<Page> FilesAsync(PageRequest visit, Allocation allocation, string[] path) =>
         Page.Of<FilesPage>($"{allocation.Name} files", Sections.Jobs, await FilesModel.OfAsync(visit.Api, allocation, string.Join('/', path.Select(Uri.UnescapeDataString)), visit.Now));
 
-    private static Page Logs(Visit visit, IReadOnlyList<LogSource> sources) =>
+    private static Page Logs(PageRequest visit, IReadOnlyList<LogSource> sources) =>
         Page.Of<LogsPage>(sources.Count == 0 ? "Logs" : $"Logs of {sources[0].NameIn(visit.State)}", Sections.Logs, LogsModel.Of(visit.State, sources, visit.Query("find"), visit.May.Sees));
 
-    private static Page Deployment(Visit visit, Deployment deployment, string[] rest) => rest switch
+    private static Page Deployment(PageRequest visit, Deployment deployment, string[] rest) => rest switch
     {
         [] => Page.Of<DeploymentPage>($"{deployment.JobId.Id} version {deployment.JobVersion}", Sections.Deployments, DeploymentPageModel.Of(visit.State, deployment, PageNumber(visit), visit.Now), WatchTarget.Of(deployment.Id), WatchTarget.AllocationsOf(deployment.JobId)),
         ["fail"] => Page.Of<ConfirmPage>("Fail the deployment", Sections.Deployments, FailOf(visit.State, deployment)),
@@ -199,13 +199,13 @@ internal static class Routes
             Links.Job(deployment.JobId));
     }
 
-    private static TimelineModel Timeline(Visit visit, IReadOnlyList<TimelineEvent> items) => TimelineModel.Of(items, Time(visit, "from"), Time(visit, "to"), visit.Now);
+    private static TimelineModel Timeline(PageRequest visit, IReadOnlyList<TimelineEvent> items) => TimelineModel.Of(items, Time(visit, "from"), Time(visit, "to"), visit.Now);
 
     // Unix time in milliseconds, as in JavaScript.
-    private static DateTimeOffset? Time(Visit visit, string name) =>
+    private static DateTimeOffset? Time(PageRequest visit, string name) =>
         Number(visit, name) is { } milliseconds && milliseconds <= (ulong)DateTimeOffset.MaxValue.ToUnixTimeMilliseconds() ? DateTimeOffset.FromUnixTimeMilliseconds((long)milliseconds) : null;
 
-    private static ulong? Number(Visit visit, string name) => ulong.TryParse(visit.Query(name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
+    private static ulong? Number(PageRequest visit, string name) => ulong.TryParse(visit.Query(name), NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
 
-    private static int PageNumber(Visit visit) => int.TryParse(visit.Query("page"), NumberStyles.None, CultureInfo.InvariantCulture, out var page) ? page : 0;
+    private static int PageNumber(PageRequest visit) => int.TryParse(visit.Query("page"), NumberStyles.None, CultureInfo.InvariantCulture, out var page) ? page : 0;
 }

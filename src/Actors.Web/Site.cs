@@ -31,7 +31,7 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
     /// <summary>Marks automatic reloads, which may use a shared page.</summary>
     private const string Refresh = "X-Actors-Refresh";
 
-    public static IReadOnlyDictionary<string, Func<Visit, CancellationToken, Task>> Sockets { get; } = new Dictionary<string, Func<Visit, CancellationToken, Task>>
+    public static IReadOnlyDictionary<string, Func<PageRequest, CancellationToken, Task>> Sockets { get; } = new Dictionary<string, Func<PageRequest, CancellationToken, Task>>
     {
         ["live"] = (visit, stopping) => LiveSocket.RunAsync(visit.Api, stopping),
         ["logs/stream"] = (visit, stopping) => LogSocket.RunAsync(visit.Api, [.. visit.Api.Http.Request.Query["of"].OfType<string>().Select(LogSource.Read).OfType<LogSource>()], visit.Query("find"), stopping),
@@ -45,7 +45,7 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
     public async Task AnswerAsync(HttpContext http)
     {
         var request = new ApiRequest(http, region, options, admission, time);
-        var visit = new Visit(request, _needs);
+        var visit = new PageRequest(request, _needs);
         http.Response.Headers.ContentSecurityPolicy = "default-src 'self'; img-src 'self' data:; style-src 'self' 'unsafe-inline'; frame-ancestors 'self'; base-uri 'self'; form-action 'self'";
         http.Response.Headers.XContentTypeOptions = "nosniff";
         http.Response.Headers["Referrer-Policy"] = "same-origin";
@@ -77,7 +77,7 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
         }
     }
 
-    private async Task AnswerAsync(Visit visit)
+    private async Task AnswerAsync(PageRequest visit)
     {
         var http = visit.Api.Http;
         switch (visit.Path)
@@ -115,11 +115,11 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
     }
 
     // The pages check their addresses themselves: what they need depends on the objects that these name.
-    private static Need NeedOf(Visit visit) => visit.Path is [SiteAssets.Folder, ..] or [PageAccess.SignIn] or ["sign-out"] or ["theme"]
+    private static Need NeedOf(PageRequest visit) => visit.Path is [SiteAssets.Folder, ..] or [PageAccess.SignIn] or ["sign-out"] or ["theme"]
         ? Need.Nothing
         : new Need(request => visit.May.Missing(visit.Path, PageAccess.SourcesOf(request.Http.Request.Query), HttpMethods.IsPost(request.Http.Request.Method)) ?? Requirement.Nothing);
 
-    private async Task SignInAsync(Visit visit)
+    private async Task SignInAsync(PageRequest visit)
     {
         Origins.Check(visit.Api.Http.Request);
         var once = await visit.FieldAsync("once");
@@ -132,13 +132,13 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
     }
 
     // The redirect prevents that reloading the page repeats the change.
-    private static async Task ChangeAsync(Visit visit)
+    private static async Task ChangeAsync(PageRequest visit)
     {
         Origins.Check(visit.Api.Http.Request);
         See(visit, await Changes.RunAsync(visit));
     }
 
-    private static async Task SetThemeAsync(Visit visit)
+    private static async Task SetThemeAsync(PageRequest visit)
     {
         Origins.Check(visit.Api.Http.Request);
         var theme = await visit.FieldAsync("theme");
@@ -147,15 +147,15 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
         See(visit, Sections.Settings);
     }
 
-    private static void See(Visit visit, string address)
+    private static void See(PageRequest visit, string address)
     {
         visit.Api.Http.Response.StatusCode = StatusCodes.Status303SeeOther;
         visit.Api.Http.Response.Headers.Location = visit.Base + (address.Length == 0 ? "./" : address);
     }
 
-    private async Task<RenderedPage> MakeAsync(Visit visit) => await MakeAsync(visit, await Routes.PageAsync(visit));
+    private async Task<RenderedPage> MakeAsync(PageRequest visit) => await MakeAsync(visit, await Routes.PageAsync(visit));
 
-    private async Task<RenderedPage> MakeAsync(Visit visit, Page page)
+    private async Task<RenderedPage> MakeAsync(PageRequest visit, Page page)
     {
         var frame = FrameModel.Of(region.Name, page.Section, visit.Needs, region.Members, region.Leader?.Name, RegionEndpoints.Known(visit.Api), ThemeOf(visit));
         if (page.Every == 0 && visit.IsMenuOutdated) page = page with { Every = 1 };
@@ -163,14 +163,14 @@ internal sealed partial class Site(IServiceProvider services, IRegion region, Ap
         return new RenderedPage(await RenderAsync<Document>(document), page.Status);
     }
 
-    private static Task WriteAsync(Visit visit, RenderedPage page)
+    private static Task WriteAsync(PageRequest visit, RenderedPage page)
     {
         visit.Api.Http.Response.Headers.CacheControl = "no-store";
         return visit.Api.WriteBytesAsync(page.Html, "text/html; charset=utf-8", page.Status, () => page.Compressed);
     }
 
     /// <summary><c>light</c>, <c>dark</c>, or null for the system's setting.</summary>
-    public static string? ThemeOf(Visit visit) => visit.Api.Http.Request.Cookies[ThemeCookie] is ("light" or "dark") and var chosen ? chosen : null;
+    public static string? ThemeOf(PageRequest visit) => visit.Api.Http.Request.Cookies[ThemeCookie] is ("light" or "dark") and var chosen ? chosen : null;
 
     private async Task<byte[]> RenderAsync<TComponent>(object model) where TComponent : IComponent
     {

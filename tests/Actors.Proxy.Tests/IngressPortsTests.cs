@@ -19,6 +19,7 @@ public sealed class IngressPortsTests
             Id = new NodeId(Guid.NewGuid()),
             SecretId = "",
             Name = "node",
+            Resources = new NodeResources { CpuMhz = 1, MemoryMb = 1, DiskMb = 1 },
             Status = NodeStatus.Ready,
             Attributes = IngressPorts.AttributesOf(new ProxySettings { HttpPort = 8080 }).ToDictionary(),
         };

@@ -41,7 +41,7 @@ internal static class JobImages
         try
         {
             var projects = await BuildProjectsAsync(context, app, nodes, folder).ConfigureAwait(false);
-            var store = new ImageStore(api.SendAsync, folder);
+            var store = new ImageUploader(api.SendAsync, folder);
             foreach (var resource in app.Built)
             {
                 var repository = app.Settings.RepositoryOf(resource);

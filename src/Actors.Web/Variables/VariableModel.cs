@@ -15,7 +15,7 @@ public sealed record VariableModel(VariableRow Row, IReadOnlyList<KeyValuePair<s
     public string Change => $"pbm var set{(Row.Namespace == JobId.DefaultNamespace ? "" : $" -namespace {Row.Namespace}")} {Row.Path} {(Items is [var first, ..] ? first.Key : "key")}=<value>";
 
     /// <exception cref="ApiException">There is no such variable.</exception>
-    internal static VariableModel Of(Visit visit, string[] path)
+    internal static VariableModel Of(PageRequest visit, string[] path)
     {
         var (home, name) = Links.VariableOf(path);
         var variables = visit.State.Operator.Variables;

@@ -33,7 +33,7 @@ public sealed class ComposeRegion : IAsyncLifetime
         await Task.WhenAll(StartAsync(0), StartAsync(1), BaseImage.RunAsync("bash", "-euc", MakeImages, "bash", Nodes.Folder.At("image"), _base));
         await Nodes.Api.ReadyAsync(nodes: 2, TwoNodes.Patience);
         await Eventually.IsSoAsync(async () => (await Nodes.Api.GetAsync("/v1/nodes")).AsArray().All(node => (bool?)node!["Drivers"]?["docker"]?["Healthy"] == true), "both nodes have Docker", TwoNodes.Patience);
-        var store = new Actors.Deploy.Images.ImageStore(Nodes.Api.Http.SendAsync, Nodes.Folder.Path);
+        var store = new Actors.Deploy.Images.ImageUploader(Nodes.Api.Http.SendAsync, Nodes.Folder.Path);
         foreach (var (name, tag, archive) in new[] { ("box", "latest", "box"), ("postgres", "17", "box"), ("listener", "latest", "listener") })
             await store.PushAsync($"default/{name}", tag, await Actors.Deploy.Images.ImageArchive.ReadAsync(Nodes.Folder.At($"image.{archive}"), default), default);
     }

@@ -32,7 +32,7 @@ internal static class UpSteps
         return built with { Architecture = nodes.ArchitectureFor(built.Driver) };
     }
 
-    public static ImageStore StoreOf(ApiClient api, string folder) => new(
+    public static ImageUploader StoreOf(ApiClient api, string folder) => new(
         async (request, cancellation) =>
         {
             try

@@ -4,7 +4,7 @@ namespace Actors.Proxy;
 /// How long a connection may keep its thread. The threads that wait for all connections also pass on what they receive; one whose bytes
 /// come as fast as they can be passed on would keep the others out. Not thread-safe; a race costs a turn.
 /// </summary>
-internal struct Turn
+internal struct ThreadShare
 {
     private const int MostBytes = 1024 * 1024;
 

@@ -25,7 +25,7 @@ public sealed record StoredImage(string Repository, string Digest, IReadOnlyList
 /// </summary>
 /// <param name="send">Sends requests to an agent.</param>
 /// <param name="folder">An existing folder for compressed layers. The caller deletes it.</param>
-public sealed class ImageStore(SendToAgent send, string folder)
+public sealed class ImageUploader(SendToAgent send, string folder)
 {
     /// <summary>Small enough that a part arrives within the deadline of a request on a slow connection.</summary>
     private const int PartBytes = 4 * 1024 * 1024;

@@ -16,13 +16,13 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors.Web;
 
 /// <summary>A request with its parsed path and the state that the page shows.</summary>
-internal sealed class Visit
+internal sealed class PageRequest
 {
     private const string Root = "/ui/";
 
     private readonly SharedNeeds _needs;
 
-    public Visit(ApiRequest api, SharedNeeds needs)
+    public PageRequest(ApiRequest api, SharedNeeds needs)
     {
         _needs = needs;
         Api = api;
