@@ -10,7 +10,7 @@ namespace Actors.Templates;
 public sealed class GoTemplate
 {
     // They make a text of nothing, such as "null", which would hide that a key is missing.
-    private static readonly HashSet<string> Writers = new(["print", "println", "printf", "toJSON", "toJSONPretty", "toUnescapedJSON", "toYAML", "sprig_quote", "sprig_squote", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_toString"], StringComparer.Ordinal);
+    private static readonly HashSet<string> Writers = new(["print", "println", "printf", "urlquery", "toJSON", "toJSONPretty", "toUnescapedJSON", "toYAML", "sprig_quote", "sprig_squote", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_toString"], StringComparer.Ordinal);
 
     private readonly IReadOnlyList<TemplateNode> _nodes;
 

@@ -6,7 +6,7 @@ namespace Actors.Templates;
 
 internal static class TemplateFunctions
 {
-    private static readonly string[] Names = ["and", "eq", "ge", "gt", "index", "join", "le", "len", "lt", "ne", "not", "or", "print", "printf", "println", "toJSON", "toLower", "toUpper"];
+    private static readonly string[] Names = ["and", "eq", "ge", "gt", "index", "join", "le", "len", "lt", "ne", "not", "or", "print", "printf", "println", "toJSON", "toLower", "toUpper", "urlquery"];
 
     /// <summary>Calls a function.</summary>
     /// <exception cref="TemplateException">There is none of that name, or it can't take these arguments.</exception>
@@ -25,7 +25,8 @@ internal static class TemplateFunctions
             "le" => Two(values, name, line) <= 0,
             "gt" => Two(values, name, line) > 0,
             "ge" => Two(values, name, line) >= 0,
-            "print" => string.Join(' ', values.Select(TemplateValues.Show)),
+            "print" => string.Concat(values.Select((value, i) => (i > 0 && value is not string && values[i - 1] is not string ? " " : "") + TemplateValues.Show(value))),
+            "urlquery" => Uri.EscapeDataString(string.Concat(values.Select(TemplateValues.Show))).Replace("%20", "+", StringComparison.Ordinal),
             "println" => string.Join(' ', values.Select(TemplateValues.Show)) + "\n",
             "printf" => Printf(AtLeast(values, 1, name, line), line),
             "index" => AtLeast(values, 1, name, line).Skip(1).Aggregate(values[0], (value, key) => Index(value, key, line)),

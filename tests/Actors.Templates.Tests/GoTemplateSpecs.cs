@@ -15,6 +15,8 @@ public sealed class GoTemplateSpecs
     [Theory]
     [InlineData("{{range .}}{{.ID}} {{end}}", "web db ")]
     [InlineData("{{len .}}", "2")]
+    [InlineData("{{print \"db:\" 1 2 \"/\" \"a\"}}", "db:1 2/a")]
+    [InlineData("{{\"p@ss w/ä~\" | urlquery}}", "p%40ss+w%2F%C3%A4~")]
     [InlineData("{{range $i, $job := .}}{{$i}}={{$job.ID}};{{end}}", "0=web;1=db;")]
     [InlineData("{{(index . 0).ID}}", "web")]
     [InlineData("{{with index . 0}}{{.Update.Canary}}{{end}}", "1")]
