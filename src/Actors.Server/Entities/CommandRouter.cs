@@ -117,7 +117,7 @@ internal sealed class CommandRouter(IActorRef jobs, IActorRef nodes, IActorRef e
         _ => throw new ArgumentException($"no entity takes a {command.GetType().Name}", nameof(command)),
     };
 
-    private static CommandRefused Expired(string when) => new(
+    public static CommandRefused Expired(string when) => new(
         RefusalKind.Timeout,
         $"the deadline passed {when}, and it is not known whether the command was carried out: ask again with the same request id");
 }

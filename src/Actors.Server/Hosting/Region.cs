@@ -18,6 +18,8 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
 
     private static readonly TimeSpan PlanWithin = TimeSpan.FromSeconds(30);
 
+    private static readonly TimeSpan RejoinInterval = TimeSpan.FromMilliseconds(100);
+
     private long _calls;
 
     public string Name => server.Options.Region;
@@ -56,7 +58,7 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
             return errors;
         if (FeatureRules.Refuse(command, server.Directory.MissingFeatures) is { } early)
             return early;
-        if (server.Current?.Commands is not { } commands)
+        if (server.Current is not { } current)
             return new CommandRefused(RefusalKind.Unavailable, $"server {ServerName} is not ready yet: there is no leader, or its log is still being read");
         ResolvedJob? resolved = null;
         if (command is RegisterJob { Job: { } job } register)
@@ -65,12 +67,33 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
             command = register with { Job = resolved.Job };
         }
 
-        return await commands.SendAsync(command, cancellationToken).ConfigureAwait(false) switch
+        return await RouteAsync(current, command, cancellationToken).ConfigureAwait(false) switch
         {
             CommandRefused { Kind: RefusalKind.Unavailable } refused => FindJobErrors(command) ?? refused,
             JobChanged changed when resolved is { Warnings.Count: > 0 } => changed with { Warnings = [.. changed.Warnings, .. resolved.Warnings] },
             var reply => reply,
         };
+    }
+
+    /// <summary>A server that was removed from its cluster joins again with a new actor system. Commands are idempotent, so those that were under way are sent again there.</summary>
+    private async Task<ICommandReply> RouteAsync(ServerSystem system, IRegionCommand command, CancellationToken cancellationToken)
+    {
+        using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, system.Ended);
+        try
+        {
+            return await system.Commands!.SendAsync(command, either.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (system.Ended.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            while (time.GetUtcNow() < command.Context.Deadline)
+            {
+                if (server.Current is { } next)
+                    return await RouteAsync(next, command, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(RejoinInterval, time, cancellationToken).ConfigureAwait(false);
+            }
+
+            return CommandRouter.Expired($"while server {ServerName} joined its cluster again");
+        }
     }
 
     public Task<ResolvedJob> ResolveImagesAsync(JobId id, Job job, CancellationToken cancellationToken) =>
