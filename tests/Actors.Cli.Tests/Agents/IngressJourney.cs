@@ -84,7 +84,7 @@ public sealed partial class IngressJourney
             var rival = folder.At("rival.nomad.hcl");
             await File.WriteAllTextAsync(rival, Shop.Replace("job \"shop\"", "job \"rival\"", StringComparison.Ordinal).Replace("\"web\"", "\"rival\"", StringComparison.Ordinal));
             Assert.Contains("service \"rival\": http://shop.test/ belongs to service \"web\" (job \"shop\")", (await agent.PbmAsync("plan", "-var", "version=v1", rival)).Output, StringComparison.Ordinal);
-            Assert.Contains("http://shop.test/ of service web covers it.", (await agent.PbmAsync("ingress", "why", "shop.test/any")).Output, StringComparison.Ordinal);
+            Assert.Matches(@"http://shop\.test:\d+/ of service web covers it\.", (await agent.PbmAsync("ingress", "why", "shop.test/any")).Output);
 
             await RunAsync(agent, "-var", "version=v2", file);
             await caller.UntilAsync("v2 ");
