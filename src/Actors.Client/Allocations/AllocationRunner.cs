@@ -276,7 +276,12 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
 
     private void Update(UpdateAllocation update)
     {
-        if (update.Allocation.DeploymentId != Allocation.DeploymentId) _health.Restart(_context.Time.GetUtcNow());
+        if (update.Allocation.DeploymentId != Allocation.DeploymentId)
+        {
+            _health.Restart(_context.Time.GetUtcNow());
+            _context.Store.ForgetHealthAsync(Allocation.Id).PipeTo(Self, success: () => Done.Instance, failure: _ => Done.Instance);
+        }
+
         var (group, services) = (GroupOf(update.Job, update.Allocation), ServicesOf(Group));
         _scope = _scope with
         {

@@ -160,11 +160,17 @@ internal sealed class ClientStore : IAsyncDisposable
         ("$job", JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job))));
 
     /// <summary>Remembers which report of an allocation the servers have.</summary>
-    public Task SaveAcknowledgedAsync(AllocationReport report) => Enqueue(connection => Execute(
-        connection,
-        "UPDATE allocations SET acknowledged = $report WHERE id = $id",
-        ("$id", report.AllocationId.ToString()),
-        ("$report", JsonSerializer.SerializeToUtf8Bytes(report, StoreJson.Default.AllocationReport))));
+    public Task SaveAcknowledgedAsync(AllocationReport report) => Enqueue(connection => WriteAcknowledged(connection, report));
+
+    /// <summary>Forgets the verdict in the report that the servers have: it was for another deployment.</summary>
+    public Task ForgetHealthAsync(AllocationId allocation) => Enqueue(connection =>
+    {
+        using var command = connection.CreateCommand();
+        command.CommandText = "SELECT acknowledged FROM allocations WHERE id = $id";
+        command.Parameters.AddWithValue("$id", allocation.ToString());
+        if (command.ExecuteScalar() is byte[] stored)
+            WriteAcknowledged(connection, JsonSerializer.Deserialize(stored, StoreJson.Default.AllocationReport)! with { Health = null });
+    });
 
     /// <summary>Remembers a task.</summary>
     public Task SaveTaskAsync(AllocationId allocation, string name, TaskRecord task) => Enqueue(connection => Execute(
@@ -230,6 +236,12 @@ internal sealed class ClientStore : IAsyncDisposable
             return;
         }
     }
+
+    private static void WriteAcknowledged(SqliteConnection connection, AllocationReport report) => Execute(
+        connection,
+        "UPDATE allocations SET acknowledged = $report WHERE id = $id",
+        ("$id", report.AllocationId.ToString()),
+        ("$report", JsonSerializer.SerializeToUtf8Bytes(report, StoreJson.Default.AllocationReport)));
 
     private static void Execute(SqliteConnection connection, string sql, params (string Name, object Value)[] parameters)
     {

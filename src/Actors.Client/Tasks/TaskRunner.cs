@@ -72,6 +72,10 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    /// <summary>This run was sent its signal, perhaps by an agent that is gone, and the servers want it to end: however it exits, it has not failed.</summary>
+    private bool WasBeingStopped =>
+        _origin.Allocation.ServerTerminal && _state.Events.LastOrDefault(e => e.Type is TaskEventTypes.Started or TaskEventTypes.Killing)?.Type == TaskEventTypes.Killing;
+
     protected override void PreStart()
     {
         Changed();
@@ -182,10 +186,10 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
     {
         _allocation.Running.TryRemove(_origin.Task.Name, out _);
         (_running, _handle) = (null, null);
-        if (_kill is { } kill)
+        if (_kill is not null || WasBeingStopped)
         {
             Happened(Event(TaskEventTypes.Killed, "Task successfully killed"));
-            Die(kill.Fails);
+            Die(_kill is { Fails: true });
         }
         else if (_restartReason is not null && !_runFailed)
         {
