@@ -39,7 +39,10 @@ public sealed class InterruptedAgentTests
     {
         await using var client = await TestClient.StartAsync();
         var task = Given.Shell("main", "trap 'echo told; until [ -e $NOMAD_ALLOC_DIR/data/go ]; do sleep 0.05; done; exit 143' INT TERM; echo up; while :; do sleep 0.05; done");
-        var job = Given.Job(task with { KillTimeout = TimeSpan.FromSeconds(30) }).With(g => g with { RestartPolicy = g.RestartPolicy! with { Attempts = 0 } });
+
+        // With a shutdown delay, the next agent learns of the exit before it would send a signal of its own.
+        var job = Given.Job(task with { KillTimeout = TimeSpan.FromSeconds(30) })
+            .With(g => g with { RestartPolicy = g.RestartPolicy! with { Attempts = 0 }, ShutdownDelay = TimeSpan.FromSeconds(3) });
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await TestClient.Until(() => client.LogOf(allocation.Id, "main").Contains("up", StringComparison.Ordinal), "the task's trap");
