@@ -15,7 +15,11 @@ internal sealed class ReleasedProgram(string path)
     public IReadOnlyList<string> ReadSurface()
     {
         var commands = (IEnumerable)_program.GetType("Actors.Cli.Commands.Catalogue", true)!.GetField("Entries", Any)!.GetValue(null)!;
-        var keys = (IEnumerable)_program.GetType("SettingsSchema", true)!.GetProperty("Keys", Any)!.GetValue(null)!;
+
+        // Releases up to fb573ba7 have the schema in pbm itself.
+        var schema = _program.GetType("Actors.Cli.Agent.ConfigSchema")
+            ?? AssemblyLoadContext.GetLoadContext(_program)!.LoadFromAssemblyName(new AssemblyName("Actors.Agent")).GetType("Actors.Agent.Configuration.SettingsSchema", true)!;
+        var keys = (IEnumerable)schema.GetProperty("Keys", Any)!.GetValue(null)!;
         return [.. commands.Cast<object>().SelectMany(Command), .. keys.Cast<object>().Select(key => $"key {Text(key, "Path")}: {Text(key, "Expected")}")];
     }
 
