@@ -3,7 +3,6 @@ using Actors.Server.Following;
 
 namespace Actors.Api.Alerts;
 
-/// <summary>The JSON that receivers get.</summary>
 internal static class AlertPayloads
 {
     private const string Slack = "slack";

@@ -25,7 +25,7 @@ internal sealed record AlertFacts(RegionState State, DateTimeOffset Now)
     public IReadOnlyList<Followed> Followed { get; init; } = [];
 }
 
-/// <summary>Something to report once.</summary>
+/// <summary>An event that each receiver is told about once.</summary>
 /// <param name="Key">The same as long as it is the same event.</param>
 /// <param name="Describe">Called only for what is new.</param>
 internal sealed record Finding(string Key, Func<Alert> Describe)
@@ -37,7 +37,6 @@ internal sealed record Finding(string Key, Func<Alert> Describe)
     public bool IsLocal { get; init; }
 }
 
-/// <summary>Decides what is reported.</summary>
 internal static class AlertRules
 {
     /// <summary>Servers seem failed for a moment while they restart.</summary>

@@ -72,7 +72,7 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    /// <summary>This run was sent its signal, perhaps by an agent that is gone, and the servers want it to end: however it exits, it has not failed.</summary>
+    /// <summary>Whether the servers stopped the allocation and this run was signalled, possibly before the agent restarted. Its exit is then not a failure.</summary>
     private bool WasBeingStopped =>
         _origin.Allocation.ServerTerminal && _state.Events.LastOrDefault(e => e.Type is TaskEventTypes.Started or TaskEventTypes.Killing)?.Type == TaskEventTypes.Killing;
 

@@ -6,7 +6,6 @@ using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
 
-/// <summary>Makes the task of a service.</summary>
 internal sealed class ComposeTask
 {
     private readonly ComposeReader _reader;

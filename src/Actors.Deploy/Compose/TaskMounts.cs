@@ -10,7 +10,7 @@ namespace Actors.Deploy.Compose;
 /// <param name="Volume">Its name in the region.</param>
 internal sealed record HostMount(string Volume, string Inside, bool IsReadOnly, YamlValue Place);
 
-/// <summary>A folder in memory.</summary>
+/// <summary>A <c>tmpfs</c> mount of a container.</summary>
 /// <param name="Mode">Permissions in octal digits, or null.</param>
 internal sealed record MemoryMount(string Inside, long? Bytes, string? Mode);
 

@@ -2,7 +2,7 @@ using Actors.Contracts.Jobs;
 
 namespace Actors.JobSpec.Validation;
 
-/// <summary>Rules of <c>meta.after</c>.</summary>
+/// <summary>Validates the start order that groups declare with <c>meta.after</c>.</summary>
 internal static class OrderRules
 {
     public static void Check(Job job, Findings found)

@@ -11,7 +11,6 @@ using Actors.Tls;
 
 namespace Actors.Server.Certificates;
 
-/// <summary>An order failed.</summary>
 internal sealed class AcmeException(string message, Exception? inner = null) : Exception(message, inner)
 {
     /// <summary>How long the authority does not want to be called; null: it does not say.</summary>
