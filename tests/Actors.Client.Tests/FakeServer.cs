@@ -49,6 +49,9 @@ internal sealed class FakeServer : IAsyncDisposable
 
     public bool IsAway { get; set; }
 
+    /// <summary>Welcomes wait for it, as they do for a registration that takes long.</summary>
+    public Task Registration { get; set; } = Task.CompletedTask;
+
     /// <summary>The variables that tasks may read, by path.</summary>
     public ConcurrentDictionary<string, TaskVariable> Variables { get; } = new();
 
@@ -248,6 +251,12 @@ internal sealed class FakeServer : IAsyncDisposable
             }
         }
 
+        private async Task WelcomeAsync(Node node, Channel<ServerFrame> outgoing)
+        {
+            await server.Registration;
+            outgoing.Writer.TryWrite(new ServerFrame { Welcome = new Welcome { NodeId = node.Id.ToString(), TtlMs = server.TtlMs, ServerName = "fake", Region = "global", Servers = { server.Address }, DeletedVolumes = { server.DeletedVolumes } } });
+        }
+
         private void Take(ClientFrame frame, Channel<ServerFrame> outgoing)
         {
             switch (frame.BodyCase)
@@ -256,7 +265,7 @@ internal sealed class FakeServer : IAsyncDisposable
                     var node = JsonSerializer.Deserialize(frame.Hello.NodeJson.Span, ContractsJson.Default.Node)!;
                     server.Registered.Enqueue(node);
                     server.Known.Enqueue(frame.Hello.KnownAllocations.ToDictionary());
-                    outgoing.Writer.TryWrite(new ServerFrame { Welcome = new Welcome { NodeId = node.Id.ToString(), TtlMs = server.TtlMs, ServerName = "fake", Region = "global", Servers = { server.Address }, DeletedVolumes = { server.DeletedVolumes } } });
+                    _ = WelcomeAsync(node, outgoing);
                     if (server._sessions.TryAdd(outgoing, 0)) outgoing.Writer.TryWrite(new ServerFrame { Desired = server.Frame(full: true, server._desired.Values) });
                     else if (frame.Hello.KnownAllocations.Keys.Where(id => !server._desired.ContainsKey(AllocationId.Parse(id))).ToList() is { Count: > 0 } unknown) outgoing.Writer.TryWrite(new ServerFrame { Desired = new Desired { Index = server._index, Removed = { unknown } } });
                     break;

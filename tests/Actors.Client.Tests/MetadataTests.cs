@@ -28,6 +28,25 @@ public sealed class MetadataTests
         Assert.True(IsRegistered(client));
     }
 
+    [Fact]
+    public async Task A_change_while_the_node_registers_is_not_lost()
+    {
+        await using var client = await TestClient.StartAsync(o => o with { Meta = new Dictionary<string, string> { ["rack"] = "1" } });
+        await client.ReadyAsync();
+        await client.DropAsync();
+        var registration = new TaskCompletionSource();
+        client.Server.Registration = registration.Task;
+        client.Server.Registered.Clear();
+        await client.StartAgainAsync();
+        await TestClient.Until(() => !client.Server.Registered.IsEmpty, "the node to register");
+
+        await client.Server.AskAsync(StreamMethods.NodeMetadata, new NodeMetadataArguments { Changes = new Dictionary<string, string?> { ["disk"] = "ssd" } });
+        await TestClient.Until(() => client.Status.Node!.Meta.ContainsKey("disk"), "the node to change");
+        registration.SetResult();
+
+        await TestClient.Until(() => IsRegistered(client), "the changed node");
+    }
+
     private static bool IsRegistered(TestClient client) =>
         client.Server.Registered.LastOrDefault()?.Meta.OrderBy(m => m.Key).Where(IsOwn).Select(m => $"{m.Key}={m.Value}").SequenceEqual(["disk=ssd", "rack=1"]) == true;
 

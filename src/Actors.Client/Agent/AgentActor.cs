@@ -45,6 +45,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
     private IReadOnlyList<AllocationRecord> _remembered;
     private string _region = "global";
     private bool _connected;
+    private bool _changedSinceHello;
     private DateTimeOffset? _silentSince;
     private bool _told;
     private readonly LeftoverCollector _leftovers;
@@ -134,7 +135,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
     {
         var first = _facts.Node is null;
         if (!_facts.Compose(waitForDrivers)) return;
-        _status.Node = _facts.Node;
+        (_status.Node, _changedSinceHello) = (_facts.Node, true);
         if (first)
         {
             Restore();
@@ -173,6 +174,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         };
         foreach (var (id, entry) in _allocations) hello.KnownAllocations.Add(id.ToString(), entry.Allocation.AllocModifyIndex);
         _link.Tell(new SendFrame(new ClientFrame { Hello = hello }));
+        _changedSinceHello = false;
     }
 
     private void OnFrame(ServerFrame frame)
@@ -189,6 +191,9 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
                 _services.Tell(new ServerWelcomed());
                 _deletedVolumes = [.. frame.Welcome.DeletedVolumes];
                 RemoveDeletedVolumes();
+
+                // Registering can take seconds, in which a slow driver may have answered.
+                if (_changedSinceHello) SayHello();
                 break;
             case ServerFrame.BodyOneofCase.Desired:
                 Converge(frame.Desired);
