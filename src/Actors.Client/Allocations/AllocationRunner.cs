@@ -278,8 +278,9 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
     {
         if (update.Allocation.DeploymentId != Allocation.DeploymentId)
         {
-            _health.Restart(_context.Time.GetUtcNow());
-            _context.Store.ForgetHealthAsync(Allocation.Id).PipeTo(Self, success: () => Done.Instance, failure: _ => Done.Instance);
+            var now = _context.Time.GetUtcNow();
+            _health.Restart(now);
+            _context.Store.ForgetHealthAsync(Allocation.Id, now).PipeTo(Self, success: () => Done.Instance, failure: _ => Done.Instance);
         }
 
         var (group, services) = (GroupOf(update.Job, update.Allocation), ServicesOf(Group));

@@ -42,6 +42,9 @@ internal sealed class ClientStore : IAsyncDisposable
 
     private readonly Task _writer;
 
+    // When allocations joined another deployment. Only the writer uses it.
+    private readonly Dictionary<AllocationId, DateTimeOffset> _joined = [];
+
     private ClientStore(SqliteConnection connection)
     {
         _connection = connection;
@@ -160,11 +163,13 @@ internal sealed class ClientStore : IAsyncDisposable
         ("$job", JsonSerializer.SerializeToUtf8Bytes(job, ContractsJson.Default.Job))));
 
     /// <summary>Remembers which report of an allocation the servers have.</summary>
-    public Task SaveAcknowledgedAsync(AllocationReport report) => Enqueue(connection => WriteAcknowledged(connection, report));
+    public Task SaveAcknowledgedAsync(AllocationReport report) => Enqueue(connection => WriteAcknowledged(
+        connection, _joined.TryGetValue(report.AllocationId, out var joined) && report.Health?.At < joined ? report with { Health = null } : report));
 
-    /// <summary>Forgets the verdict in the report that the servers have: it was for another deployment.</summary>
-    public Task ForgetHealthAsync(AllocationId allocation) => Enqueue(connection =>
+    /// <summary>Forgets the verdicts from before an allocation joined another deployment, also those that the servers have yet to acknowledge.</summary>
+    public Task ForgetHealthAsync(AllocationId allocation, DateTimeOffset joined) => Enqueue(connection =>
     {
+        _joined[allocation] = joined;
         using var command = connection.CreateCommand();
         command.CommandText = "SELECT acknowledged FROM allocations WHERE id = $id";
         command.Parameters.AddWithValue("$id", allocation.ToString());
@@ -186,8 +191,11 @@ internal sealed class ClientStore : IAsyncDisposable
         ("$handle", task.Handle is null ? DBNull.Value : JsonSerializer.Serialize(task.Handle, StoreJson.Default.TaskHandle))));
 
     /// <summary>Forgets an allocation and its tasks.</summary>
-    public Task DeleteAllocationAsync(AllocationId allocation) => Enqueue(connection => Execute(
-        connection, "DELETE FROM tasks WHERE allocation = $id; DELETE FROM allocations WHERE id = $id;", ("$id", allocation.ToString())));
+    public Task DeleteAllocationAsync(AllocationId allocation) => Enqueue(connection =>
+    {
+        _joined.Remove(allocation);
+        Execute(connection, "DELETE FROM tasks WHERE allocation = $id; DELETE FROM allocations WHERE id = $id;", ("$id", allocation.ToString()));
+    });
 
     public async ValueTask DisposeAsync()
     {
