@@ -174,11 +174,11 @@ internal sealed class ClusterFormation
 
     /// <summary>
     /// After a handshake that timed out on a busy machine, Akka.Remote may never again deliver messages in one direction. Only a new actor system
-    /// helps; it waits until the log is read, so that no work is lost.
+    /// helps. It waits until a database's log is read, so that no work is lost. A replicated log outlasts the actor system, and needs the others to begin.
     /// </summary>
     private async Task ThrowIfIgnoredAsync(IReadOnlyList<Address> others)
     {
-        if (_time.GetElapsedTime(_checkedAt) < LongestSilence || !_replica.Started.IsCompleted)
+        if (_time.GetElapsedTime(_checkedAt) < LongestSilence || (_raft is null && !_replica.Started.IsCompleted))
             return;
 
         _checkedAt = _time.GetTimestamp();
