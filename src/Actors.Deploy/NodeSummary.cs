@@ -24,6 +24,15 @@ public sealed record NodeSummary(IReadOnlyList<ReadyNode> Nodes)
     /// <summary>Whether a driver is for container images.</summary>
     public static bool IsContainerDriver(string driver) => Engines.Contains(driver);
 
+    /// <summary>The driver that an update must keep, so that an outage of an engine or a registry does not turn containers into processes; null: any.</summary>
+    /// <param name="current">The drivers of the job as it runs.</param>
+    /// <exception cref="DeployException">No node has that driver now.</exception>
+    public string? KeptDriver(IEnumerable<string> current) => current.FirstOrDefault(IsContainerDriver) switch
+    {
+        { } driver when !Has(driver) => throw new DeployException($"The job runs with the driver {driver}, which is not healthy on any node that is ready. To see why: pbm node status -verbose <node>. To change the driver, use -driver."),
+        var driver => driver,
+    };
+
     /// <summary>The architecture that was asked for, or else that of most nodes that have a driver.</summary>
     public string ArchitectureFor(string driver) => Architecture ?? Nodes.Where(node => node.Drivers.Contains(driver) && node.Architecture.Length > 0)
         .CountBy(node => node.Architecture).OrderByDescending(count => count.Value).ThenBy(count => count.Key, StringComparer.Ordinal).Select(count => count.Key).FirstOrDefault("amd64");

@@ -84,7 +84,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
             if (result.BaseImageProblem is { } problem)
             {
                 note = $"The base image of .NET cannot be fetched: {problem}.";
-                engine = driver is null ? nodes.ProcessDriver : throw new DeployException(note);
+                engine = driver is null ? nodes.ProcessDriver : throw new DeployException($"{note} To run the services without containers, use -driver exec.");
             }
         }
         else if (engine is null)

@@ -22,7 +22,7 @@ internal static class UpCommand
             Flag.Switch("write", "Save the generated job file. Later runs of \"pbm up\" use it."),
             Flag.List("profile", "name", "Profile of a compose file whose services run too. Can be repeated."),
             Flag.Text("arch", "name", "Architecture to build for, such as arm64. Default: that of most nodes."),
-            Flag.Text("driver", "name", "Task driver: docker, podman, exec or raw_exec. Default: the best one that the nodes have."),
+            Flag.Text("driver", "name", "Task driver: docker, podman, exec or raw_exec. Default: the container driver that the job has, or the best one that the nodes have."),
             .. JobSource.Flags.Where(flag => flag.Name is "var" or "var-file"),
             Flag.Switch("detach", "Exit as soon as the region has accepted the job."),
             .. UpCi.Flags,
@@ -69,10 +69,13 @@ internal static class UpCommand
         var place = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
         await UpSteps.CheckVariablesAsync(invocation, api, id, place, ServiceJob.VariablesOf(id, settings.Values)).ConfigureAwait(false);
         var nodes = await RegionNodes.ReadAsync(invocation, api).ConfigureAwait(false);
-        var built = await UpSteps.BuildAsync(invocation, app, nodes, () => new AppBuilder(nodes, invocation.Flags.Text("driver"), folder).BuildAsync(app, invocation.Cancellation)).ConfigureAwait(false);
+        var driver = invocation.Flags.Text("driver") ?? nodes.KeptDriver((await CurrentJob.ReadAsync(api, id, place, invocation.Cancellation).ConfigureAwait(false)).Drivers);
+        var built = await UpSteps.BuildAsync(invocation, app, nodes, () => new AppBuilder(nodes, driver, folder).BuildAsync(app, invocation.Cancellation)).ConfigureAwait(false);
         settings.CheckServices(built.Services.Select(service => service.Name));
         var services = await UpSteps.UploadAsync(invocation, api, built, $"{place}/{App.NameOf(app.Name)}", settings.Tag, folder).ConfigureAwait(false);
-        var counts = await UpSteps.CountsAsync(invocation, api, id, place).ConfigureAwait(false);
+
+        // Somebody may have scaled the job during the build.
+        var counts = (await CurrentJob.ReadAsync(api, id, place, invocation.Cancellation).ConfigureAwait(false)).Counts;
         var job = ServiceJob.Create(id, services, settings.Values with { Namespace = place == JobId.DefaultNamespace ? "" : place }, built.Driver, built.Architecture, service => counts.TryGetValue(service.Name, out var count) ? count : service.Port is not null && nodes.Nodes.Count > 1 ? 2 : 1);
         var text = JobHcl.Write(job);
         var name = $"{id}.nomad.hcl";

@@ -104,7 +104,7 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
             Driver = driver,
             ImagePorts = ports,
             Volumes = await volumes.ReadAsync().ConfigureAwait(false),
-            Counts = await UpSteps.CountsAsync(invocation, api, target.JobId, _place).ConfigureAwait(false),
+            Counts = (await CurrentJob.ReadAsync(api, target.JobId, _place, invocation.Cancellation).ConfigureAwait(false)).Counts,
             AllowsPrivileged = nodes.Details.Any(node => node.Child("Attributes")?.Text($"driver.{driver}.privileged.enabled") == "true"),
         };
     }

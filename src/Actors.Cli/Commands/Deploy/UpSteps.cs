@@ -72,19 +72,6 @@ internal static class UpSteps
 
     private static string Size(long bytes) => bytes < 1_000_000 ? string.Create(CultureInfo.InvariantCulture, $"{(bytes + 999) / 1000} KB") : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0} MB");
 
-    public static async Task<Dictionary<string, int>> CountsAsync(Invocation invocation, ApiClient api, string id, string place)
-    {
-        try
-        {
-            var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
-            return job.Flag("Stop") ? [] : job.Items("TaskGroups").ToDictionary(group => group.Text("Name"), group => (int)group.Number("Count"), StringComparer.Ordinal);
-        }
-        catch (ApiException e) when (e.Status == System.Net.HttpStatusCode.NotFound)
-        {
-            return [];
-        }
-    }
-
     /// <exception cref="CommandFailedException">The job needs variables that the region does not have: the message names them.</exception>
     public static async Task CheckVariablesAsync(Invocation invocation, ApiClient api, string id, string place, IReadOnlyList<RequiredVariable> variables)
     {

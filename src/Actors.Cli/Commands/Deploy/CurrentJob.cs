@@ -1,0 +1,28 @@
+using System.Net;
+using System.Text.Json;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Commands.Deploy;
+
+/// <summary>What an update keeps of the job that runs.</summary>
+/// <param name="Groups">Its groups; none if the job is stopped or does not exist.</param>
+internal sealed record CurrentJob(IReadOnlyList<JsonElement> Groups)
+{
+    public Dictionary<string, int> Counts => Groups.ToDictionary(group => group.Text("Name"), group => (int)group.Number("Count"), StringComparer.Ordinal);
+
+    public IEnumerable<string> Drivers => Groups.SelectMany(group => group.Items("Tasks")).Select(task => task.Text("Driver"));
+
+    public static async Task<CurrentJob> ReadAsync(ApiClient api, string id, string place, CancellationToken cancellation)
+    {
+        try
+        {
+            var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}", cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
+            return new CurrentJob(job.Flag("Stop") ? [] : [.. job.Items("TaskGroups")]);
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            return new CurrentJob([]);
+        }
+    }
+}
