@@ -12,68 +12,6 @@ using Xunit;
 
 namespace Actors.Docker.Tests;
 
-/// <summary>Podman's service with a store of its own.</summary>
-public sealed class PodmanFixture : IAsyncLifetime
-{
-    private readonly string _root = Directory.CreateTempSubdirectory("actors-podman-").FullName;
-    private Process? _service;
-
-    public string Socket => Path.Combine(_root, "podman.sock");
-
-    public DockerClient Client { get; private set; } = null!;
-
-    public async Task InitializeAsync()
-    {
-        var configuration = Path.Combine(_root, "containers.conf");
-        // The surroundings of a test may not be allowed to raise limits to Podman's own.
-        await File.WriteAllTextAsync(configuration, """
-            [containers]
-            default_ulimits = ["nofile=4096:4096", "nproc=4096:4096"]
-            [engine]
-            cgroup_manager = "cgroupfs"
-            events_logger = "file"
-            runtime = "runc"
-            """);
-        var start = new ProcessStartInfo("podman", [.. Global, "system", "service", "--time", "0", $"unix://{Socket}"]) { RedirectStandardError = true, RedirectStandardOutput = true };
-        start.Environment["CONTAINERS_CONF"] = configuration;
-        // Its log entries have this time zone's offset.
-        start.Environment["TZ"] = "Asia/Kolkata";
-        _service = Process.Start(start)!;
-        var output = new System.Text.StringBuilder();
-        _service.ErrorDataReceived += (_, line) => { lock (output) output.AppendLine(line.Data); };
-        _service.BeginErrorReadLine();
-        _service.BeginOutputReadLine();
-        Client = new DockerClientBuilder().WithEndpoint(new Uri($"unix://{Socket}")).Build();
-        var until = DateTime.UtcNow.AddSeconds(60);
-        while (!await EngineFixture.AnswersAsync(Client))
-        {
-            string said;
-            lock (output) said = output.ToString();
-            Assert.True(!_service.HasExited && DateTime.UtcNow < until, $"podman does not answer: {said}");
-            await Task.Delay(50);
-        }
-
-        // The first answer is slow: it looks at the whole machine.
-        await Client.System.GetSystemInfoAsync();
-        await Images.EnsureBusyboxAsync(Client, "docker.io/actors-test/busybox:1");
-    }
-
-    public async Task DisposeAsync()
-    {
-        Client.Dispose();
-        if (_service is { HasExited: false })
-        {
-            using (var kill = Process.Start("kill", ["-TERM", _service.Id.ToString()])) await kill.WaitForExitAsync();
-            await _service.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
-        }
-
-        using (var unmount = Process.Start("umount", [Path.Combine(_root, "root", "overlay")])) await unmount.WaitForExitAsync();
-        Directory.Delete(_root, recursive: true);
-    }
-
-    public string[] Global => ["--root", Path.Combine(_root, "root"), "--runroot", Path.Combine(_root, "run"), "--tmpdir", Path.Combine(_root, "tmp")];
-}
-
 public sealed class PodmanDriverTests(PodmanFixture podman) : DriverSpecification, IClassFixture<PodmanFixture>
 {
     protected override ITaskDriver NewDriver() => NewPodman();

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Security.Cryptography;
 using Actors.Testing;
 using Docker.DotNet.Models;
 using Xunit;
@@ -7,8 +8,10 @@ namespace Actors.Docker.Tests;
 
 /// <summary>Images that three servers store.</summary>
 [Collection(EngineCollection.Name)]
-public sealed class RegistryClusterTests(EngineFixture engine) : IAsyncLifetime
+public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture podman) : IAsyncLifetime, IClassFixture<PodmanFixture>
 {
+    private const int LargeBytes = 48 << 20;
+
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0 };
 
     public Task InitializeAsync() => _region.InitializeAsync();
@@ -24,7 +27,7 @@ public sealed class RegistryClusterTests(EngineFixture engine) : IAsyncLifetime
         // A second push is under way when its server is killed.
         await ImportRandomAsync(Name(0, "large:1"));
         using var push = Process.Start(new ProcessStartInfo("docker", ["push", Name(0, "large:1")]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
-        await Eventually.IsSoAsync(() => Task.FromResult(SizeOf(Path.Combine(_region.DataOf(0), "images", "uploads")) > 1 << 20), "the upload is under way", TimeSpan.FromSeconds(60));
+        await UploadBeginsAsync(0, push.WaitForExitAsync());
         await _region.KillServerAsync(0);
         push.Kill();
         await push.WaitForExitAsync();
@@ -42,22 +45,68 @@ public sealed class RegistryClusterTests(EngineFixture engine) : IAsyncLifetime
             await RegistryAgent.TryAsync("docker", "rmi", image);
     }
 
+    [Fact]
+    public async Task Podman_and_the_SDK_finish_their_uploads_when_the_leader_is_killed()
+    {
+        using var folder = new TemporaryFolder();
+        await File.WriteAllBytesAsync(folder.At("large.tar"), (await RandomLayerAsync()).ToArray());
+        await PodmanAsync("import", folder.At("large.tar"), "large:1");
+        var (leader, other, third) = await RolesAsync(askedOf: 0);
+        await PodmanAsync("push", "--tls-verify=false", "docker.io/actors-test/busybox:1", Name(other, "base:1"));
+
+        await KillDuringAsync(leader, other, PodmanAsync("push", "--tls-verify=false", "large:1", Name(other, "large:1")));
+        await PodmanAsync("rmi", "large:1");
+        await PodmanAsync("pull", "--tls-verify=false", Name(third, "large:1"));
+
+        _region.StartServer(leader);
+        await Eventually.IsSoAsync(async () => (await _region.Servers[leader].GetAsync("/v1/jobs")) is not null, "the server is back", TimeSpan.FromMinutes(2));
+        (leader, other, third) = await RolesAsync(other);
+        await KillDuringAsync(leader, other, SdkProject.PublishAsync(folder.At("hello"), _region.Servers[other].Address, "default/base:1", RandomNumberGenerator.GetBytes(LargeBytes)));
+        await PodmanAsync("pull", "--tls-verify=false", Name(third, "hello:1"));
+    }
+
+    private Task<string> PodmanAsync(params string[] arguments) => RegistryAgent.RunAsync("podman", [.. podman.Global, .. arguments]);
+
+    private async Task<(int Leader, int Other, int Third)> RolesAsync(int askedOf)
+    {
+        var leader = await _region.LeaderAsync(askedOf);
+        return (leader, (leader + 1) % 3, (leader + 2) % 3);
+    }
+
+    private async Task KillDuringAsync(int killed, int receiver, Task upload)
+    {
+        await UploadBeginsAsync(receiver, upload);
+        await _region.KillServerAsync(killed);
+        await upload;
+    }
+
+    // Looks often: a quiet machine takes the whole layer in a fraction of a second.
+    private async Task UploadBeginsAsync(int server, Task upload)
+    {
+        while (SizeOf(Path.Combine(_region.DataOf(server), "images", "uploads")) < 1 << 20)
+        {
+            if (await Task.WhenAny(upload, Task.Delay(5)) != upload)
+                continue;
+            await upload;
+            Assert.Fail("the upload ended before it was seen");
+        }
+    }
+
     private string Name(int server, string image) => $"{_region.Servers[server].Address}/default/{image}";
 
     private static long SizeOf(string folder) => Directory.Exists(folder) ? new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Exists ? file.Length : 0) : 0;
 
-    /// <summary>Makes an image whose layer cannot be compressed.</summary>
-    private async Task ImportRandomAsync(string name)
+    private async Task ImportRandomAsync(string name) =>
+        await engine.Client.Images.CreateImageAsync(new ImagesCreateParameters { FromSrc = "-", Repo = name }, await RandomLayerAsync(), new AuthConfig(), new Progress<JSONMessage>());
+
+    /// <summary>Makes a layer that cannot be compressed.</summary>
+    private static async Task<MemoryStream> RandomLayerAsync()
     {
         var tar = new MemoryStream();
         await using (var writer = new System.Formats.Tar.TarWriter(tar, leaveOpen: true))
-        {
-            var bytes = new byte[48 << 20];
-            Random.Shared.NextBytes(bytes);
-            await writer.WriteEntryAsync(new System.Formats.Tar.PaxTarEntry(System.Formats.Tar.TarEntryType.RegularFile, "random") { DataStream = new MemoryStream(bytes) });
-        }
+            await writer.WriteEntryAsync(new System.Formats.Tar.PaxTarEntry(System.Formats.Tar.TarEntryType.RegularFile, "random") { DataStream = new MemoryStream(RandomNumberGenerator.GetBytes(LargeBytes)) });
 
         tar.Position = 0;
-        await engine.Client.Images.CreateImageAsync(new ImagesCreateParameters { FromSrc = "-", Repo = name }, tar, new AuthConfig(), new Progress<JSONMessage>());
+        return tar;
     }
 }

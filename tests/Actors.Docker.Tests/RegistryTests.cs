@@ -42,22 +42,10 @@ public sealed class RegistryTests
     {
         await using var agent = await RegistryAgent.StartAsync();
         await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
-        var registry = agent.Address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
         var basis = $"{agent.Address}/default/base:1";
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, basis);
         await RegistryAgent.RunAsync("docker", "push", basis);
-        var folder = Directory.CreateDirectory(Path.Combine(agent.Folder, "hello")).FullName;
-        await File.WriteAllTextAsync(Path.Combine(folder, "hello.csproj"), """
-            <Project Sdk="Microsoft.NET.Sdk">
-              <PropertyGroup>
-                <OutputType>Exe</OutputType>
-                <TargetFramework>net10.0</TargetFramework>
-              </PropertyGroup>
-            </Project>
-            """);
-        await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), "System.Console.WriteLine(1);");
-        await RegistryAgent.RunAsync(
-            "dotnet", "publish", folder, "-t:PublishContainer", "-p:NuGetAudit=false", $"-p:ContainerRegistry={registry}", "-p:ContainerRepository=default/hello", "-p:ContainerImageTag=1", $"-p:ContainerBaseImage={registry}/default/base:1");
+        await SdkProject.PublishAsync(Path.Combine(agent.Folder, "hello"), agent.Address, "default/base:1", []);
         var image = $"{agent.Address}/default/hello:1";
         await RegistryAgent.RunAsync("docker", "pull", image);
         Assert.Contains("hello.dll", await RegistryAgent.RunAsync("docker", "run", "--rm", "--entrypoint", "/bin/ls", image, "/app"));
