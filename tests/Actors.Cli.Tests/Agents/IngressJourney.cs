@@ -73,7 +73,7 @@ public sealed partial class IngressJourney
         var ports = FreePorts.Take(3);
         var agent = await RunningAgent.StartAsync(folder.At("one"), ports, "-config", await ConfigureAsync(folder, "one"));
         await using var another = PbmProcess.Start(["agent", "-client", "-bind", "127.0.0.1", "-node-name", "another", "-data-dir", folder.At("two"), "-servers", $"127.0.0.1:{ports[1]}", "-http-port", "0", "-config", await ConfigureAsync(folder, "two")]);
-        await using var stopProxy = new ProxyEnd(folder.At("one"), folder.At("two"));
+        await using var stopProxy = new ProxyEnd(agent.Process, another);
         try
         {
             await Eventually.IsSoAsync(async () => Regex.Count((await agent.PbmAsync("node", "status")).Output, " ready") == 2, "both nodes are ready");
@@ -138,14 +138,17 @@ public sealed partial class IngressJourney
     [GeneratedRegex("http-port = ([0-9]+)")]
     private static partial Regex HttpPort();
 
+    [GeneratedRegex("Ingress proxy is running as process ([0-9]+)")]
+    private static partial Regex ProxyProcess();
+
     /// <summary>Proxies outlive their agents.</summary>
-    private sealed class ProxyEnd(params string[] dataDirs) : IAsyncDisposable
+    private sealed class ProxyEnd(params PbmProcess[] agents) : IAsyncDisposable
     {
         public async ValueTask DisposeAsync()
         {
-            foreach (var directory in dataDirs)
+            foreach (var started in agents.Select(agent => ProxyProcess().Matches(agent.Output).LastOrDefault()).OfType<Match>())
             {
-                using var kill = Process.Start("pkill", ["-f", $"proxy -dir {directory}/client/ingress"]);
+                using var kill = Process.Start("kill", [started.Groups[1].Value]);
                 await kill.WaitForExitAsync();
             }
         }

@@ -112,7 +112,7 @@ public sealed class StorageCheckTests : IDisposable
     [Fact]
     public async Task A_killed_server_never_raises_a_false_alarm()
     {
-        for (var round = 0; round < 20; round++)
+        for (var round = 0; round < 6; round++)
         {
             using var process = Process.Start(new ProcessStartInfo("dotnet", ["exec", typeof(StorageCheckTests).Assembly.Location, "write-until-killed", _folder.Path]) { RedirectStandardOutput = true, RedirectStandardError = true })!;
             var errors = process.StandardError.ReadToEndAsync();

@@ -120,6 +120,7 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
     {
         for (var judging = Stopwatch.StartNew(); judging.Elapsed < patience && await IsJudgedAsync(region.Apis[0]) is false;)
             await Task.Delay(TimeSpan.FromMilliseconds(200));
+        var resources = await RegionCopy.ReadResourcesAsync(region.Apis[0]);
         var before = await ReadAtRestAsync(region.Apis[0]);
         var problems = new List<CommandsProblem>();
         foreach (var api in region.Apis.Skip(1))
@@ -137,7 +138,12 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
 
         await region.RestartServersAsync();
         await region.ReadyAsync();
-        problems.AddRange(RegionCopy.Compare(before, await RegionCopy.ReadAsync(region.Apis[0])).Select(difference => new CommandsProblem("a restart changes the state", difference)));
+        var after = await RegionCopy.ReadAsync(region.Apis[0]);
+
+        // When other programs fill the disk, a node has less to give, and its jobs are evaluated.
+        var changed = (await RegionCopy.ReadResourcesAsync(region.Apis[0])).Where(node => !JsonNode.DeepEquals(node.Value, resources.GetValueOrDefault(node.Key))).Select(node => node.Key).ToHashSet();
+        after = after.Where(entry => before.ContainsKey(entry.Key) || (string?)entry.Value["TriggeredBy"] != "node-update" || !changed.Contains((string)entry.Value["NodeID"]!)).ToDictionary();
+        problems.AddRange(RegionCopy.Compare(before, after).Select(difference => new CommandsProblem("a restart changes the state", difference)));
         return problems;
     }
 

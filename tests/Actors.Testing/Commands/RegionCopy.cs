@@ -29,6 +29,10 @@ internal static class RegionCopy
         return copy;
     }
 
+    /// <summary>What each node has to give, by its ID.</summary>
+    public static async Task<IReadOnlyDictionary<string, JsonNode?>> ReadResourcesAsync(AgentApi api) =>
+        (await api.GetAsync("/v1/nodes?resources=true")).AsArray().ToDictionary(node => (string)node!["ID"]!, node => node!["NodeResources"]);
+
     // Jobs that fail are tried again and again, and those that find no node when a server starts.
     private static bool IsAtRest(JsonNode item) =>
         ((string?)item["JobID"] ?? (string?)item["ID"] ?? "") is var job && !job.StartsWith("fails-", StringComparison.Ordinal) && !job.StartsWith("typo-", StringComparison.Ordinal);
