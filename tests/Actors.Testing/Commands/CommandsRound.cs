@@ -142,8 +142,7 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
 
         // When other programs fill the disk, a node has less to give, and its jobs are evaluated.
         var changed = (await RegionCopy.ReadResourcesAsync(region.Apis[0])).Where(node => !JsonNode.DeepEquals(node.Value, resources.GetValueOrDefault(node.Key))).Select(node => node.Key).ToHashSet();
-        after = after.Where(entry => before.ContainsKey(entry.Key) || (string?)entry.Value["TriggeredBy"] != "node-update" || !changed.Contains((string)entry.Value["NodeID"]!)).ToDictionary();
-        problems.AddRange(RegionCopy.Compare(before, after).Select(difference => new CommandsProblem("a restart changes the state", difference)));
+        problems.AddRange(RegionCopy.Compare(before, RegionCopy.WithoutEvaluations(after, before, changed)).Select(difference => new CommandsProblem("a restart changes the state", difference)));
         return problems;
     }
 
