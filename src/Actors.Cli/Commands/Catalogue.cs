@@ -81,7 +81,7 @@ internal static class Catalogue
         new("alert set", "Set the webhook for alerts", Alerts.AlertCommands.MakeSet),
         new("alert status", "Show whether alerts arrive", Alerts.AlertCommands.MakeStatus),
         new("alert test", "Send a test alert", Alerts.AlertCommands.MakeTest),
-        new("alert remove", "Switch alerts off", Alerts.AlertCommands.MakeRemove),
+        new("alert remove", "Disable alerts", Alerts.AlertCommands.MakeRemove),
         new("node status", "List nodes, or show one", NodeStatusCommand.Make),
         new("node eligibility", "Set node eligibility", NodeEligibilityCommand.Make),
         new("node drain", "Drain a node", NodeDrainCommand.Make),

@@ -14,12 +14,12 @@ internal static class AlertCommands
     public static Command MakeSet() => new(
         "alert set",
         "",
-        "Send alerts to a webhook: failed deployments and periodic jobs, lost nodes and servers, expiring certificates, and followed folders that are not applied. Settings that are not given stay.\n\n  pbm alert set -url-file webhook.txt",
+        "Send alerts to a webhook: failed deployments and periodic jobs, lost nodes and servers, expiring certificates, and followed folders that are not applied. Settings that are not given stay unchanged.\n\n  pbm alert set -url-file webhook.txt",
         [
             Flag.Text("url-file", "path", "File with the webhook's URL, which is a secret; - for standard input."),
-            Flag.Text("format", "slack|teams|generic", "Form of the JSON. Default: by the URL's host."),
-            Flag.Duration("interval", "Least time between two messages. Alerts within it are sent together. Default: 60s."),
-            Flag.Duration("certificate-warning", "How long before their end certificates are reported. Default: 168h."),
+            Flag.Text("format", "slack|teams|generic", "Message format. Default: detected from the URL."),
+            Flag.Duration("interval", "Minimum time between two messages. Alerts in between are sent together. Default: 60s."),
+            Flag.Duration("certificate-warning", "Report certificates that expire within this time. Default: 168h."),
         ],
         0,
         0,
@@ -29,7 +29,7 @@ internal static class AlertCommands
 
     public static Command MakeTest() => new("alert test", "", "Send a test alert, and show whether the receiver accepts it.", [], 0, 0, TestAsync);
 
-    public static Command MakeRemove() => new("alert remove", "", "Switch alerts off. Those that were not delivered yet are deleted.", [], 0, 0, RemoveAsync);
+    public static Command MakeRemove() => new("alert remove", "", "Disable alerts and delete undelivered ones.", [], 0, 0, RemoveAsync);
 
     private static async Task<int> SetAsync(Invocation invocation)
     {

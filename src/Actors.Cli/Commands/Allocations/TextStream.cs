@@ -16,7 +16,7 @@ internal static class TextStream
     public static IReadOnlyList<Flag> Flags { get; } =
     [
         Flag.Switch("f", "Follow the output until Ctrl-C."),
-        Flag.Switch("tail", "Show only the end: the last 10 lines, or as many as -n or -c says."),
+        Flag.Switch("tail", "Show only the last 10 lines, or the amount set by -n or -c."),
         Flag.Number("n", "lines", "Number of lines to show from the end."),
         Flag.Number("c", "bytes", "Number of bytes to show from the end."),
     ];

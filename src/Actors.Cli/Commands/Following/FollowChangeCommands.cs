@@ -16,7 +16,7 @@ internal static class FollowChangeCommands
         (Flag.Text("branch", "name", "Branch. Default: the repository's default branch."), "Branch"),
         (Flag.Text("folder", "path", "Folder with the job files, subfolders included. Default: the whole repository."), "Folder"),
         (Flag.Duration("interval", "Time between checks of the repository. Default: 60s."), "Interval"),
-        (Flag.Switch("enforce", "Undo changes by hand. Without it, they are only shown."), "Enforce"),
+        (Flag.Switch("enforce", "Undo manual changes. By default, they are only shown."), "Enforce"),
         (Flag.Switch("prune", "Stop jobs whose file is gone. An empty folder stops nothing, and volumes remain."), "Prune"),
         (Flag.Switch("paused", "Apply nothing until -paused=false."), "Paused"),
         (Flag.List("allow-namespace", "name", "Namespace that job files may name besides -namespace. Can be repeated."), "OtherNamespaces"),
@@ -27,9 +27,9 @@ internal static class FollowChangeCommands
         (Flag.Text("git-ca-file", "path", "CA certificate of the git server (PEM file). Default: the CAs that the servers trust."), "CACert"),
         (Flag.Text("ssh-key-file", "path", "Private key for ssh, without a passphrase."), "SSHKey"),
         (Flag.Text("known-hosts-file", "path", "Public keys of the ssh server, as ssh-keyscan prints them."), "KnownHosts"),
-        (Flag.Text("webhook-secret-file", "path", "File with the secret with which the git server signs push events."), "WebhookSecret"),
+        (Flag.Text("webhook-secret-file", "path", "File with the secret that the git server uses to sign push events."), "WebhookSecret"),
         (Flag.Text("commit-status", "github|gitea", "Show each result at its commit. Needs an access token in -password-file."), "CommitStatus"),
-        (Flag.Switch("insecure", "Allow http:// and git:// to other machines. Whoever controls the network can run jobs then."), "Insecure"),
+        (Flag.Switch("insecure", "Allow http:// and git:// to other machines. Insecure: anyone who controls the network can run jobs."), "Insecure"),
     ];
 
     public static Command MakeAdd() => new(
@@ -54,7 +54,7 @@ internal static class FollowChangeCommands
         "follow sync",
         "<name>",
         "Check the repository now, try failed jobs again, and wait for the result.",
-        [Flag.Switch("enforce", "Also undo changes by hand, this one time."), Detach],
+        [Flag.Switch("enforce", "Also undo manual changes, once."), Detach],
         1,
         1,
         SyncAsync);
