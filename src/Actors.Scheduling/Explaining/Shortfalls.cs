@@ -26,7 +26,7 @@ public static class Shortfalls
         if (verdict.Check == "driver")
             return $"Driver {verdict.Needed["driver ".Length..]} is not available on {on}{(nearest is { Had.Length: > 0 } ? $" ({nearest.NodeName}: {nearest.Had})" : "")}";
 
-        var had = nearest is null ? "" : $", {nearest.NodeName} has {(nearest.Had.Length > 0 ? nearest.Had : "none")}{(nearest.HasRoomSoon ? " and room as soon as what is stopping there has ended" : "")}";
+        var had = nearest is null ? "" : $", {nearest.NodeName} has {(nearest.Had is "" or StaticChecks.NotSet ? "none" : nearest.Had)}{(nearest.HasRoomSoon ? " and room as soon as what is stopping there has ended" : "")}";
         return verdict.Check is "cpu" or "cores" or "memory" or "disk"
             ? $"Not enough {verdict.Check} on {on}: {(verdict.Needed.StartsWith(verdict.Check + " ", StringComparison.Ordinal) ? verdict.Needed[(verdict.Check.Length + 1)..] : verdict.Needed)} needed{had}"
             : $"Excluded by {verdict.Check.Replace('_', ' ')} on {on}: {verdict.Needed} needed{had}";
