@@ -86,6 +86,35 @@ public sealed class RealServerTests : IAsyncLifetime
         await Eventually.BecomesAsync(() => GetAsync("/v1/allocations"), list => list.EnumerateArray().All(a => a.GetProperty("DesiredStatus").GetString() == "stop"), "both are to stop");
     }
 
+    [Fact]
+    public async Task A_system_job_fails_only_if_its_constraints_exclude_every_node()
+    {
+        static string Job(string id, string rack, string datacenter = "*") =>
+            $$$"""{"Job": {"ID": "{{{id}}}", "Type": "system", "Datacenters": ["{{{datacenter}}}"], "Constraints": [{"LTarget": "${meta.rack}", "Operand": "=", "RTarget": "{{{rack}}}"}], "TaskGroups": [{"Name": "app", "Tasks": [{"Name": "t", "Driver": "docker", "Config": {"image": "redis:7"}}]}]}}""";
+        async Task<JsonElement> RunAsync(string job)
+        {
+            var evaluation = (await PutAsync("/v1/jobs", job)).GetProperty("EvalID").GetString();
+            return await Eventually.BecomesAsync(() => GetAsync($"/v1/evaluation/{evaluation}"), e => e.GetProperty("Status").GetString() == "complete", "the evaluation is done");
+        }
+
+        async Task AddNodeAsync(int number)
+        {
+            var region = _app.Services.GetRequiredService<IRegion>();
+            await region.SendAsync(new RegisterNode(Context(), Samples.Node(number)), CancellationToken.None);
+            await region.SendAsync(new UpdateNodeStatus(Context(), Samples.NodeId(number), NodeStatus.Ready, "it lives"), CancellationToken.None);
+        }
+
+        await AddNodeAsync(1);
+        var (plan, failed) = (await PutAsync("/v1/job/agent/plan", Job("agent", "r2")), await RunAsync(Job("agent", "r2")));
+        Assert.All([plan, failed], answer => Assert.Equal(1, answer.GetProperty("FailedTGAllocs").GetProperty("app").GetProperty("ConstraintFiltered").GetProperty("${meta.rack} = r2").GetInt32()));
+        Assert.Equal("", failed.GetProperty("BlockedEval").GetString());
+        Assert.Equal(JsonValueKind.Null, (await RunAsync(Job("far", "r2", "elsewhere"))).GetProperty("FailedTGAllocs").ValueKind);
+
+        await AddNodeAsync(2);
+        await Eventually.BecomesAsync(() => GetAsync("/v1/job/agent/allocations"), a => a.GetArrayLength() == 1, "the job runs on the node that fits");
+        Assert.Equal(JsonValueKind.Null, (await RunAsync(Job("agent", "r2"))).GetProperty("FailedTGAllocs").ValueKind);
+    }
+
     [Theory]
     [InlineData("""{"ID": "bad", "Priority": 1000, "TaskGroups": [{"Name": "g", "Count": -1, "Tasks": [{"Name": "t"}]}]}""")]
     [InlineData("""{"ID": "bad", "TaskGroups": [{"Name": "g", "Tasks": [{"Name": "t", "Driver": "docker", "Config": {"imgae": "redis:7"}}]}]}""")]

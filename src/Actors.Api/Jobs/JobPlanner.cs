@@ -10,6 +10,7 @@ using Actors.Contracts.Periodic;
 using Actors.Contracts.Scheduling;
 using Actors.Scheduling.Planning;
 using Actors.Scheduling.Reconciliation;
+using Actors.Server.Evaluations;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
@@ -75,16 +76,20 @@ internal static class JobPlanner
         ApiRequest request, RegionState state, RegionState after, Evaluation evaluation, DateTimeOffset now)
     {
         var reconciled = Reconciler.Reconcile(after, evaluation, now, RandomIds.Next);
-        PlaceResult? placed = null;
-        if (reconciled.ToPlaceRequest(evaluation.Id, now + request.Options.ReadTimeout, dryRun: true) is { } place)
-        {
-            using var patience = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
-            patience.CancelAfter(request.Options.ReadTimeout);
-            // The copy is ahead of the log: the scheduler looks at what is really there.
-            placed = await request.Region.PlanAsync(place with { AtIndex = state.Index }, patience.Token);
-        }
+        var deadline = now + request.Options.ReadTimeout;
+        if (UnfitSystemJobs.FindDryRun(evaluation, reconciled, deadline) is { } probe)
+            return (PlanAnnotator.Annotate(reconciled, null), UnfitSystemJobs.FailedGroups(await PlaceAsync(request, state, probe)));
 
+        var placed = reconciled.ToPlaceRequest(evaluation.Id, deadline, dryRun: true) is { } place ? await PlaceAsync(request, state, place) : null;
         return (PlanAnnotator.Annotate(reconciled, placed), placed?.Failed);
+    }
+
+    private static async Task<PlaceResult> PlaceAsync(ApiRequest request, RegionState state, PlaceRequest dryRun)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
+        patience.CancelAfter(request.Options.ReadTimeout);
+        // The copy is ahead of the log: the scheduler looks at what is really there.
+        return await request.Region.PlanAsync(dryRun with { AtIndex = state.Index }, patience.Token);
     }
 
     private static PlanAnnotationsModel ToModel(PlanAnnotations annotations, RegionState state, ApiRequest request) => new()

@@ -102,7 +102,8 @@ internal sealed class EvaluationActor : EntityActor<IEvaluationCommand>
         if (turn.Attempt == 1)
             Traced.Waited(evaluation, Entity.Now);
         var reconciled = Reconcile(state, evaluation);
-        if (reconciled.ToPlaceRequest(_id, Entity.Time.GetUtcNow() + ReserveFor) is not { } request)
+        var deadline = Entity.Time.GetUtcNow() + ReserveFor;
+        if ((reconciled.ToPlaceRequest(_id, deadline) ?? UnfitSystemJobs.FindDryRun(evaluation, reconciled, deadline)) is not { } request)
         {
             CommitPlan(turn, state, reconciled, null);
             return;
@@ -138,7 +139,10 @@ internal sealed class EvaluationActor : EntityActor<IEvaluationCommand>
             return;
         }
 
-        var plan = PlanBuilder.Build(evaluation, reconciled, placed, turn.Command.Term, Entity.Now, Entity.NewId);
+        // When nothing needed a node, the result is that of a dry run. It needs no blocked evaluation: a node that comes or changes evaluates all system jobs.
+        var dryRun = reconciled.Groups.Count == 0 ? placed : null;
+        var plan = PlanBuilder.Build(evaluation, reconciled, dryRun is null ? placed : null, turn.Command.Term, Entity.Now, Entity.NewId);
+        if (dryRun is not null) plan = plan with { FailedGroups = UnfitSystemJobs.FailedGroups(dryRun) };
         var written = Stopwatch.GetTimestamp();
         Commit(turn.Command, turn.Sender, [plan], index =>
         {
