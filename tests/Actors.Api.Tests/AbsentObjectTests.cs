@@ -111,6 +111,11 @@ public sealed class AbsentObjectTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.Conflict, response.StatusCode);
     }
 
+    [Theory]
+    [InlineData("/v1/job//scale")]
+    [InlineData("/v1/job//evaluate")]
+    public async Task A_path_without_the_ID_of_its_job_is_not_found(string path) => Assert.Equal(HttpStatusCode.NotFound, (await _api.PutRefusedAsync(path, "{}")).Status);
+
     [Fact]
     public async Task Stopping_a_job_that_is_gone_leaves_no_evaluation()
     {

@@ -140,6 +140,18 @@ public sealed class JobIntakeTests : IAsyncLifetime
         }
     }
 
+    [Theory]
+    [InlineData("Name", "Priority", "50", "Missing job ID")]
+    [InlineData("ID", "Namespace", "\"none\"", "nonexistent namespace \"none\"")]
+    [InlineData("ID", "NodePool", "\"none\"", "nonexistent node pool \"none\"")]
+    public async Task A_job_that_could_not_be_registered_is_not_valid(string namedBy, string key, string value, string error)
+    {
+        var answer = await _api.PutJsonAsync("/v1/validate/job", $$$"""{"Job": {"{{{namedBy}}}": "web", "{{{key}}}": {{{value}}}, "TaskGroups": [{"Name": "g", "Tasks": [{"Name": "t", "Driver": "docker", "Config": {"image": "redis:7"}}]}]}}""");
+
+        Assert.StartsWith(error, Assert.Single(answer.GetProperty("ValidationErrors").EnumerateArray()).GetString(), StringComparison.Ordinal);
+        Assert.Contains(error, answer.GetProperty("Error").GetString(), StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_good_job_has_no_errors()
     {

@@ -102,6 +102,36 @@ public sealed class TokenSecretTests : IAsyncLifetime
         Assert.Single((await ReadAsync("GET", "/v1/operator/keyring/keys")).EnumerateArray());
     }
 
+    [Fact]
+    public async Task Policies_that_never_changed_have_the_index_1()
+    {
+        await using var api = await ApiHost.StartAsync(access: new AccessOptions { Enabled = true }, services: services => services.AddSingleton(new KeyringOptions { MasterKeyFile = _folder.At("master-key") }));
+        api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (await api.PutJsonAsync("/v1/acl/bootstrap", "")).GetProperty("SecretID").GetString());
+        using var untouched = await api.Http.GetAsync("/v1/acl/policies");
+        Assert.Equal(1ul, untouched.Index());
+
+        using var written = await api.PutAsync("/v1/acl/policy/nodes", """{"Name": "nodes", "Rules": "node { policy = \"read\" }"}""");
+        using var deleted = await api.Http.DeleteAsync("/v1/acl/policy/nodes");
+        using var emptied = await api.Http.GetAsync("/v1/acl/policies");
+        Assert.Equal(deleted.Index(), emptied.Index());
+    }
+
+    [Theory]
+    [InlineData("/v1/job/report/dispatch", "{}")]
+    [InlineData("/v1/job/report/scale", """{"Target": {"Group": "g"}, "Count": 2}""")]
+    public async Task Only_management_tokens_dispatch_and_scale_while_registration_is_switched_off(string path, string body)
+    {
+        await SendAsync("PUT", "/v1/acl/policy/readers", """{"Name": "readers", "Rules": "namespace \"default\" { policy = \"write\" }"}""");
+        var client = (await ReadAsync("PUT", "/v1/acl/token", Client)).GetProperty("SecretID").GetString();
+        await ReadAsync("PUT", "/v1/jobs", """{"Job": {"ID": "report", "Type": "batch", "ParameterizedJob": {}, "TaskGroups": [{"Name": "g", "Tasks": [{"Name": "t", "Driver": "docker", "Config": {"image": "redis:7"}}]}]}}""");
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync("PUT", path, body, client)).Status);
+
+        await ReadAsync("PUT", "/v1/operator/scheduler/configuration", """{"RejectJobRegistration": true}""");
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync("PUT", path, body, client)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync("PUT", path, body)).Status);
+    }
+
     private async Task<JsonElement> ReadAsync(string method, string path, string? body = null)
     {
         var (status, text) = await SendAsync(method, path, body);

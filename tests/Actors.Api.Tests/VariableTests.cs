@@ -122,6 +122,19 @@ public sealed class VariableTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_new_region_has_a_key_to_rotate_and_the_index_of_the_list_follows_its_keys()
+    {
+        var rotated = await _api.PutJsonAsync("/v1/operator/keyring/rotate", "");
+        var keys = await _api.GetJsonAsync("/v1/operator/keyring/keys");
+        Assert.Equal(["inactive", "active"], keys.EnumerateArray().Select(key => key.GetProperty("State").GetString()));
+
+        using var before = await _api.Http.GetAsync("/v1/operator/keyring/keys");
+        using var deleted = await _api.Http.DeleteAsync($"/v1/operator/keyring/key/{keys[0].GetProperty("KeyID").GetString()}");
+        using var after = await _api.Http.GetAsync("/v1/operator/keyring/keys");
+        Assert.Equal((rotated.GetProperty("Index").GetUInt64(), deleted.Index()), (before.Index(), after.Index()));
+    }
+
+    [Fact]
     public async Task Variables_stay_readable_when_keys_are_rotated()
     {
         await _api.PutJsonAsync(Path, Items("a"));

@@ -66,7 +66,8 @@ internal sealed class AclEndpoints(RequestAccess access)
 
     private static async Task PoliciesAsync(ApiRequest request)
     {
-        var (_, index) = await request.ReadOperatorsAsync(s => s.Access.ModifyIndex);
+        // All access objects share one index. While the bootstrap is their only change, the list of policies has never changed.
+        var (_, index) = await request.ReadOperatorsAsync(s => s.Access.Policies.IsEmpty && s.Access.ModifyIndex == s.Access.BootstrapIndex ? 1 : s.Access.ModifyIndex);
         var policies = OwnPolicies(request).Where(policy => policy.Name.StartsWith(request.Query.Prefix, StringComparison.Ordinal)).Select(policy => AclMapping.ToModel(policy) with { Rules = null }).ToList();
         await request.WriteJsonAsync(policies, index);
     }

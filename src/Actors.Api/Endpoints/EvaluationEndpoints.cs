@@ -65,7 +65,7 @@ internal static class EvaluationEndpoints
 
         List<EvaluationId> wanted = [.. ids.Count > 0 ? ids.Select(id => Find(state, id).Id) : ItemFilter.Wanted(state.Evaluations, body.Filter!, e => EvaluationMapping.ToModel(e)).Select(e => e.Id)];
         var needed = wanted.Except(StateGc.CollectableOf(state, wanted, request.Time.GetUtcNow()).Evaluations).ToList();
-        if (ids.Count > 0 && needed.Count > 0) throw new ApiException(409, $"evaluation {needed[0]} is not safe to delete: it, or an allocation that it placed, has not ended");
+        if (ids.Count > 0 && needed.Count > 0) throw new ApiException(409, $"evaluation {needed[0]} is not safe to delete: it has not ended, or its job still needs an allocation that it placed");
         await operations.DeleteEvaluationsAsync(wanted, request.Aborted);
         await request.WriteJsonAsync(new EvaluationDeleteResponse(wanted.Count - needed.Count, request.Region.State.Index), request.Region.State.Index);
     }

@@ -73,10 +73,15 @@ internal static class JobWriteEndpoints
         var body = await request.ReadJsonAsync<JobValidateRequest>(request.Options.MaxJobBytes, "a job");
         var (id, job) = JobOf(request, body.Job, body.Namespace);
         var found = request.Admission.Check(request.Region.State, id.Namespace, job);
-        if (found.Misplaced is { } misplaced)
-            throw ApiRequest.Refusal(misplaced);
+        if (found.Misplaced is { Kind: RefusalKind.UnknownRegion } elsewhere)
+            throw ApiRequest.Refusal(elsewhere);
 
-        var errors = DiagnosticTexts.Of(found.Findings, DiagnosticSeverity.Error);
+        // Nomad's command line takes an error status for an unreachable agent: it then checks the file by itself, and reports success.
+        List<string> errors = found.Misplaced is { } misplaced ? [misplaced.Message] : [.. DiagnosticTexts.Of(found.Findings, DiagnosticSeverity.Error)];
+
+        // The defaults take the name for a missing ID, but a registration does not.
+        if (job.Id.Length == 0 && found.Job.Id.Length > 0)
+            errors.Insert(0, "Missing job ID");
         await request.WriteJsonAsync(new JobValidateResponse
         {
             DriverConfigValidated = true,

@@ -180,15 +180,19 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private static long Nanoseconds(DateTimeOffset time) => (time - DateTimeOffset.UnixEpoch).Ticks * TimeSpan.NanosecondsPerTick;
 
-    private async Task KeysAsync(ApiRequest request)
+    // A region creates its first key when it needs one. Whoever lists or rotates keys expects one, as in Nomad.
+    private async Task EnsureFirstKeyAsync(ApiRequest request)
     {
         if ((await request.ReadOnceAsync()).Operator.Variables.Keys.IsEmpty && keyring.Options.MasterKeyFile is not null)
-        {
-            // A region creates its first key when it needs one. Whoever looks expects one, as in Nomad.
             await keyring.GetCurrentAsync(request.Region, request.Aborted);
-        }
+    }
 
-        var (state, index) = await request.ReadOperatorsAsync(s => s.Variables.ModifyIndex);
+    private async Task KeysAsync(ApiRequest request)
+    {
+        await EnsureFirstKeyAsync(request);
+
+        // The index of the variables does not move when a key is added or deleted.
+        var (state, index) = await request.ReadOperatorsAsync(s => s.ModifyIndex);
         await request.WriteJsonAsync(state.Variables.Keys.Values.OrderBy(key => key.CreateIndex).Select(ToModel).ToList(), index);
     }
 
@@ -203,6 +207,7 @@ internal sealed class VariableEndpoints(Keyring keyring)
 
     private async Task RotateAsync(ApiRequest request)
     {
+        await EnsureFirstKeyAsync(request);
         var created = keyring.Create(StateOf(request));
         var accepted = (CommandAccepted)await request.SendAnyAsync(new AddEncryptionKey(request.NewCommand(), created));
         foreach (var variable in request.Flag("full") ? StateOf(request).Variables.Values.Where(v => v.Data.Length > 0 && v.KeyId != created.Id) : [])

@@ -149,7 +149,9 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
             .Where(r => r.Match is not null)
             .OrderByDescending(r => r.Suffix.Length)
             .ToList();
-        if (matching.Count == 0)
+
+        // A path such as /v1/job//scale lacks the ID: it does not name the job "/scale".
+        if (matching.Count == 0 || _jobRoutes.Any(r => r.Suffix == rest))
             throw ApiException.NotFound($"no such path: {request.Http.Request.Path}");
 
         var suffix = matching[0].Suffix;

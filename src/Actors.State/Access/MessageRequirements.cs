@@ -16,6 +16,7 @@ public static class MessageRequirements
     /// <summary>What a command needs.</summary>
     public static IEnumerable<Requirement> Of(IRegionCommand command, RegionState state) => command switch
     {
+        ScaleJob or DispatchJob when state.SchedulerConfiguration.RejectJobRegistration => [Requirement.Management],
         RegisterJob register => Register(register),
         DeregisterJob { Purge: var purge } c => [InNamespaceOf(c, purge ? [Capabilities.SubmitJob, Capabilities.PurgeJob] : [Capabilities.SubmitJob, Capabilities.PurgeJob, Capabilities.DeregisterJob])],
         ScaleJob c => [InNamespaceOf(c, Capabilities.ScaleJob, Capabilities.SubmitJob)],
