@@ -70,6 +70,23 @@ public sealed class SavedFileSpecs
     }
 
     [Theory]
+    [InlineData("namespace apply -", "name = \"n\"\nqouta = \"q\"", "quota")]
+    [InlineData("namespace apply -", "name = \"n\"\ncapabilities {\n  disabled_task_driver = [\"raw_exec\"]\n}", "disabled_task_drivers")]
+    [InlineData("namespace apply -", """{"Name": "n", "Capabilities": {"DisabledTaskDriver": ["raw_exec"]}}""", "DisabledTaskDrivers")]
+    [InlineData("quota apply -", """{"Name": "q", "Limits": [{"RegionLimit": {"MemroyMB": 100}}]}""", "MemoryMB")]
+    [InlineData("node pool apply -", "node_pool \"p\" {\n  descriptoin = \"x\"\n}", "description")]
+    [InlineData("var put -", "path = \"a\"\nnamespcae = \"x\"", "namespace")]
+    [InlineData("var put -", """{"Path": "a", "Itmes": {}}""", "Items")]
+    [InlineData("acl auth-method create -name m -type JWT -max-token-ttl 1h -config -", """{"BoundAudience": ["deploy"]}""", "BoundAudiences")]
+    public async Task A_mistyped_key_is_an_error_that_names_the_nearest(string command, string file, string nearest)
+    {
+        var run = await PbmRun.InProcessAsync(command.Split(' '), file);
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains($"did you mean \"{nearest}\"?", run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(".")]
     [InlineData("..")]
     public async Task Names_that_mean_directories_are_refused(string name) =>

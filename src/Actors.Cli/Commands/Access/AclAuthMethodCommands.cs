@@ -8,6 +8,14 @@ namespace Actors.Cli.Commands.Access;
 /// <summary><c>pbm acl auth-method …</c>.</summary>
 internal static class AclAuthMethodCommands
 {
+    // The last five are Nomad's, and have no effect here.
+    private static readonly string[] ConfigKeys =
+    [
+        "JWTValidationPubKeys", "JWKSURL", "JWKSCACert", "OIDCDiscoveryURL", "OIDCClientID", "OIDCClientSecret", "OIDCScopes", "OIDCDisableUserInfo",
+        "BoundAudiences", "BoundIssuer", "AllowedRedirectURIs", "DiscoveryCaPem", "SigningAlgs", "ClockSkewLeeway", "ClaimMappings", "ListClaimMappings",
+        "ExpirationLeeway", "NotBeforeLeeway", "OIDCClientAssertion", "OIDCEnablePKCE", "VerboseLogging",
+    ];
+
     private static readonly Flag[] Contents =
     [
         Flag.Text("type", "JWT|OIDC", "OIDC: people sign in with a browser. JWT: programs sign in with a token of another system."),
@@ -49,7 +57,7 @@ internal static class AclAuthMethodCommands
             ['@', .. var file] => await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false),
             var json => json,
         };
-        using var parsed = Parse(config);
+        var parsed = Parse(config, isOfUser: flags.Has("config"));
         var method = (await api.PutAsync(
             path,
             writer =>
@@ -62,7 +70,7 @@ internal static class AclAuthMethodCommands
                 writer.WriteString("TokenNameFormat", flags.Text("token-name-format") ?? known.Text("TokenNameFormat"));
                 writer.WriteBoolean("Default", flags.IsOn("default") || known.Flag("Default"));
                 writer.WritePropertyName("Config");
-                parsed.RootElement.WriteTo(writer);
+                parsed.WriteTo(writer);
                 writer.WriteEndObject();
             },
             invocation.Cancellation).ConfigureAwait(false)).Body;
@@ -70,15 +78,17 @@ internal static class AclAuthMethodCommands
         return 0;
     }
 
-    private static JsonDocument Parse(string config)
+    private static JsonElement Parse(string config, bool isOfUser)
     {
         try
         {
-            return JsonDocument.Parse(config);
+            using var parsed = JsonDocument.Parse(config);
+            if (isOfUser) KnownKeys.Check(parsed.RootElement, ConfigKeys);
+            return parsed.RootElement.Clone();
         }
         catch (JsonException e)
         {
-            throw new CommandFailedException($"-config is invalid JSON: {e.Message}", 1, e);
+            throw new CommandFailedException($"-config is invalid: {e.Message}", 1, e);
         }
     }
 

@@ -19,6 +19,14 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
         ("enabled_network_modes", "EnabledNetworkModes"), ("disabled_network_modes", "DisabledNetworkModes"),
     ];
 
+    private static readonly string[] KeysWithoutEffect = ["node_pool_config", "vault", "consul", "scheduler_config", "node_identity_ttl"];
+
+    private static readonly string[] Fields =
+    [
+        "Name", "Description", "Quota", "Capabilities", "Meta", "Hash", "CreateIndex", "ModifyIndex",
+        "NodePoolConfiguration", "VaultConfiguration", "ConsulConfiguration", "SchedulerConfiguration", "NodeIdentityTTL",
+    ];
+
     /// <summary>Reads a file. That of a node pool has its content in a block <c>node_pool "name"</c>.</summary>
     /// <exception cref="CommandFailedException">It describes nothing of the kind.</exception>
     public static NamedThingFile Read(string text, string file)
@@ -28,6 +36,8 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
             if (text.AsSpan().TrimStart().StartsWith("{"))
             {
                 using var document = JsonDocument.Parse(text);
+                KnownKeys.Check(document.RootElement, Fields);
+                KnownKeys.Check(document.RootElement.Child("Capabilities"), [.. Capabilities.Select(c => c.Field)]);
                 return WithName(document.RootElement.Text("Name"), JsonText.Write(document.RootElement.WriteTo), []);
             }
 
@@ -35,7 +45,9 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
             var (name, content) = root.Members.GetValueOrDefault("node_pool")?.Value is HoconObject pools && pools.Members.FirstOrDefault() is { Value.Value: HoconObject pool } labeled
                 ? (labeled.Key, pool)
                 : (TextOf(root, "name"), root);
-            return WithName(name, JsonText.Write(json => Write(json, name, content)), [.. content.Members.Keys.Where(key => key is not ("name" or "capabilities" or "meta") && Texts.All(t => t.Key != key))]);
+            KnownKeys.Check(content, ["name", "capabilities", "meta", .. Texts.Select(t => t.Key), .. KeysWithoutEffect]);
+            KnownKeys.Check(content.Members.GetValueOrDefault("capabilities")?.Value as HoconObject, [.. Capabilities.Select(c => c.Key)]);
+            return WithName(name, JsonText.Write(json => Write(json, name, content)), [.. content.Members.Keys.Intersect(KeysWithoutEffect)]);
         }
         catch (Exception e) when (e is HoconException or JsonException)
         {

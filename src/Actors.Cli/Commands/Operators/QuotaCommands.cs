@@ -6,7 +6,6 @@ using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
-using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands.Operators;
 
@@ -63,11 +62,18 @@ internal static class QuotaCommands
         try
         {
             using var document = JsonDocument.Parse(text);
+            KnownKeys.Check(document.RootElement, "Name", "Description", "Limits", "CreateIndex", "ModifyIndex");
+            foreach (var limit in document.RootElement.Items("Limits"))
+            {
+                KnownKeys.Check(limit, "Region", "RegionLimit");
+                KnownKeys.Check(limit.Child("RegionLimit"), [.. Resources.Select(resource => resource.Field)]);
+            }
+
             return (document.RootElement.Text("Name"), JsonText.Write(document.RootElement.WriteTo));
         }
         catch (JsonException e)
         {
-            throw new CommandFailedException($"the quota is invalid JSON: {e.Message}", 1, e);
+            throw new CommandFailedException($"the quota is invalid: {e.Message}", 1, e);
         }
     }
 
@@ -77,9 +83,9 @@ internal static class QuotaCommands
         {
             var root = HclReader.ReadText(text, file);
             var limit = Block(Block(root, "limit"), "region_limit");
-            Check(root, "name", "description", "limit");
-            Check(Block(root, "limit"), "region", "region_limit");
-            Check(limit, [.. Resources.Select(resource => resource.Key)]);
+            KnownKeys.Check(root, "name", "description", "limit");
+            KnownKeys.Check(Block(root, "limit"), "region", "region_limit");
+            KnownKeys.Check(limit, [.. Resources.Select(resource => resource.Key)]);
             return (Text(root, "name"), JsonText.Write(json =>
             {
                 json.WriteStartObject();
@@ -100,17 +106,6 @@ internal static class QuotaCommands
         catch (Exception e) when (e is HoconException or FormatException or OverflowException)
         {
             throw new CommandFailedException($"{file} is not a valid quota: {e.Message}", 1, e);
-        }
-    }
-
-    // A limit with a wrong name would limit nothing.
-    private static void Check(HoconObject? block, params string[] keys)
-    {
-        foreach (var (key, member) in block?.Members ?? [])
-        {
-            if (keys.Contains(key)) continue;
-            var nearest = NearestName.Find(key, keys);
-            throw new HoconException(member.KeyPlace, $"unknown key \"{key}\"{(nearest is null ? $"; there are {string.Join(", ", keys)}" : $"; did you mean \"{nearest}\"?")}");
         }
     }
 

@@ -55,12 +55,14 @@ internal sealed record VariableSpec(string Path, string? Namespace, ulong Modify
     {
         using var document = JsonDocument.Parse(text);
         var root = document.RootElement;
+        KnownKeys.Check(root, "Path", "Namespace", "Items", "Lock", "CreateIndex", "ModifyIndex", "CreateTime", "ModifyTime");
         return new VariableSpec(root.Text("Path"), root.Text("Namespace") is { Length: > 0 } home ? home : null, (ulong)root.Number("ModifyIndex"), Sorted(root.Members("Items").Select(item => (item.Name, item.Value.Show()))));
     }
 
     private static VariableSpec OfHcl(string text, string name)
     {
         var root = HclReader.ReadText(text, name);
+        KnownKeys.Check(root, "path", "namespace", "items", "lock", "create_index", "modify_index", "create_time", "modify_time");
         string Text(string key) => root.Members.TryGetValue(key, out var member) && member.Value is HoconScalar scalar ? scalar.Text : "";
         var items = root.Members.TryGetValue("items", out var block) && block.Value is HoconObject body ? body.Members.Select(item => (item.Key, item.Value.Value is HoconScalar scalar ? scalar.Text : "")) : [];
         return new VariableSpec(Text("path"), Text("namespace") is { Length: > 0 } home ? home : null, ulong.TryParse(Text("modify_index"), out var index) ? index : 0, Sorted(items));
