@@ -40,6 +40,15 @@ public sealed class RegionSettingsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_quota_may_have_null_for_what_it_does_not_limit_as_Nomads_command_line_sends_it()
+    {
+        using var applied = await _api.PutAsync("/v1/quota", """{"Name": "q", "Limits": [{"Region": "global", "RegionLimit": {"CPU": 100, "Cores": null, "MemoryMB": null}}]}""");
+
+        var limit = (await _api.GetJsonAsync("/v1/quota/q")).GetProperty("Limits")[0].GetProperty("RegionLimit");
+        Assert.Equal((100, 0), (limit.GetProperty("CPU").GetInt32(), limit.GetProperty("MemoryMB").GetInt32()));
+    }
+
+    [Fact]
     public async Task Registering_jobs_can_be_closed()
     {
         await _api.PutJsonAsync(Scheduler, """{"RejectJobRegistration": true}""");

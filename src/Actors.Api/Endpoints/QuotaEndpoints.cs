@@ -57,9 +57,9 @@ internal static class QuotaEndpoints
         {
             Name = body.Name ?? "",
             Description = body.Description ?? "",
-            CpuMhz = limit.Cpu,
-            Cores = limit.Cores,
-            MemoryMb = limit.MemoryMb,
+            CpuMhz = limit.Cpu ?? 0,
+            Cores = limit.Cores ?? 0,
+            MemoryMb = limit.MemoryMb ?? 0,
         }));
         request.SetIndex(accepted.Index);
     }

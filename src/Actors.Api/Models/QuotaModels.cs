@@ -19,9 +19,9 @@ internal sealed record QuotaLimitModel(string? Region, QuotaResourcesModel? Regi
 
 /// <summary>0: no limit.</summary>
 internal sealed record QuotaResourcesModel(
-    [property: JsonPropertyName("CPU")] int Cpu,
-    int Cores,
-    [property: JsonPropertyName("MemoryMB")] int MemoryMb);
+    [property: JsonPropertyName("CPU")] int? Cpu,
+    int? Cores,
+    [property: JsonPropertyName("MemoryMB")] int? MemoryMb);
 
 /// <param name="Used">By region.</param>
 internal sealed record QuotaUsageModel(string Name, IReadOnlyDictionary<string, QuotaLimitModel> Used);
