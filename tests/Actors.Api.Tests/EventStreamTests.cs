@@ -30,6 +30,19 @@ public sealed class EventStreamTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Events_have_the_types_of_Nomads_table()
+    {
+        using var stream = await OpenAsync("/v1/event/stream?topic=Allocation&topic=Node");
+        async Task<string?> NextTypeAsync() => Assert.Single((await NextAsync(stream)).GetProperty("Events").EnumerateArray().Select(e => Text(e, "Type")).Distinct());
+
+        var filled = FilledRegion.In(_api.Region);
+        Assert.Equal(("NodeRegistration", "PlanResult", "AllocationUpdated"), (await NextTypeAsync(), await NextTypeAsync(), await NextTypeAsync()));
+
+        await _api.PutJsonAsync($"/v1/node/{filled.Node}/eligibility", """{"Eligibility": "ineligible"}""");
+        Assert.Equal("NodeDrain", await NextTypeAsync());
+    }
+
+    [Fact]
     public async Task Only_the_keys_that_are_asked_for_are_told()
     {
         using var stream = await OpenAsync("/v1/event/stream?topic=Evaluation:api&topic=Job:none");

@@ -109,6 +109,9 @@ public sealed class ConfigSpecs
         Assert.StartsWith(message, Assert.Throws<UsageException>(() => Settings(flags)).Message, StringComparison.Ordinal);
 
     [Fact]
+    public void A_development_agent_asks_no_cloud() => Assert.Empty(Settings("-dev").Client.CloudMetadata);
+
+    [Fact]
     public void A_flag_keeps_an_agent_from_asking_a_cloud() => Assert.Empty(Settings("-client", "-data-dir", "/d", "-servers", "a:1", "-cloud-metadata=false").Client.CloudMetadata);
 
     [Fact]
