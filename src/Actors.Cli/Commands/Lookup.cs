@@ -47,6 +47,30 @@ internal static class Lookup
         };
     }
 
+    /// <summary>The first of several kinds in which an id begins so, for commands that take any id and have found no job.</summary>
+    /// <exception cref="CommandFailedException">There is none among those that the caller may read.</exception>
+    public static async Task<ThingKind> KindAsync(ApiClient api, IReadOnlyList<ThingKind> kinds, string prefix, CancellationToken cancellation)
+    {
+        List<string> searched = ["job"];
+        var refused = "";
+        foreach (var kind in kinds)
+        {
+            try
+            {
+                if ((await MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false)).Count > 0)
+                    return kind;
+                searched.Add(kind.Word());
+            }
+            catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden && kind == ThingKind.Node)
+            {
+                refused = ". Your token may not read nodes";
+            }
+        }
+
+        throw new CommandFailedException(
+            $"no {string.Join(", ", searched[..^1])} or {searched[^1]} has the ID or prefix \"{prefix}\"{refused}{await OtherNamespaces.SuggestAsync(api, prefix, cancellation).ConfigureAwait(false)}");
+    }
+
     /// <summary>Everything of a kind whose id begins so.</summary>
     public static async Task<IReadOnlyList<JsonElement>> MatchesAsync(ApiClient api, ThingKind kind, string prefix, CancellationToken cancellation)
     {

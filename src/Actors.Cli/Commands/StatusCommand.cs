@@ -28,19 +28,13 @@ internal static class StatusCommand
         var prefix = invocation.Arguments[0];
         if (await Lookup.FindJobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false) is var (job, home))
             return await JobStatusCommand.ShowAsync(invocation, api, job, home).ConfigureAwait(false);
-        (ThingKind Kind, Func<Invocation, Task<int>> RunAsync)[] others =
-        [
-            (ThingKind.Allocation, AllocStatusCommand.RunAsync),
-            (ThingKind.Evaluation, EvalStatusCommand.RunAsync),
-            (ThingKind.Deployment, DeploymentStatusCommand.RunAsync),
-            (ThingKind.Node, NodeStatusCommand.RunAsync),
-        ];
-        foreach (var (kind, run) in others)
+        ThingKind[] kinds = [ThingKind.Allocation, ThingKind.Evaluation, ThingKind.Deployment, ThingKind.Node];
+        return await Lookup.KindAsync(api, kinds, prefix, invocation.Cancellation).ConfigureAwait(false) switch
         {
-            if ((await Lookup.MatchesAsync(api, kind, prefix, invocation.Cancellation).ConfigureAwait(false)).Count > 0)
-                return await run(invocation).ConfigureAwait(false);
-        }
-
-        throw new CommandFailedException($"no job, allocation, evaluation, deployment or node has the ID or prefix \"{prefix}\"{await OtherNamespaces.SuggestAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false)}");
+            ThingKind.Allocation => await AllocStatusCommand.RunAsync(invocation).ConfigureAwait(false),
+            ThingKind.Evaluation => await EvalStatusCommand.RunAsync(invocation).ConfigureAwait(false),
+            ThingKind.Deployment => await DeploymentStatusCommand.RunAsync(invocation).ConfigureAwait(false),
+            _ => await NodeStatusCommand.RunAsync(invocation).ConfigureAwait(false),
+        };
     }
 }

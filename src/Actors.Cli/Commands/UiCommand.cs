@@ -37,18 +37,13 @@ internal static class UiCommand
     private static async Task<string> FindAsync(ApiClient api, string prefix, CancellationToken cancellation)
     {
         if (await Lookup.FindJobAsync(api, prefix, cancellation).ConfigureAwait(false) is var (job, home)) return Links.Job(new JobId(home, job));
-        (ThingKind Kind, Func<string, string> Link)[] others =
-        [
-            (ThingKind.Allocation, id => Links.Allocation(AllocationId.Parse(id))),
-            (ThingKind.Deployment, id => Links.Deployment(DeploymentId.Parse(id))),
-            (ThingKind.Node, id => Links.Node(NodeId.Parse(id))),
-        ];
-        foreach (var (kind, link) in others)
+        var kind = await Lookup.KindAsync(api, [ThingKind.Allocation, ThingKind.Deployment, ThingKind.Node], prefix, cancellation).ConfigureAwait(false);
+        var id = await Lookup.IdAsync(api, kind, prefix, cancellation).ConfigureAwait(false);
+        return kind switch
         {
-            if ((await Lookup.MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false)).Count > 0)
-                return link(await Lookup.IdAsync(api, kind, prefix, cancellation).ConfigureAwait(false));
-        }
-
-        throw new CommandFailedException($"no job, allocation, deployment or node has the ID or prefix \"{prefix}\"");
+            ThingKind.Allocation => Links.Allocation(AllocationId.Parse(id)),
+            ThingKind.Deployment => Links.Deployment(DeploymentId.Parse(id)),
+            _ => Links.Node(NodeId.Parse(id)),
+        };
     }
 }
