@@ -132,6 +132,8 @@ public sealed class AccessSpecs
     [InlineData("namespace", "default", "reed", "", "unknown level \"reed\"")]
     [InlineData("namespace", "default", "", "read-jobs", "did you mean \"read-job\"?")]
     [InlineData("namespace", "a b", "read", "", "needs a name")]
+    [InlineData("host_volume", "a b", "read", "", "needs a name")]
+    [InlineData("agent", "a", "read", "", "has no names")]
     [InlineData("namespace", "default", "", "", "grants and denies nothing")]
     [InlineData("name_space", "default", "read", "", "unknown rule")]
     [InlineData("agent", "", "list", "", "unknown level")]

@@ -23,14 +23,20 @@ internal static partial class RulesCheck
         if (kind == "sentinel") return null;
         if (!Capabilities.Kinds.Contains(kind)) return $"Invalid policy: unknown rule \"{kind}\"{Hint(kind, Capabilities.Kinds)}";
         var header = rule.Name.Length == 0 ? kind : $"{kind} \"{rule.Name}\"";
-        var hasName = kind is AccessKinds.Namespace or AccessKinds.NodePool or AccessKinds.HostVolume;
-        if (hasName ? !(kind == AccessKinds.NodePool ? PoolName() : Name()).IsMatch(rule.Name) : rule.Name.Length > 0)
-            return hasName ? $"Invalid policy: {header} needs a name of 1 to 128 letters, digits, - and *" : $"Invalid policy: {kind} has no names";
+        if (NameProblem(kind, header, rule.Name) is { } wrongName) return wrongName;
         if (rule.Policy.Length > 0 && rule.Policy != Capabilities.Deny && !Capabilities.LevelsOf(kind).Contains(rule.Policy))
             return $"Invalid policy: {header} has the unknown level \"{rule.Policy}\": expected deny, {string.Join(", ", Capabilities.LevelsOf(kind).Order(StringComparer.Ordinal))}";
         if (rule.Policy.Length == 0 && rule.Capabilities.IsEmpty && rule.Variables is null) return $"Invalid policy: {header} grants and denies nothing";
         return Unknown(kind, header, rule) ?? (rule.Variables is { } variables ? Variables(header, variables) : null);
     }
+
+    // Rules can name everything that can be created. Nomad refuses _ here, which leaves only patterns that grant too much.
+    private static string? NameProblem(string kind, string header, string name) => kind switch
+    {
+        AccessKinds.Namespace or AccessKinds.NodePool => Name().IsMatch(name) ? null : $"Invalid policy: {header} needs a name of 1 to 128 letters, digits, -, _ and *",
+        AccessKinds.HostVolume => VolumeName().IsMatch(name) ? null : $"Invalid policy: {header} needs a name of 1 to 128 characters, none of them a blank",
+        _ => name.Length == 0 ? null : $"Invalid policy: {kind} has no names",
+    };
 
     private static string? Variables(string header, IReadOnlyList<AccessRule> paths)
     {
@@ -52,9 +58,9 @@ internal static partial class RulesCheck
 
     private static string Hint(string written, IEnumerable<string> known) => NearestName.Suggest(written, known) is { } hint ? $": {hint}" : "";
 
-    [GeneratedRegex("^[a-zA-Z0-9*-]{1,128}$", RegexOptions.NonBacktracking)]
+    [GeneratedRegex("^[a-zA-Z0-9_*-]{1,128}$", RegexOptions.NonBacktracking)]
     private static partial Regex Name();
 
-    [GeneratedRegex("^[a-zA-Z0-9_*-]{1,128}$", RegexOptions.NonBacktracking)]
-    private static partial Regex PoolName();
+    [GeneratedRegex(@"\A[^\s\p{Cc}]{1,128}\z", RegexOptions.NonBacktracking)]
+    private static partial Regex VolumeName();
 }
