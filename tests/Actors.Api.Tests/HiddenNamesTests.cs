@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
@@ -91,6 +92,37 @@ public sealed class HiddenNamesTests : IAsyncLifetime
         _api.Region.WriteProblem = $"database {HiddenNamespace.Mark}.example.com does not answer";
         Assert.Null(HiddenNamespace.Leak((await _hidden.SendAsync("nobody", "GET", "/v1/agent/health")).Text, ""));
         Assert.NotNull(HiddenNamespace.Leak((await _hidden.SendAsync("operator of the nodes", "GET", "/v1/agent/health")).Text, ""));
+    }
+
+    [Fact]
+    public async Task The_ingress_explains_a_hidden_address_like_an_unknown_one()
+    {
+        const string Why = "/v1/ingress/why?url=http://shop.example.com:8088/x";
+        var hidden = await _hidden.SendAsync("reader of another namespace", "GET", Why);
+        var unknown = await _hidden.SendAsync("reader of another namespace", "GET", Why.Replace("shop.", "none.", StringComparison.Ordinal));
+
+        Assert.Equal((HttpStatusCode.OK, unknown.Text.Replace("none.", "shop.", StringComparison.Ordinal)), hidden);
+        Assert.Equal(HttpStatusCode.Forbidden, (await _hidden.SendAsync("nobody", "GET", Why)).Status);
+    }
+
+    [Theory]
+    [InlineData("PUT", "/v1/volume/host/register", """{"Volume": {"Name": "v", "Namespace": "team-none", "NodeID": "{node}", "HostPath": "/srv/v"}}""", "no such namespace")]
+    [InlineData("PUT", "/v1/volume/host/create", """{"Volume": {"ID": "{volume}", "Name": "v"}}""", "host-volume-create in its namespace")]
+    [InlineData("DELETE", "/v1/node/pool/gpu", null, "has non-terminal jobs")]
+    [InlineData("DELETE", "/v1/quota/small", null, "is used by")]
+    public async Task A_refused_change_does_not_name_what_is_in_its_way(string method, string path, string? body, string reason)
+    {
+        const string Mark = HiddenNamespace.Mark;
+        await _hidden.GoodAsync("/v1/node/pools", """{"Name": "gpu"}""");
+        await _hidden.GoodAsync("/v1/jobs", $$$"""{"Job": {"ID": "{{{Mark}}}-gpu", "Namespace": "{{{Mark}}}-ns", "NodePool": "gpu", "TaskGroups": [{"Name": "app", "Tasks": [{"Name": "server", "Driver": "raw_exec", "Config": {"command": "/bin/true"}}]}]}}""");
+        await _hidden.GoodAsync("/v1/quota", """{"Name": "small", "Limits": [{"Region": "global", "RegionLimit": {"CPU": 100}}]}""");
+        await _hidden.GoodAsync("/v1/namespace", $$"""{"Name": "{{Mark}}-ns", "Quota": "small"}""");
+        _hidden.Callers["planner"] = await _hidden.TokenAsync("""namespace "team-*" { capabilities = ["host-volume-create", "host-volume-register"] } node_pool "*" { policy = "write" } quota { policy = "write" }""");
+
+        var answer = await _hidden.SendAsync("planner", method, path, body?.Replace("{node}", _hidden.Node.ToString(), StringComparison.Ordinal).Replace("{volume}", _hidden.Volume, StringComparison.Ordinal));
+
+        Assert.Null(HiddenNamespace.Leak(answer.Text, ""));
+        Assert.Contains(reason, answer.Text, StringComparison.Ordinal);
     }
 
     private IEnumerable<string> Paths(string pattern)

@@ -102,7 +102,7 @@ public sealed class HostVolumeSpecs
     [Fact]
     public void A_volume_is_of_a_namespace_and_on_a_node_that_there_are_and_stays_there()
     {
-        Assert.Contains("\"default\"", Refused(new ApplyHostVolume(region.Context(), Wanted() with { Namespace = "none" }), RefusalKind.Invalid), StringComparison.Ordinal);
+        Assert.Contains("pbm namespace apply none", Refused(new ApplyHostVolume(region.Context(), Wanted() with { Namespace = "none" }), RefusalKind.Invalid), StringComparison.Ordinal);
         Assert.Contains("does not exist", Refused(new ApplyHostVolume(region.Context(), Wanted() with { NodeId = region.NewId().ToString() }), RefusalKind.Invalid), StringComparison.Ordinal);
         Assert.Contains("not in pool \"gpu\"", Refused(new ApplyHostVolume(region.Context(), Wanted() with { NodePool = "gpu" }), RefusalKind.Invalid), StringComparison.Ordinal);
 

@@ -18,7 +18,7 @@ internal sealed class ApiException(int status, string message, Exception? inner 
 
     /// <summary>Nomad's text, which clients look for. Callers with a token also hear what is missing.</summary>
     public static ApiException Denied(Caller? caller, Requirement? missing = null) =>
-        new(403, caller?.IsIdentified != true || missing is null ? "Permission denied" : $"Permission denied: this needs {missing}") { Missing = missing };
+        new(403, caller?.IsIdentified != true || missing is null ? "Permission denied" : $"Permission denied: this needs {missing.For(caller.Rights)}") { Missing = missing };
 
     /// <summary>What the caller lacks, for the audit log.</summary>
     public Requirement? Missing { get; private init; }

@@ -134,7 +134,7 @@ internal static class StaticChecks
         node => VolumeAsk.Fits(request, request.Source, ns, node),
         node => node.HostVolumes.TryGetValue(request.Source, out var volume)
             ? VolumeAsk.Misfit(request, volume, ns) ?? "it"
-            : node.HostVolumes.Count == 0 ? "no host volumes" : string.Join(", ", node.HostVolumes.Keys.Order(StringComparer.Ordinal)));
+            : VolumeAsk.NamesOn(node, ns));
 
     private static NodeCheck CsiVolume(VolumeRequest request) => new(
         "csi_volume",

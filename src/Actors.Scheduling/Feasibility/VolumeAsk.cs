@@ -18,8 +18,8 @@ internal static class VolumeAsk
     public static string? Misfit(VolumeRequest request, HostVolumeInfo volume, string ns)
     {
         var reads = request.ReadOnly || request.AccessMode == VolumeModes.Reader;
+        if (IsForeign(volume, ns)) return "of another namespace";
         if (volume.ReadOnly && !reads) return "read only";
-        if (volume.Namespace is { } home && home != ns) return $"of namespace {home}";
 
         var access = request.AccessMode.Length > 0 ? request.AccessMode : reads ? VolumeModes.Reader : VolumeModes.Writer;
         var attachment = request.AttachmentMode.Length > 0 ? request.AttachmentMode : VolumeModes.FileSystem;
@@ -27,4 +27,10 @@ internal static class VolumeAsk
             ? $"not for {access} as {attachment}, but for {string.Join(", ", able.Select(c => $"{c.AccessMode} as {c.AttachmentMode}"))}"
             : null;
     }
+
+    /// <summary>The names of a node's volumes, without those of other namespaces: whoever reads why a job waits may not know them.</summary>
+    public static string NamesOn(Node node, string ns) =>
+        node.HostVolumes.Where(volume => !IsForeign(volume.Value, ns)).Select(volume => volume.Key).Order(StringComparer.Ordinal).ToList() is { Count: > 0 } names ? string.Join(", ", names) : "no host volumes";
+
+    private static bool IsForeign(HostVolumeInfo volume, string ns) => volume.Namespace is { } home && home != ns;
 }

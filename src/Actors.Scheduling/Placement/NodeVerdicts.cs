@@ -66,8 +66,7 @@ internal sealed class NodeVerdicts(NodeTable table, GroupRequirements wanted, No
     {
         if (candidates.StandingOf(row) != Standing.Candidate || room.HasVolumesFor(row, nameIndex)) return null;
         var needed = string.Join(", ", wanted.VolumesPerAllocation.Select(v => v.SourceFor(nameIndex)));
-        var had = _nodes.Node[row]!.HostVolumes;
-        return new Verdict("host_volume", $"host volume {needed}", 0, had.Count == 0 ? "no host volumes" : string.Join(", ", had.Keys.Order(StringComparer.Ordinal)));
+        return new Verdict("host_volume", $"host volume {needed}", 0, VolumeAsk.NamesOn(_nodes.Node[row]!, wanted.Job.Namespace));
     }
 
     /// <summary>Returns why the node could not take an allocation even if it were empty, or null.</summary>

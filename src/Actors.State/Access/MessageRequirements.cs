@@ -33,8 +33,8 @@ public static class MessageRequirements
         ApplyNodePool c => [new Requirement(AccessKinds.NodePool, c.Pool.Name, [Capabilities.Write])],
         DeleteNodePool c => [new Requirement(AccessKinds.NodePool, c.Name, [Capabilities.Delete])],
         ConfigureScheduler or ConfigureAutopilot => [Requirement.Of(AccessKinds.Operator, Capabilities.Write)],
-        ApplyHostVolume c => [Requirement.InNamespace(state.Operator.HostVolumes.GetValueOrDefault(c.Volume.Id)?.Namespace ?? c.Volume.Namespace, c.IsRegistration ? Capabilities.HostVolumeRegister : Capabilities.HostVolumeCreate)],
-        DeleteHostVolume c => [Requirement.InNamespace(state.Operator.HostVolumes.GetValueOrDefault(c.Id)?.Namespace ?? JobId.DefaultNamespace, Capabilities.HostVolumeDelete)],
+        ApplyHostVolume c => [InNamespaceOfVolume(c.Volume.Id, c.Volume.Namespace, state, c.IsRegistration ? Capabilities.HostVolumeRegister : Capabilities.HostVolumeCreate)],
+        DeleteHostVolume c => [InNamespaceOfVolume(c.Id, JobId.DefaultNamespace, state, Capabilities.HostVolumeDelete)],
 
         WriteVariable { Variable: var variable } => [Requirement.OfVariable(variable.Namespace, variable.Path, Capabilities.Write)],
         DeleteVariable c => [Requirement.OfVariable(c.Namespace, c.Path, Capabilities.Destroy)],
@@ -86,6 +86,10 @@ public static class MessageRequirements
 
     private static Requirement InNamespaceOf(AllocationId allocation, RegionState state, params IReadOnlyList<string> anyOf) =>
         InFound(state.FindAllocation(allocation)?.JobId, anyOf);
+
+    private static Requirement InNamespaceOfVolume(string id, string homeOfNew, RegionState state, string capability) => state.Operator.HostVolumes.GetValueOrDefault(id) is { } known
+        ? Requirement.InNamespace(known.Namespace, capability) with { IsUnnamed = true }
+        : Requirement.InNamespace(homeOfNew, capability);
 
     // The message names an ID, and its sender may not know whose it is.
     private static Requirement InFound(JobId? job, params IReadOnlyList<string> anyOf) =>

@@ -46,8 +46,8 @@ public static partial class OperatorDecisions
                 ?? Done(new QuotaApplied(quota, request, now)),
             DeleteQuota { Name: var name } => !state.Quotas.ContainsKey(name)
                 ? Decision.Refuse(RefusalKind.NotFound, $"quota \"{name}\" not found")
-                : state.AllNamespaces.FirstOrDefault(n => n.Quota == name) is { } user
-                    ? Decision.Refuse(RefusalKind.Invalid, $"quota \"{name}\" is used by namespace \"{user.Name}\"")
+                : state.AllNamespaces.Any(n => n.Quota == name)
+                    ? Decision.Refuse(RefusalKind.Invalid, $"quota \"{name}\" is used by a namespace. \"pbm namespace list -json\" shows the quota of each one")
                     : Done(new QuotaDeleted(name, request, now)),
             ApplyNodePool { Pool: var pool } => NotAName(pool.Name, "node pool") ?? TooLong(pool.Description) ?? BuiltIn(pool.Name)
                 ?? Done(new NodePoolApplied(pool, request, now)),
@@ -64,8 +64,8 @@ public static partial class OperatorDecisions
     /// <summary>What keeps a namespace, a node pool or images from being deleted; null: nothing uses them.</summary>
     public static string? FindUse(RegionState region, IOperatorEvent deletion) => deletion switch
     {
-        NamespaceDeleted { Name: var name } => InUse(region, j => j.Namespace == name, $"namespace \"{name}\""),
-        NodePoolDeleted { Name: var name } => InUse(region, j => j.NodePool == name, $"node pool \"{name}\"") ?? HasNodes(region, name),
+        NamespaceDeleted { Name: var name } => HasJobs(region, name),
+        NodePoolDeleted { Name: var name } => RunsJobs(region, name) ?? HasNodes(region, name),
         ImagesCollected { Images: var images, At: var at } => images.Except(ImageGc.Collectable(region, at)).FirstOrDefault() is { } image ? $"image \"{image}\" is in use" : null,
         _ => null,
     };
@@ -106,13 +106,18 @@ public static partial class OperatorDecisions
         ? Decision.Refuse(RefusalKind.Invalid, $"node pool \"{pool}\" is always there: it can't be changed or deleted")
         : null;
 
-    private static string? InUse(RegionState region, Func<Job, bool> uses, string what)
+    private static string? HasJobs(RegionState region, string home)
     {
-        var jobs = region.Jobs.Where(j => j.Job.Status != JobStatuses.Dead && uses(j.Job)).Select(j => j.Id.Id).Take(4).ToList();
+        var jobs = region.Jobs.Where(j => j.Job.Status != JobStatuses.Dead && j.Job.Namespace == home).Select(j => j.Id.Id).Take(4).ToList();
         return jobs.Count == 0
             ? null
-            : $"{what} has non-terminal jobs in use: {string.Join(", ", jobs.Take(3))}{(jobs.Count > 3 ? " …" : "")}";
+            : $"namespace \"{home}\" has non-terminal jobs in use: {string.Join(", ", jobs.Take(3))}{(jobs.Count > 3 ? " …" : "")}";
     }
+
+    // Whoever may delete a pool may not know the jobs of all namespaces.
+    private static string? RunsJobs(RegionState region, string pool) => region.Jobs.Any(j => j.Job.Status != JobStatuses.Dead && j.Job.NodePool == pool)
+        ? $"node pool \"{pool}\" has non-terminal jobs in use. To list them: pbm operator api '/v1/node/pool/{pool}/jobs?namespace=*'"
+        : null;
 
     private static string? HasNodes(RegionState region, string pool)
     {

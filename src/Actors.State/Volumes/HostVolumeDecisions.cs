@@ -45,7 +45,7 @@ internal static class HostVolumeDecisions
     {
         var operators = region.Operator;
         if (operators.FindNamespace(volume.Namespace) is null)
-            return Invalid($"no such namespace \"{volume.Namespace}\": the region has {string.Join(", ", operators.AllNamespaces.Select(n => $"\"{n.Name}\""))}");
+            return Invalid($"no such namespace \"{volume.Namespace}\". Create it with: pbm namespace apply {volume.Namespace}");
         if (known is not null)
         {
             if (InUse(region, known, "update") is { } inUse) return inUse;

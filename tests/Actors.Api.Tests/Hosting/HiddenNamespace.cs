@@ -46,6 +46,8 @@ internal sealed class HiddenNamespace
 
     public NodeId Node { get; private set; }
 
+    public string Volume { get; private set; } = "";
+
     public static async Task<HiddenNamespace> FillAsync(HttpClient http, InMemoryRegion region)
     {
         var filled = FilledRegion.In(region);
@@ -69,6 +71,7 @@ internal sealed class HiddenNamespace
 
         // What else a namespace has.
         var volume = new HostVolume { Id = region.NewId().ToString(), Namespace = job.Namespace, Name = $"{Mark}-volume", PluginId = HostVolume.Mkdir, NodePool = "default", NodeId = filled.Node.ToString(), HostPath = $"/srv/{Mark}-volume" };
+        hidden.Volume = volume.Id;
         var node = region.State.FindNode(filled.Node)!;
         region.Append(
             new HostVolumeApplied(volume, "request", FixedTime.Now),
@@ -103,7 +106,8 @@ internal sealed class HiddenNamespace
         return null;
     }
 
-    private async Task GoodAsync(string path, string body)
+    /// <summary>Changes something with the management token.</summary>
+    public async Task GoodAsync(string path, string body)
     {
         var (status, text) = await SendAsync(_http, Management, "PUT", path, body);
         Assert.True(status == HttpStatusCode.OK, $"{path}: {status} {text}");
@@ -117,7 +121,8 @@ internal sealed class HiddenNamespace
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
-    private async Task<string> TokenAsync(string rules)
+    /// <summary>The secret of a new token with these rules.</summary>
+    public async Task<string> TokenAsync(string rules)
     {
         var name = $"policy-{Guid.NewGuid():N}";
         await GoodAsync($"/v1/acl/policy/{name}", JsonSerializer.Serialize(new { Name = name, Rules = rules }));

@@ -41,6 +41,20 @@ public class VolumeSpecs
         Assert.Equal(placed ? 1 : 0, region.Place(region.Request(job, 1), job).Placed.Count);
     }
 
+    [Theory]
+    [InlineData("theirs", false, "of another namespace")]
+    [InlineData("missing", false, "own, shared")]
+    [InlineData("missing", true, "own, shared")]
+    public void A_job_that_waits_does_not_learn_the_volumes_of_other_namespaces(string source, bool perAlloc, string had)
+    {
+        var region = new Region();
+        var volume = new HostVolumeInfo("/data/x", false);
+        region.Add(Any.Node(1) with { HostVolumes = new Dictionary<string, HostVolumeInfo> { ["shared"] = volume, ["own"] = volume with { Namespace = "default" }, ["theirs"] = volume with { Namespace = "team" } } });
+        var job = region.Register(Asking(new VolumeRequest { Type = "host", Source = source, PerAlloc = perAlloc }));
+
+        Assert.Equal(had, region.Place(region.Request(job, 1), job).Failed["app"].Verdicts.Single().Nearest.Single().Had);
+    }
+
     [Fact]
     public void A_job_that_waits_for_a_volume_is_placed_when_a_node_shows_it()
     {
