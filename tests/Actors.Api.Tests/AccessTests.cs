@@ -183,6 +183,32 @@ public sealed class AccessTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Only_callers_with_a_right_list_the_servers_with_a_message()
+    {
+        const string Query = """{"AfterIndex": 0, "Wait": "00:00:00"}""";
+        var (_, secret) = await TokenAsync("""namespace "team" { policy = "read" }""");
+
+        Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(null, "PUT", "/v1/message?type=list-servers/1", Query)).Status);
+        Assert.Equal(HttpStatusCode.OK, (await SendAsync(secret, "PUT", "/v1/message?type=list-servers/1", Query)).Status);
+    }
+
+    [Theory]
+    [InlineData("team", "db_data")]
+    [InlineData("team", "db.data")]
+    [InlineData("team_a", "data")]
+    public async Task A_policy_grants_exactly_the_namespace_and_the_volume_that_it_names(string home, string volume)
+    {
+        await SendAsync(_management, "PUT", "/v1/namespace", $$"""{"Name": "{{home}}"}""");
+        var (_, secret) = await TokenAsync($$"""namespace "{{home}}" { policy = "write" } host_volume "{{volume}}" { policy = "write" }""");
+
+        Assert.Equal(HttpStatusCode.OK, await MountAsync(volume));
+        Assert.Equal(HttpStatusCode.Forbidden, await MountAsync("db-data"));
+
+        async Task<HttpStatusCode> MountAsync(string source) =>
+            (await SendAsync(secret, "PUT", "/v1/jobs", Job(home, "db").Replace("\"Tasks\"", $$$""" "Volumes": {"v": {"Name": "v", "Type": "host", "Source": "{{{source}}}"}}, "Tasks" """, StringComparison.Ordinal))).Status;
+    }
+
+    [Fact]
     public async Task Metrics_need_a_right_or_an_allowed_address()
     {
         var (_, reader) = await TokenAsync("""agent { policy = "read" }""");

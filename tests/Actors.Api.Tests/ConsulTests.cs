@@ -50,6 +50,20 @@ public sealed class ConsulTests : IAsyncLifetime
         await _app.DisposeAsync();
     }
 
+    [Theory]
+    [InlineData("/v1/catalog/service/shop")]
+    [InlineData("/v1/health/service/shop")]
+    public async Task Password_hashes_of_a_service_are_left_out(string path)
+    {
+        var shop = Instance("shop", 4, ready: true);
+        _catalog.Set(8, shop with { Service = shop.Service with { Meta = EquatableMap.Of(("ingress", "http://shop.test"), ("ingress_auth", "ann:a-hash")) } });
+
+        var text = await _http.GetStringAsync(path);
+
+        Assert.Contains("http://shop.test", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("a-hash", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Prometheus_finds_services_and_waits_for_changes()
     {

@@ -112,7 +112,7 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_answers_only_who_has_the_right_and_records_refusals()
+    public async Task A_client_answers_only_who_has_the_right_and_records_refusals_and_changes()
     {
         using var folder = new TemporaryFolder();
         await using var server = await ApiHost.StartAsync(protocols: HttpProtocols.Http2, access: new AccessOptions { Enabled = true });
@@ -124,10 +124,16 @@ public sealed class ForwardingTests : IAsyncLifetime
             Assert.Equal(HttpStatusCode.Forbidden, (await client.GetRefusedAsync("/v1/metrics")).Status);
             using var request = new HttpRequestMessage(HttpMethod.Get, "/v1/metrics") { Headers = { { "X-Nomad-Token", management } } };
             Assert.Equal(HttpStatusCode.OK, (await client.Http.SendAsync(request)).StatusCode);
+
+            // This agent has no certificates to reload.
+            using var reload = new HttpRequestMessage(HttpMethod.Put, "/v1/agent/reload") { Headers = { { "X-Nomad-Token", management } } };
+            Assert.Equal(HttpStatusCode.NotImplemented, (await client.Http.SendAsync(reload)).StatusCode);
         }
 
-        var entry = JsonDocument.Parse(Assert.Single(await File.ReadAllLinesAsync(folder.At("audit.log")))).RootElement;
-        Assert.Equal(("GET", "/v1/metrics", 403), (entry.GetProperty("Method").GetString(), entry.GetProperty("Target").GetString(), entry.GetProperty("Status").GetInt32()));
+        Assert.Equal(
+            [("GET", "/v1/metrics", 403), ("PUT", "/v1/agent/reload", 501)],
+            (await File.ReadAllLinesAsync(folder.At("audit.log"))).Select(line => JsonDocument.Parse(line).RootElement)
+                .Select(entry => (entry.GetProperty("Method").GetString(), entry.GetProperty("Target").GetString(), entry.GetProperty("Status").GetInt32())));
     }
 
     private Task<ApiHost> ClientOfAsync(params string[] servers) => ApiHost.StartAsync(o => o with

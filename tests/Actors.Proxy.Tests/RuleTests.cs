@@ -100,6 +100,21 @@ public sealed class RuleTests
         Assert.Equal(["", "http://shop.test/a belongs to service a.", "Port 80 is used for http by service a."], table.Routes.Select(route => route.Conflict));
     }
 
+    [Theory]
+    [InlineData("http://shop.test/a", "http://shop.test/a", 0)]
+    [InlineData("http://shop.test", "https://shop.test:80", 0)]
+    [InlineData("https://shop.test", "tls://shop.test:443", 0)]
+    [InlineData("http://shop.test", "http://other.test", 5432)]
+    public void A_conflict_does_not_name_a_service_of_another_namespace(string first, string second, int stablePort)
+    {
+        var table = RouteTable.Build([(new ServiceId("a", "first"), Rule(first)), (new ServiceId("b", "second"), Rule(second))]);
+
+        var conflicts = table.Routes.Select(route => route.Conflict).Concat(table.StablePorts.Select(port => port.Conflict));
+        Assert.EndsWith(" a service in another namespace.", Assert.Single(conflicts, conflict => conflict.Length > 0), StringComparison.Ordinal);
+
+        IngressRule Rule(string address) => new() { Addresses = [PublicAddress.Parse(address)], StablePort = stablePort };
+    }
+
     private static RouteTable Table(params (string Service, string Address)[] claims) =>
         RouteTable.Build(claims.Select(claim => (new ServiceId("default", claim.Service), new IngressRule { Addresses = [PublicAddress.Parse(claim.Address)] })));
 

@@ -43,9 +43,9 @@ internal static class Regions
     public static long Submitted(TimeSpan ago) => (FixedTime.Now - ago).ToUnixTimeMilliseconds() * 1_000_000;
 
     /// <summary>A job whose allocations find no node.</summary>
-    public static void AddPending(InMemoryRegion region, string name, AllocationMetric why, int count)
+    public static void AddPending(InMemoryRegion region, string name, AllocationMetric why, int count, string home = JobId.DefaultNamespace)
     {
-        var (job, evaluation, blocked) = (Samples.Job(name, count) with { SubmitTime = Submitted(TimeSpan.FromMinutes(12)) }, new EvaluationId(region.NewId()), new EvaluationId(region.NewId()));
+        var (job, evaluation, blocked) = (Samples.Job(name, count) with { Namespace = home, SubmitTime = Submitted(TimeSpan.FromMinutes(12)) }, new EvaluationId(region.NewId()), new EvaluationId(region.NewId()));
         region.Append(Samples.Registered(job, evaluation));
         region.Append(new PlanCommitted
         {

@@ -49,4 +49,24 @@ public sealed class HiddenPagesTests
 
         Assert.Equal(HttpStatusCode.OK, (await hidden.SendAsync(caller, "GET", $"/ui/{page}")).Status);
     }
+
+    [Theory]
+    [InlineData("jobs", "class=\"badge\"", "reader of another namespace", "reader of all")]
+    [InlineData("settings", "Preemption", "reader of another namespace", "operator of the nodes")]
+    [InlineData("search?q=web", "jobs/web", "reader of nodes", "reader of another namespace")]
+    public async Task A_part_of_a_page_is_shown_only_to_those_who_may_read_it(string page, string part, string without, string with)
+    {
+        await using var host = await WebHost.StartAsync(access: new AccessOptions { Enabled = true });
+        var hidden = await HiddenNamespace.FillAsync(host.Http, host.Region);
+        hidden.Callers["reader of all"] = await hidden.TokenAsync("""namespace "*" { policy = "read" }""");
+        hidden.Callers["reader of nodes"] = await hidden.TokenAsync("""node { policy = "read" }""");
+
+        // The only problem of the region, which the menu counts.
+        Regions.AddPending(host.Region, "waiting", Regions.NoMemory(), 1, $"{HiddenNamespace.Mark}-ns");
+
+        Assert.Contains(part, (await hidden.SendAsync(with, "GET", $"/ui/{page}")).Text, StringComparison.Ordinal);
+        var answer = await hidden.SendAsync(without, "GET", $"/ui/{page}");
+        Assert.Equal(HttpStatusCode.OK, answer.Status);
+        Assert.DoesNotContain(part, answer.Text, StringComparison.Ordinal);
+    }
 }
