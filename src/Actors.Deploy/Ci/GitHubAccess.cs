@@ -50,7 +50,7 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     [GeneratedRegex(@"^(?:[a-z+]+://[^/]+/|[^/:]{2,}:)(?<repository>[\w.-]+/[\w.-]+?)(?:\.git)?/?$")]
     private static partial Regex Remote();
 
-    [GeneratedRegex("[^A-Za-z0-9*-]")]
+    [GeneratedRegex("[^A-Za-z0-9_.*-]")]
     private static partial Regex NoPolicyName();
 
     [GeneratedRegex(@"\A[A-Za-z0-9_-]+/[A-Za-z0-9_.-]+\z")]

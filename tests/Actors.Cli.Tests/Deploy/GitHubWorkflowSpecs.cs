@@ -5,6 +5,10 @@ namespace Actors.Cli.Tests.Deploy;
 
 public sealed class GitHubWorkflowSpecs
 {
+    [Fact]
+    public void The_policy_names_only_the_volumes_of_the_job() =>
+        Assert.Contains("host_volume \"db_data.v2\" {", new GitHubAccess("acme/shop", "main", "shop", "default") { Volumes = ["db_data.v2"] }.Rules, StringComparison.Ordinal);
+
     [Theory]
     [InlineData("https://github.com/acme/shop.git", "acme/shop")]
     [InlineData("https://user:token@github.com/acme/shop.js/", "acme/shop.js")]
