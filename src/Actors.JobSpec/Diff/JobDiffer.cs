@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization.Metadata;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec.Diff;
 
@@ -29,7 +30,7 @@ public static class JobDiffer
     {
         if (before is null && after is null) return new JobDiff { Type = DiffTypes.None, Id = "" };
         var comparison = new TreeComparison(contextual);
-        var (fields, objects) = Changed(comparison, Tree(before), Tree(after), ServerFields);
+        var (fields, objects) = Changed(comparison, WithoutGroups(before), WithoutGroups(after), JobJson.Default.Job, ServerFields);
         var groups = Matched(before?.TaskGroups ?? [], after?.TaskGroups ?? [], group => group.Name)
             .Select(pair => Group(pair.Before, pair.After, comparison))
             .Where(diff => diff.Type != DiffTypes.None || contextual)
@@ -67,7 +68,7 @@ public static class JobDiffer
 
     private static TaskGroupDiff Group(TaskGroup? before, TaskGroup? after, TreeComparison comparison)
     {
-        var (fields, objects) = Changed(comparison, Tree(before), Tree(after), GroupFields);
+        var (fields, objects) = Changed(comparison, WithoutTasks(before), WithoutTasks(after), JobJson.Default.TaskGroup, GroupFields);
         var tasks = Matched(before?.Tasks ?? [], after?.Tasks ?? [], task => task.Name)
             .Select(pair => Task(pair.Before, pair.After, comparison))
             .Where(diff => diff.Type != DiffTypes.None || comparison.Contextual)
@@ -84,7 +85,7 @@ public static class JobDiffer
 
     private static TaskDiff Task(JobTask? before, JobTask? after, TreeComparison comparison)
     {
-        var (fields, objects) = Changed(comparison, Tree(before), Tree(after), TaskFields);
+        var (fields, objects) = Changed(comparison, before, after, JobJson.Default.JobTask, TaskFields);
         return new TaskDiff
         {
             Type = TypeOf(before, after, fields.Count > 0 || objects.Count > 0),
@@ -95,9 +96,12 @@ public static class JobDiffer
     }
 
     // Context belongs to changed blocks within a job, group or task, not to the job, group or task itself.
-    private static (List<FieldDiff> Fields, List<ObjectDiff> Objects) Changed(TreeComparison comparison, JsonObject? before, JsonObject? after, HashSet<string> except)
+    private static (List<FieldDiff> Fields, List<ObjectDiff> Objects) Changed<T>(TreeComparison comparison, T? before, T? after, JsonTypeInfo<T> type, HashSet<string> except)
+        where T : class
     {
-        var (fields, objects) = comparison.Members(before, after, except);
+        // Most groups and tasks stay the same, and comparing records takes far less than comparing their JSON.
+        if (Equals(before, after)) return ([], []);
+        var (fields, objects) = comparison.Members(Tree(before, type), Tree(after, type), except);
         fields.RemoveAll(field => !TreeComparison.IsChange(field));
         return (fields, objects);
     }
@@ -120,11 +124,12 @@ public static class JobDiffer
         return pairs.Values;
     }
 
-    private static JsonObject? Tree(Job? job) => job is null ? null : JsonSerializer.SerializeToNode(job with { TaskGroups = [] }, JobJson.Default.Job)!.AsObject();
+    private static Job? WithoutGroups(Job? job) => job is null ? null : job with { TaskGroups = [] };
 
-    private static JsonObject? Tree(TaskGroup? group) => group is null ? null : JsonSerializer.SerializeToNode(group with { Tasks = [] }, JobJson.Default.TaskGroup)!.AsObject();
+    private static TaskGroup? WithoutTasks(TaskGroup? group) => group is null ? null : group with { Tasks = [] };
 
-    private static JsonObject? Tree(JobTask? task) => task is null ? null : JsonSerializer.SerializeToNode(task, JobJson.Default.JobTask)!.AsObject();
+    private static JsonObject? Tree<T>(T? block, JsonTypeInfo<T> type)
+        where T : class => block is null ? null : JsonSerializer.SerializeToNode(block, type)!.AsObject();
 
     private static FieldDiff Count(TaskGroupDiff group, FieldDiff field)
     {

@@ -188,6 +188,7 @@ internal sealed class TreeComparison(bool contextual)
     {
         null => "",
         JsonValue value when value.GetValueKind() == JsonValueKind.String => value.GetValue<string>(),
+        JsonValue value when value.TryGetValue(out JsonElement element) => element.GetRawText(),
         _ => node.ToJsonString(),
     };
 

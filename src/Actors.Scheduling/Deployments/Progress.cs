@@ -3,6 +3,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Scheduling.Reconciliation;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Deployments;
 
@@ -26,7 +27,7 @@ internal sealed class Progress
         var job = state.FindJobVersion(deployment.JobId, deployment.JobVersion);
         foreach (var name in deployment.TaskGroups.Keys)
         {
-            var group = job?.TaskGroups.FirstOrDefault(g => g.Name == name);
+            var group = job?.GroupNamed(name);
             progress._groups[name] = new GroupProgress
             {
                 Policy = group is null ? null : RescheduleRules.PolicyOf(job!, group),

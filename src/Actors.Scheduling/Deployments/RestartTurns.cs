@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Deployments;
 
@@ -15,7 +16,7 @@ public static class RestartTurns
     /// <param name="turns">When allocations got their last turn.</param>
     public static string? Blocker(RegionState state, Allocation allocation, IReadOnlyDictionary<AllocationId, DateTimeOffset> turns, DateTimeOffset now)
     {
-        if (state.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job || (job.TaskGroups.FirstOrDefault(g => g.Name == allocation.TaskGroup)?.Update ?? job.Update) is not { MaxParallel: > 0 and var parallel } update) return null;
+        if (state.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job || (job.GroupNamed(allocation.TaskGroup)?.Update ?? job.Update) is not { MaxParallel: > 0 and var parallel } update) return null;
         var healthyAfter = update.MinHealthyTime ?? DefaultMinHealthyTime;
         var busy = state.AllocationsOfJob(allocation.JobId)
             .Where(other => other.TaskGroup == allocation.TaskGroup && other.Id != allocation.Id && !other.ClientTerminal && other.DesiredStatus == AllocationDesiredStatus.Run && !IsHealthy(other, turns, healthyAfter, now))

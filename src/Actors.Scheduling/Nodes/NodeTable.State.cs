@@ -3,6 +3,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Scheduling;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Nodes;
 
@@ -86,7 +87,7 @@ public sealed partial class NodeTable
         }
 
         // Hardly any job has volumes that allow only one writer.
-        var group = entry.HasSoleVolumes ? state.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(g => g.Name == allocation.TaskGroup) : null;
+        var group = entry.HasSoleVolumes ? state.FindJobVersion(allocation.JobId, allocation.JobVersion)?.GroupNamed(allocation.TaskGroup) : null;
         Upsert(allocation, group, allocation.ServerTerminal ? Covered(allocation, state) : default);
     }
 

@@ -18,22 +18,21 @@ internal sealed class GroupPlacer
     private readonly Preemption? _preemption;
 
     /// <param name="evaluation">Breaks ties.</param>
-    /// <param name="job">The job's number in the table.</param>
     /// <param name="group">The group's number in the table.</param>
     /// <param name="isNamed">Every allocation names its node, so that none has to be found.</param>
     /// <param name="canPreempt">Allocations with a lower priority may be stopped to make room.</param>
-    public GroupPlacer(NodeTable table, PlacementScratch scratch, GroupRequirements wanted, EvaluationId evaluation, int job, int group, bool isNamed, bool canPreempt)
+    public GroupPlacer(NodeTable table, PlacementScratch scratch, GroupRequirements wanted, EvaluationId evaluation, JobSlots slots, int group, bool isNamed, bool canPreempt)
     {
         var (nodes, seed) = (table.Columns, Hash.Of(evaluation.Value));
         scratch.Reset(nodes.Count);
         (_table, _wanted) = (table, wanted);
         _filter = new NodeFilter(nodes, wanted);
         _room = new NodeRoom(nodes, wanted, scratch);
-        var distribution = new JobDistribution(table, wanted, job, group, scratch);
+        var distribution = new JobDistribution(table, wanted, slots, group, scratch);
         _scores = new NodeScores(nodes, wanted, table.Configuration.Algorithm, _room, distribution, scratch);
         _candidates = new CandidateNodes(table, wanted, _filter, _room, distribution, _scores, scratch, seed, isNamed);
         _assigner = new ResourceAssigner(table, wanted, _candidates, _room, group, seed);
-        _preemption = canPreempt ? new Preemption(table, _candidates, _assigner, new VictimSearch(table, wanted, _room, job)) : null;
+        _preemption = canPreempt ? new Preemption(table, _candidates, _assigner, new VictimSearch(table, wanted, _room, slots.Job)) : null;
         Explanation = new PlacementExplanation(table, wanted, _candidates, _scores, new NodeVerdicts(table, wanted, _filter, _candidates, _room, distribution));
     }
 

@@ -14,9 +14,8 @@ internal sealed class JobDistribution
     private readonly SpreadTracker? _spreads;
     private readonly PropertyColumn[] _distinct;
 
-    /// <param name="job">The job's number in the table.</param>
     /// <param name="group">The group's number in the table.</param>
-    public JobDistribution(NodeTable table, GroupRequirements wanted, int job, int group, PlacementScratch scratch)
+    public JobDistribution(NodeTable table, GroupRequirements wanted, JobSlots slots, int group, PlacementScratch scratch)
     {
         var nodes = table.Columns;
         _wanted = wanted;
@@ -26,7 +25,16 @@ internal sealed class JobDistribution
         _spreadScores = _spreads?.Scores ?? [0.0];
         IsLimited = wanted.DistinctHosts != DistinctHostsScope.None || _distinct.Length > 0;
 
-        for (var slot = table.JobAt(job).Head; slot >= 0; slot = table.AllocationAt(slot).NextOfJob)
+        if (wanted.DistinctHosts == DistinctHostsScope.Job || wanted.DistinctProperties.Any(d => d.WholeJob))
+        {
+            for (var slot = table.JobAt(slots.Job).Head; slot >= 0; slot = table.AllocationAt(slot).NextOfJob) Count(slot);
+        }
+        else
+        {
+            foreach (var slot in slots.Of(group)) Count(slot);
+        }
+
+        void Count(int slot)
         {
             ref readonly var allocation = ref table.AllocationAt(slot);
             if (allocation is { Row: >= 0, Suspended: false, Stopping: false }) Add(allocation.Row, allocation.Group == group, 1);
@@ -50,7 +58,7 @@ internal sealed class JobDistribution
     /// <summary>Returns how many allocations of the group are on a node.</summary>
     public int CountOfGroup(int row) => _ofGroup[row];
 
-    /// <summary>Returns how many allocations of the job are on a node.</summary>
+    /// <summary>Returns how many allocations of the job are on a node. Only known where <c>distinct_hosts</c> applies to the whole job.</summary>
     public int CountOfJob(int row) => _ofJob[row];
 
     /// <summary>Counts allocations that came to a node, or left it if <paramref name="change"/> is negative.</summary>

@@ -7,6 +7,7 @@ using Actors.Scheduling.Feasibility;
 using Actors.Scheduling.Nodes;
 using Actors.Scheduling.Quotas;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Placement;
 
@@ -22,7 +23,7 @@ internal sealed class RequestPlacer
     private readonly Job _job;
     private readonly RegionState _state;
     private readonly AllocationIds _ids;
-    private readonly int _jobNumber;
+    private readonly JobSlots _slots;
     private readonly HashSet<AllocationId> _replaced;
     private readonly QuotaRoom? _quota;
 
@@ -40,7 +41,7 @@ internal sealed class RequestPlacer
     {
         (_table, _scratch, _request, _job, _state) = (table, scratch, request, job, state);
         _ids = new AllocationIds(request.Groups.Sum(group => group.Slots.Count), newId);
-        _jobNumber = table.NumberOf(request.JobId, job);
+        _slots = new JobSlots(table, table.NumberOf(request.JobId, job));
         _replaced = FindReplaced();
         _quota = QuotaRoom.Of(state, table, request);
     }
@@ -91,7 +92,7 @@ internal sealed class RequestPlacer
         foreach (var group in _request.Groups)
         {
             var version = group.JobVersion is { } earlier ? _state.FindJobVersion(_request.JobId, earlier) : _job;
-            var definition = version?.TaskGroups.FirstOrDefault(g => g.Name == group.TaskGroup)
+            var definition = version?.GroupNamed(group.TaskGroup)
                 ?? throw new ArgumentException($"job {_request.JobId} version {group.JobVersion ?? _request.JobVersion} has no group \"{group.TaskGroup}\"");
             groups.Add((group, new GroupRequirements(version!, definition)));
         }
@@ -108,7 +109,7 @@ internal sealed class RequestPlacer
         _reserved.EnsureCapacity(_reserved.Count + group.Slots.Count);
         var groupNumber = _table.NumberOfGroup(group.TaskGroup);
         var isNamed = group.Slots.All(slot => slot.RequiredNode is not null);
-        var placer = new GroupPlacer(_table, _scratch, wanted, _request.EvaluationId, _jobNumber, groupNumber, isNamed, _table.Configuration.Preempts(_job.Type));
+        var placer = new GroupPlacer(_table, _scratch, wanted, _request.EvaluationId, _slots, groupNumber, isNamed, _table.Configuration.Preempts(_job.Type));
         var placedBefore = _placed.Count;
         var failures = 0;
         var unplaced = new List<PlacementSlot>();
@@ -167,7 +168,7 @@ internal sealed class RequestPlacer
         var node = _table.Columns.Node[choice.Row]!;
         var id = _ids.Next();
         var assigned = choice.Assigned;
-        _table.Reserve(id, choice.Row, _jobNumber, groupNumber, assigned.Size, assigned.Ports, assigned.Extras);
+        _table.Reserve(id, choice.Row, _slots.Job, groupNumber, assigned.Size, assigned.Ports, assigned.Extras);
         _reserved.Add(id);
         foreach (var victim in choice.Preempted)
         {

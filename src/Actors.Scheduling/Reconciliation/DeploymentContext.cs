@@ -264,7 +264,7 @@ internal sealed class DeploymentContext
         JobVersion = job.Version,
         JobModifyIndex = job.JobModifyIndex,
         TaskGroups = new SortedDictionary<string, DeploymentGroup>(
-            deployment.TaskGroups.ToDictionary(g => g.Key, g => WithCount(g.Value, job, job.TaskGroups.First(wanted => wanted.Name == g.Key))),
+            deployment.TaskGroups.ToDictionary(g => g.Key, g => WithCount(g.Value, job, job.GroupNamed(g.Key)!)),
             StringComparer.Ordinal),
     };
 

@@ -9,6 +9,8 @@ namespace Actors.Scheduling.Reconciliation;
 /// <summary>A reconciliation's outcome as it grows.</summary>
 internal sealed class Draft(ReconcileInput input)
 {
+    private ILookup<string, Allocation>? _ending;
+
     public List<GroupPlacement> Groups { get; } = [];
 
     public List<AllocationStop> Stops { get; } = [];
@@ -24,6 +26,9 @@ internal sealed class Draft(ReconcileInput input)
     public SortedDictionary<string, DesiredUpdates> Desired { get; } = new(StringComparer.Ordinal);
 
     public Dictionary<AllocationId, string> DestructiveReasons { get; } = [];
+
+    /// <summary>The part of <see cref="ReconcileInput.Ending"/> that belongs to a group.</summary>
+    public IEnumerable<Allocation> EndingOf(string group) => (_ending ??= input.Ending.ToLookup(a => a.TaskGroup, StringComparer.Ordinal))[group];
 
     /// <summary>Stops an allocation as soon as its replacement has a node.</summary>
     public void StopIfReplaced(Allocation allocation, string reason)

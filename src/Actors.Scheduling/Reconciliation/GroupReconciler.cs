@@ -4,6 +4,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -42,7 +43,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             return;
         }
 
-        foreach (var ending in input.Ending.Where(a => a.TaskGroup == group.Name)) _ending[ending.NameIndex] = ending.Id;
+        foreach (var ending in draft.EndingOf(group.Name)) _ending[ending.NameIndex] = ending.Id;
         var sets = AllocationSets.Of(input, job, group, allocations);
         MarkDisconnected(sets);
         if (sets.HasCanaries) StopStaleCanaries(sets);
@@ -87,7 +88,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         _kept = Math.Max(_count, CountOf(working));
     }
 
-    private int CountOf(Job version) => version.TaskGroups.First(g => g.Name == group.Name).Count ?? 1;
+    private int CountOf(Job version) => version.GroupNamed(group.Name)!.Count ?? 1;
 
     // Returns how many canaries there are, with those that are placed again.
     private int KeepCanaries(AllocationSets canaries)

@@ -40,7 +40,7 @@ internal sealed class SystemReconciler(ReconcileInput input, Job job, TaskGroup 
     public void Run(IReadOnlyList<Allocation> allocations)
     {
         _byNode.AddRange(_wanted.Checks.Where(c => !c.ByClass));
-        foreach (var ending in input.Ending.Where(a => a.TaskGroup == group.Name)) _ending[ending.NodeId] = ending.Id;
+        foreach (var ending in draft.EndingOf(group.Name)) _ending[ending.NodeId] = ending.Id;
         var live = new Dictionary<NodeId, Allocation>();
         var done = new HashSet<NodeId>();
         var ended = new Dictionary<NodeId, Allocation>();

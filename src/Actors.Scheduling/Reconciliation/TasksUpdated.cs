@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -12,8 +13,8 @@ public static class TasksUpdated
     public static string? Reason(Job? before, Job after, string groupName)
     {
         if (before is null) return "the version it runs is no longer known";
-        if (before.TaskGroups.FirstOrDefault(g => g.Name == groupName) is not { } old) return "the group is new in this version";
-        var @new = after.TaskGroups.First(g => g.Name == groupName);
+        if (before.GroupNamed(groupName) is not { } old) return "the group is new in this version";
+        var @new = after.GroupNamed(groupName)!;
         if (ReferenceEquals(old, @new)) return MetaChanged(before, after);
 
         if (old.Tasks.Count != @new.Tasks.Count) return $"the number of tasks changed from {old.Tasks.Count} to {@new.Tasks.Count}";

@@ -4,6 +4,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
+using Actors.State.Jobs;
 
 namespace Actors.State.Drafts;
 
@@ -142,15 +143,8 @@ internal sealed partial class RegionDraft
     private VersionDraft Version(PlanCommitted plan, JobDraft job, ulong version) => job.UseVersion(version)
         ?? throw new InvalidOperationException($"index {index}: the plan of evaluation {plan.EvaluationId} is about version {version} of job {plan.JobId}, which does not exist");
 
-    private TaskGroup Group(VersionDraft version, string name, PlanCommitted plan)
-    {
-        foreach (var group in version.Job.TaskGroups)
-        {
-            if (group.Name == name) return group;
-        }
-
-        throw new InvalidOperationException($"index {index}: the plan of evaluation {plan.EvaluationId} is about group \"{name}\", which version {version.Job.Version} of job {plan.JobId} has not");
-    }
+    private TaskGroup Group(VersionDraft version, string name, PlanCommitted plan) => version.Job.GroupNamed(name)
+        ?? throw new InvalidOperationException($"index {index}: the plan of evaluation {plan.EvaluationId} is about group \"{name}\", which version {version.Job.Version} of job {plan.JobId} has not");
 
     /// <summary>What is remembered of earlier attempts: as many as the policy looks at, five where it counts none (Nomad's bound).</summary>
     private EquatableList<RescheduleEvent> Chain(Allocation previous, RescheduleEvent reschedule, TaskGroup group)

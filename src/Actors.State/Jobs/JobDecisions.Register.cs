@@ -66,7 +66,7 @@ public static partial class JobDecisions
 
     private static ScalingPolicy Owned(ScalingPolicy policy, string group, Job? existing, DecisionContext context)
     {
-        var known = existing?.TaskGroups.FirstOrDefault(g => g.Name == group)?.Scaling;
+        var known = existing?.GroupNamed(group)?.Scaling;
         return policy with
         {
             Id = known?.Id ?? context.NewId().ToString("D"),
@@ -120,7 +120,7 @@ public static partial class JobDecisions
 
     /// <summary>A job whose groups have as many allocations as in another version of it.</summary>
     internal static Job WithCountsOf(Job counted, Job job) =>
-        job with { TaskGroups = job.TaskGroups.Map(g => g with { Count = counted.TaskGroups.FirstOrDefault(c => c.Name == g.Name)?.Count ?? g.Count }) };
+        job with { TaskGroups = job.TaskGroups.Map(g => g with { Count = counted.GroupNamed(g.Name)?.Count ?? g.Count }) };
 
     /// <summary>Whether two versions of a job say the same, apart from what the servers keep about them.</summary>
     public static bool SameSpecification(Job one, Job other) => one == other with

@@ -186,7 +186,7 @@ internal sealed class SnapshotReader
     {
         if (!job.Versions.TryGetValue(row.Version, out var version)) throw new InvalidDataException($"the snapshot is not whole: version {row.Version} of job {job.Id} is missing");
         if (!nodes.TryGetValue(row.Node, out var node)) throw new InvalidDataException($"the snapshot is not whole: node {row.Node} is missing");
-        if (version.Job.TaskGroups.FirstOrDefault(g => g.Name == row.Group) is not { } group) throw new InvalidDataException($"allocation {row.Id} is of group \"{row.Group}\", which version {row.Version} of job {job.Id} has not");
+        if (version.Job.GroupNamed(row.Group) is not { } group) throw new InvalidDataException($"allocation {row.Id} is of group \"{row.Group}\", which version {row.Version} of job {job.Id} has not");
         if (row.Metric is { } told) metrics.Add(told);
         var share = version.Groups[group.Name];
 

@@ -144,4 +144,18 @@ public sealed class JobDifferSpecs
 
         Assert.Equal(DiffTypes.Edited, JobDiffer.Diff(Read(Before), swapped).Type);
     }
+
+    [Fact]
+    public void Groups_that_stay_the_same_are_not_converted_to_JSON()
+    {
+        var (before, after) = (WithGroups(Read(Before)), WithGroups(Read(Before)));
+        var allocated = GC.GetAllocatedBytesForCurrentThread();
+
+        var diff = JobDiffer.Diff(before, after, contextual: true);
+
+        Assert.InRange((GC.GetAllocatedBytesForCurrentThread() - allocated) / diff.TaskGroups.Count, 0, 4_000);
+        Assert.All(diff.TaskGroups, group => Assert.Equal((DiffTypes.None, DiffTypes.None), (group.Type, group.Tasks[0].Type)));
+
+        static Job WithGroups(Job job) => job with { TaskGroups = [.. Enumerable.Range(0, 500).Select(i => job.TaskGroups[0] with { Name = $"group-{i}" })] };
+    }
 }
