@@ -253,11 +253,24 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     /// <summary>Answers with JSON, and with Nomad's headers when the answer has an index.</summary>
     public async Task WriteJsonAsync<T>(T value, ulong? index = null, int status = 200)
     {
-        var type = (JsonTypeInfo<T>)(Query.Pretty ? ApiJson.Indented : ApiJson.Compact).GetTypeInfo(typeof(T))!;
         if (index is { } known)
             SetIndex(known);
-        using var json = JsonPieces.Of(value, type);
+        using var json = JsonPieces.Of(value, JsonTypeOf<T>());
         await WriteBytesAsync(json.Text, "application/json", status);
+    }
+
+    /// <summary>Answers with an array whose items are made while it is sent. An error after the first items ends the connection.</summary>
+    public async Task WriteLongJsonArrayAsync<T>(IEnumerable<T> items, ulong index)
+    {
+        using var parts = JsonArrayParts.Of(items, JsonTypeOf<T>()).GetEnumerator();
+        parts.MoveNext();
+        SetIndex(index);
+        await using var gzip = BeginBody("application/json", 200, isLong: true) ? Gzip() : null;
+        do
+        {
+            await (gzip ?? http.Response.Body).WriteAsync(parts.Current, Aborted);
+        }
+        while (parts.MoveNext());
     }
 
     /// <summary>Answers with text.</summary>
@@ -272,12 +285,8 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
     private async Task WriteBytesAsync(ReadOnlySequence<byte> body, string contentType, int status, Func<ReadOnlyMemory<byte>>? compressed = null)
     {
         var response = http.Response;
-        response.StatusCode = status;
-        response.ContentType = contentType;
-        response.Headers.Vary = "Accept-Encoding";
-        if (body.Length >= CompressFrom && AcceptsGzip(http.Request))
+        if (BeginBody(contentType, status, isLong: body.Length >= CompressFrom))
         {
-            response.Headers.ContentEncoding = "gzip";
             if (compressed is not null)
             {
                 var bytes = compressed();
@@ -286,7 +295,7 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
                 return;
             }
 
-            await using var gzip = new GZipStream(response.Body, CompressionLevel.Fastest, leaveOpen: true);
+            await using var gzip = Gzip();
             foreach (var piece in body)
                 await gzip.WriteAsync(piece, Aborted);
             return;
@@ -296,6 +305,22 @@ internal sealed class ApiRequest(HttpContext http, IRegion region, ApiOptions op
         foreach (var piece in body)
             await response.Body.WriteAsync(piece, Aborted);
     }
+
+    /// <returns>Whether the body is to be compressed.</returns>
+    private bool BeginBody(string contentType, int status, bool isLong)
+    {
+        var response = http.Response;
+        (response.StatusCode, response.ContentType, response.Headers.Vary) = (status, contentType, "Accept-Encoding");
+        if (!isLong || !AcceptsGzip(http.Request))
+            return false;
+
+        response.Headers.ContentEncoding = "gzip";
+        return true;
+    }
+
+    private GZipStream Gzip() => new(http.Response.Body, CompressionLevel.Fastest, leaveOpen: true);
+
+    private JsonTypeInfo<T> JsonTypeOf<T>() => (JsonTypeInfo<T>)(Query.Pretty ? ApiJson.Indented : ApiJson.Compact).GetTypeInfo(typeof(T))!;
 
     /// <summary>Sets Nomad's headers: the answer's index, whether there is a leader, and how old the answer may be.</summary>
     public void SetIndex(ulong index)

@@ -29,8 +29,7 @@ internal sealed class JsonPieces : IDisposable
         var json = new JsonPieces();
         try
         {
-            var options = type.Options;
-            using (var writer = new Utf8JsonWriter(json._pipe.Writer, new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented, IndentSize = options.IndentSize, MaxDepth = options.MaxDepth, SkipValidation = true }))
+            using (var writer = WriterFor(json._pipe.Writer, type.Options))
                 JsonSerializer.Serialize(writer, value, type);
             json._pipe.Writer.Complete();
             json.Text = json._pipe.Reader.TryRead(out var written) ? written.Buffer : default;
@@ -42,6 +41,9 @@ internal sealed class JsonPieces : IDisposable
             throw;
         }
     }
+
+    public static Utf8JsonWriter WriterFor(IBufferWriter<byte> output, JsonSerializerOptions options) =>
+        new(output, new JsonWriterOptions { Encoder = options.Encoder, Indented = options.WriteIndented, IndentSize = options.IndentSize, MaxDepth = options.MaxDepth, SkipValidation = true });
 
     public void Dispose()
     {

@@ -6,6 +6,9 @@ namespace Actors.Api.Http;
 /// <summary>Answers with a list: one page of it, in its order.</summary>
 internal static class ListReply
 {
+    /// <summary>A list with more items is sent while it is made, and so without <c>Content-Length</c>.</summary>
+    private const int MostAtOnce = 1000;
+
     /// <summary>Writes a page of items.</summary>
     /// <param name="request">Says which page, and in which direction.</param>
     /// <param name="index">The list's index.</param>
@@ -14,8 +17,11 @@ internal static class ListReply
     /// <param name="stub">An item's answer.</param>
     /// <exception cref="ApiException">The token is none of this list: 400.</exception>
     public static Task WriteListAsync<T, TKey, TStub>(this ApiRequest request, ulong index, IEnumerable<T> items, ListOrder<T, TKey> order, Func<T, TStub> stub)
-        where TKey : IComparable<TKey> =>
-        request.WriteJsonAsync(request.TakePage(items, order).Select(stub).ToList(), index);
+        where TKey : IComparable<TKey>
+    {
+        var page = request.TakePage(items, order);
+        return page.Count > MostAtOnce ? request.WriteLongJsonArrayAsync(page.Select(stub), index) : request.WriteJsonAsync(page.Select(stub).ToList(), index);
+    }
 
     /// <summary>Takes the page that a request asks for, and tells the caller where the next one begins.</summary>
     /// <exception cref="ApiException">The token is none of this list: 400.</exception>

@@ -176,6 +176,7 @@ internal sealed record AllocDeploymentStatusModel
 {
     public required bool? Healthy { get; init; }
 
+    [JsonConverter(typeof(GoTimeConverter))]
     public required DateTimeOffset? Timestamp { get; init; }
 
     public required bool Canary { get; init; }
@@ -209,10 +210,13 @@ internal sealed record TaskStateModel
 
     public required int Restarts { get; init; }
 
+    [JsonConverter(typeof(GoTimeConverter))]
     public required DateTimeOffset? LastRestart { get; init; }
 
+    [JsonConverter(typeof(GoTimeConverter))]
     public required DateTimeOffset? StartedAt { get; init; }
 
+    [JsonConverter(typeof(GoTimeConverter))]
     public required DateTimeOffset? FinishedAt { get; init; }
 
     public required IReadOnlyList<TaskEventModel> Events { get; init; }
