@@ -17,12 +17,16 @@ internal sealed class QuietScheduler : SchedulerBase, IDateTimeOffsetNowTimeProv
 
     // Timers of 100 ms and longer fire up to 10 ms late, so that several share a wake-up.
     private static readonly long Step = TimeSpan.FromMilliseconds(10).Ticks;
+
+    // A repeated timer fires at multiples of the longest of these that divides its interval.
+    private static readonly long[] Grids = [20 * Step, 10 * Step, 5 * Step];
     private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(5);
 
     private readonly PriorityQueue<Entry, long> _waiting = new();
     private readonly ConcurrentQueue<Entry> _added = new();
     private readonly object _sleep = new();
     private readonly Thread _thread;
+    private readonly long _began = Stopwatch.GetElapsedTime(0).Ticks;
 
     // The time until which the thread sleeps.
     private long _wakeAt = Awake;
@@ -41,6 +45,22 @@ internal sealed class QuietScheduler : SchedulerBase, IDateTimeOffsetNowTimeProv
     public override TimeSpan HighResMonotonicClock => Stopwatch.GetElapsedTime(0);
 
     protected override DateTimeOffset TimeNow => DateTimeOffset.Now;
+
+    /// <summary>
+    /// When a repeated timer fires next. Timers share their wake-ups, which cost more than their work. For that, one interval may be up to 200 ms shorter,
+    /// but none is longer: heartbeats must not be late.
+    /// </summary>
+    /// <param name="now">The time since the scheduler began.</param>
+    internal static TimeSpan NextRepetition(TimeSpan now, TimeSpan interval)
+    {
+        var at = (now + interval).Ticks;
+        foreach (var grid in Grids)
+        {
+            if (interval.Ticks % grid == 0) return new TimeSpan(at / grid * grid);
+        }
+
+        return new TimeSpan(at);
+    }
 
     /// <summary>What still waits is carried out at once, as Akka's own scheduler does it: somebody may wait for it.</summary>
     public void Dispose()
@@ -93,12 +113,14 @@ internal sealed class QuietScheduler : SchedulerBase, IDateTimeOffsetNowTimeProv
         while (!_isStopped)
         {
             while (_added.TryDequeue(out var added)) _waiting.Enqueue(added, added.At);
-            while (!_isStopped && _waiting.TryPeek(out var entry, out var at) && at <= HighResMonotonicClock.Ticks)
+
+            // A cancelled timer is not worth a wake-up.
+            while (!_isStopped && _waiting.TryPeek(out var entry, out var at) && (at <= HighResMonotonicClock.Ticks || entry.IsCancelled))
             {
                 _waiting.Dequeue();
                 Do(entry);
                 if (entry.Interval <= TimeSpan.Zero || entry.IsCancelled) continue;
-                entry.At = DueAfter(entry.Interval);
+                entry.At = _began + NextRepetition(new TimeSpan(HighResMonotonicClock.Ticks - _began), entry.Interval).Ticks;
                 _waiting.Enqueue(entry, entry.At);
             }
 

@@ -162,7 +162,8 @@ internal static class ServerConfig
             distributed-data {
               role = "{{Role}}"
               gossip-interval = 2s
-              notify-subscribers-interval = 100ms
+              # Nothing subscribes: the coordinators of shards read and write their state themselves.
+              notify-subscribers-interval = 10s
               durable.keys = []
             }
             # Services that send messages without being members. Each request has an actor for its answer, until nothing came for so long: more than a query takes.

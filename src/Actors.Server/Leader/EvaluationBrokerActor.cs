@@ -23,9 +23,10 @@ internal sealed class EvaluationBrokerActor(LeaderTerm term) : LeaderWorker(term
     /// <summary>An evaluation's actor that has not answered after this time is probably out of reach: see <see cref="StandIn"/>.</summary>
     private static readonly TimeSpan TurnWithin = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
 
-    private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(100);
+    /// <summary>How often the broker looks at the clock while a delay or a turn is about to end.</summary>
+    private static readonly TimeSpan DeadlineInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>A command that got lost (its server died, say) leaves an evaluation out of the queues: so often they are compared with the state.</summary>
     private static readonly TimeSpan CompareInterval = TimeSpan.FromSeconds(30);
@@ -40,7 +41,6 @@ internal sealed class EvaluationBrokerActor(LeaderTerm term) : LeaderWorker(term
     {
         base.PreStart();
         Timers.StartPeriodicTimer("tick", Tick.Instance, TickInterval);
-        Timers.StartPeriodicTimer("count", Count.Instance, CountInterval);
     }
 
     protected override void PostStop()
@@ -74,9 +74,9 @@ internal sealed class EvaluationBrokerActor(LeaderTerm term) : LeaderWorker(term
                 Compare(now);
                 break;
             case Tick:
-                break;
-            case Count:
                 Traced.Evaluations.Set(_broker.ReadyCount, _broker.WaitingCount, _broker.DelayedCount, _broker.InFlightCount, _blocked.Count);
+                break;
+            case DeadlineNear:
                 break;
             default:
                 Unhandled(message);
@@ -157,6 +157,9 @@ internal sealed class EvaluationBrokerActor(LeaderTerm term) : LeaderWorker(term
 
         foreach (var superseded in _broker.TakeSuperseded().Concat(_blocked.TakeSuperseded()))
             Cancel(superseded, IsJobStopped(superseded) ? "the job was stopped" : "a later evaluation of the job replaced it");
+
+        if (_broker.NextDeadline - now < 2 * TickInterval && !Timers.IsTimerActive("deadline"))
+            Timers.StartSingleTimer("deadline", DeadlineNear.Instance, DeadlineInterval);
     }
 
     private bool IsJobStopped(EvaluationId id) => State.FindEvaluation(id) is { } evaluation && State.FindJob(evaluation.JobId) is not { Job.Stop: not true };
@@ -242,9 +245,9 @@ internal sealed class EvaluationBrokerActor(LeaderTerm term) : LeaderWorker(term
         public static Tick Instance { get; } = new();
     }
 
-    private sealed record Count : INoSerializationVerificationNeeded
+    private sealed record DeadlineNear : INoSerializationVerificationNeeded
     {
-        public static Count Instance { get; } = new();
+        public static DeadlineNear Instance { get; } = new();
     }
 
     private sealed record TurnOver(EvaluationId Id, ICommandReply Reply) : INoSerializationVerificationNeeded

@@ -22,7 +22,7 @@ internal sealed class LeaderProxy(string role) : UntypedActor, IWithTimers
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer("ask", Ask.Instance, AskInterval);
+    protected override void PreStart() => StartAsking();
 
     protected override void OnReceive(object message)
     {
@@ -41,6 +41,7 @@ internal sealed class LeaderProxy(string role) : UntypedActor, IWithTimers
                 break;
             case Terminated terminated when terminated.ActorRef.Equals(_leader):
                 _leader = null;
+                StartAsking();
                 Context.System.EventStream.Publish(new LeaderChanged(null));
                 break;
             case Terminated:
@@ -61,8 +62,11 @@ internal sealed class LeaderProxy(string role) : UntypedActor, IWithTimers
         }
     }
 
+    private void StartAsking() => Timers.StartPeriodicTimer("ask", Ask.Instance, TimeSpan.Zero, AskInterval);
+
     private void Found(long term)
     {
+        Timers.Cancel("ask");
         if (_leader is not null)
             Context.Unwatch(_leader);
         (_leader, _term) = (Context.Watch(Sender), term);

@@ -46,6 +46,17 @@ public sealed class QuietSchedulerSpecs : IDisposable
         Assert.Equal(count, _done.Count);
     }
 
+    [Theory]
+    [InlineData(1001, 1000, 2000)]
+    [InlineData(1199, 1000, 2000)]
+    [InlineData(1030, 400, 1400)]
+    [InlineData(1130, 500, 1600)]
+    [InlineData(1060, 250, 1300)]
+    [InlineData(1099, 100, 1100)]
+    [InlineData(1033, 5, 1038)]
+    public void Repeated_timers_share_their_wake_ups_and_are_never_late_for_it(int now, int interval, int next) =>
+        Assert.Equal(TimeSpan.FromMilliseconds(next), QuietScheduler.NextRepetition(TimeSpan.FromMilliseconds(now), TimeSpan.FromMilliseconds(interval)));
+
     [Fact]
     public async Task None_is_lost_when_many_threads_add_them()
     {
