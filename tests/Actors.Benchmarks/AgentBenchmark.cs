@@ -91,10 +91,10 @@ internal sealed class AgentBenchmark : IBenchmark
     /// <param name="jobOf">The job file for a name.</param>
     /// <param name="warmUp">How many jobs run before the measured ones.</param>
     /// <returns>How long it took until the region had placed and the node had started each job, in ms.</returns>
-    public static async Task<(Samples Placed, Samples Running)> MeasureAsync(AgentApi api, string driver, Func<string, string> jobOf, int warmUp, CancellationToken cancellationToken)
+    public static async Task<(Samples Placed, Samples Running)> MeasureAsync(AgentApi api, string driver, Func<string, string> jobOf, int warmUp, CancellationToken cancellationToken, int measured = Measured)
     {
         var (placed, running) = (new Samples(), new Samples());
-        for (var i = 0; i < warmUp + Measured; i++)
+        for (var i = 0; i < warmUp + measured; i++)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var name = $"bench-{driver.Replace('_', '-')}-{i}";

@@ -1,26 +1,30 @@
+using System.Diagnostics;
 using Actors.Testing;
 
 namespace Actors.Benchmarks;
 
-/// <summary>Processor time of agents that have nothing to do, measured in the same minute as Nomad's.</summary>
+/// <summary>What agents that have nothing to do cost, measured in the same minute as Nomad's.</summary>
 internal sealed class IdleBenchmark : IBenchmark
 {
-    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(60);
-    private static readonly TimeSpan Measured = TimeSpan.FromSeconds(60);
+    private const int WarmUp = 5;
+    private const int Jobs = 11;
 
-    // Without the clouds' metadata addresses, which only machines in a cloud should ask.
-    private const string Configuration = """
-        log_level = "WARN"
-        client {
-          options = {
-            "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean"
-          }
-        }
-        """;
+    // Code that runs once a second is compiled again during the first minutes.
+    private static readonly TimeSpan Settling = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan Measured = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan StepWithin = TimeSpan.FromMinutes(4);
+
+    private static readonly (string Name, double Bar, Func<IdleAgents, IEnumerable<ComparedAgent>> Agents)[] Rows =
+    [
+        ("single server", 0.5, agents => [agents.Server]),
+        ("server and client in one agent", 0.7, agents => [agents.Both]),
+        ("busiest of three servers", 0.5, agents => agents.ThreeServers),
+        ($"client with {IdleAgents.Tasks} quiet tasks", 0.3, agents => [agents.Client]),
+    ];
 
     public string Name => "idle";
 
-    public string What => "processor time of an idle server, and of an idle server and client in one agent, compared with Nomad's";
+    public string What => "processor time, wake-ups and memory of idle servers and clients, and submit to running, compared with Nomad's";
 
     public async Task RunAsync(Report report, CancellationToken cancellationToken)
     {
@@ -28,31 +32,47 @@ internal sealed class IdleBenchmark : IBenchmark
         if (RequiredPrograms.FindMissing(("nomad", "nomad")) is not null)
             throw new InvalidOperationException("nomad is missing. To install it: micromamba create -p DIR -c conda-forge nomad=1.6.3, with DIR/bin in PATH");
 
-        var pbm = await PublishedPbm.MakeAsync(cancellationToken);
-        using var folder = new TemporaryFolder("actors-idle-");
-        await File.WriteAllTextAsync(folder.At("agent.hcl"), Configuration, cancellationToken);
-        await using var server = await StartAsync(folder, pbm, "server", "-server", "-bind", "127.0.0.1", "-data-dir", folder.At("server"));
-        await using var both = await StartAsync(folder, pbm, "both", "-dev");
-        await using var nomad = await StartAsync(folder, "nomad", "nomad", "-dev");
+        await using var actors = new IdleAgents(await PublishedPbm.MakeInStepAsync(report, cancellationToken));
+        await using var nomad = new IdleAgents(ComparedAgent.Nomad);
+        foreach (var agents in (IdleAgents[])[actors, nomad])
+        {
+            await report.StepAsync($"{agents.Name}: the agents to be ready", StepWithin, _ => agents.StartAsync(), cancellationToken);
+            await report.StepAsync($"{agents.Name}: {IdleAgents.Tasks} tasks to run", StepWithin, _ => agents.RunTasksAsync(), cancellationToken);
+        }
 
-        report.Note($"measures for {Measured.TotalSeconds:0} s, {Settling.TotalSeconds:0} s after the start");
-        await Task.Delay(Settling, cancellationToken);
-        PbmProcess[] agents = [server, both, nomad];
-        var before = agents.Select(agent => agent.ProcessorTime).ToArray();
-        await Task.Delay(Measured, cancellationToken);
-        var used = agents.Zip(before, (agent, earlier) => 100 * (agent.ProcessorTime - earlier) / Measured).ToArray();
+        await report.PauseAsync("the agents to settle", Settling, cancellationToken);
+        var before = actors.All.Concat(nomad.All).ToDictionary(agent => agent, agent => ProcessUsage.Of(agent.Process));
+        var watch = Stopwatch.StartNew();
+        await report.PauseAsync("the measurement", Measured, cancellationToken);
+        var costs = before.ToDictionary(agent => agent.Key, agent => Cost.Between(agent.Value, ProcessUsage.Of(agent.Key.Process), watch.Elapsed));
 
-        report.AtMost("idle server", used[0], "% of a core", 0.5, ("Nomad's server and client", used[2]));
-        report.AtMost("idle server and client", used[1], "% of a core", 0.7, ("Nomad", used[2]));
+        foreach (var (name, bar, of) in Rows)
+        {
+            var (ours, theirs) = (of(actors).Select(agent => costs[agent]).MaxBy(cost => cost.Percent)!, of(nomad).Select(agent => costs[agent]).MaxBy(cost => cost.Percent)!);
+            report.AtMost(name, ours.Percent, "% of a core", bar, (nomad.Name, theirs.Percent));
+            report.AtMost("  wake-ups of its threads", ours.WakeUps, "/s", baseline: (nomad.Name, theirs.WakeUps));
+            report.AtMost("  anonymous memory", ours.Mebibytes, "MiB", baseline: (nomad.Name, theirs.Mebibytes));
+        }
+
+        report.Note("Only the agents count, not the processes that they start for each task.");
+        var running = await SubmitAsync(report, actors, cancellationToken);
+        report.AtMost($"job submitted → process runs, p50 of {Jobs}", running, "ms", baseline: (nomad.Name, await SubmitAsync(report, nomad, cancellationToken)));
     }
 
-    private static async Task<PbmProcess> StartAsync(TemporaryFolder folder, string program, string name, params string[] arguments)
+    private static async Task<double> SubmitAsync(Report report, IdleAgents agents, CancellationToken cancellationToken)
     {
-        var ports = FreePorts.Take(3);
-        await File.WriteAllTextAsync(folder.At($"{name}.hcl"), $"ports {{\n  http = {ports[0]}\n  rpc = {ports[1]}\n  serf = {ports[2]}\n}}");
-        var agent = PbmProcess.StartProgram(program, ["agent", "-config", folder.At($"{name}.hcl"), "-config", folder.At("agent.hcl"), .. arguments]);
-        using var api = new AgentApi($"127.0.0.1:{ports[0]}");
-        await api.ReadyAsync();
-        return agent;
+        var median = 0.0;
+        await report.StepAsync(
+            $"{agents.Name}: jobs to run, one after the other",
+            StepWithin,
+            async limit => median = (await AgentBenchmark.MeasureAsync(agents.Both.Api, "raw_exec", AgentBenchmark.RawExec, WarmUp, limit, Jobs)).Running.Median,
+            cancellationToken);
+        return median;
+    }
+
+    private sealed record Cost(double Percent, double WakeUps, double Mebibytes)
+    {
+        public static Cost Between(ProcessUsage before, ProcessUsage after, TimeSpan elapsed) =>
+            new(100 * (after.Processor - before.Processor) / elapsed, after.WakeUpsSince(before) / elapsed.TotalSeconds, after.AnonymousBytes / 1048576.0);
     }
 }

@@ -7,11 +7,14 @@ namespace Actors.Benchmarks;
 /// <summary><c>pbm</c> as <c>build.ps1 -Target publish</c> makes it: compiled ahead of time. What is built for the tests is compiled as it runs, and starts in half as long again.</summary>
 internal static class PublishedPbm
 {
-    /// <summary>Publishes this checkout's <c>pbm</c>: minutes the first time, seconds when nothing changed.</summary>
+    /// <summary>Publishes this checkout's <c>pbm</c>: minutes the first time, seconds when nothing changed. To measure another build, set <c>ACTORS_PBM</c> to its <c>pbm.dll</c>.</summary>
     /// <returns>The program.</returns>
     /// <exception cref="InvalidOperationException">It can't be published; the message has what the compiler wrote.</exception>
     public static async Task<string> MakeAsync(CancellationToken cancellationToken)
     {
+        if (Environment.GetEnvironmentVariable("ACTORS_PBM") is { } other)
+            return Path.ChangeExtension(other, null);
+
         // What it builds on the way lies apart from what the tests were built into.
         var folder = Path.Combine(AppContext.BaseDirectory, "published");
         var output = Path.Combine(folder, "pbm");
@@ -26,9 +29,18 @@ internal static class PublishedPbm
             RedirectStandardOutput = true,
         };
         using var publish = Process.Start(start)!;
+        await using var cancelled = cancellationToken.Register(() => publish.Kill(entireProcessTree: true));
         var wrote = await publish.StandardOutput.ReadToEndAsync(cancellationToken);
         await publish.WaitForExitAsync(cancellationToken);
         return publish.ExitCode == 0 ? Path.Combine(output, "pbm") : throw new InvalidOperationException($"pbm can't be published:\n{wrote}");
+    }
+
+    /// <summary>The same as a step of a benchmark, with a time limit.</summary>
+    public static async Task<string> MakeInStepAsync(Report report, CancellationToken cancellationToken)
+    {
+        var program = "";
+        await report.StepAsync("pbm to be published", TimeSpan.FromMinutes(20), async limit => program = await MakeAsync(limit), cancellationToken);
+        return program;
     }
 
     /// <summary>Starts an agent in dev mode with its data in a folder.</summary>

@@ -16,6 +16,31 @@ internal sealed class Report(TextWriter output)
     /// <summary>Says something about the run that is not a figure.</summary>
     public void Note(string text) => output.WriteLine($"    {text}");
 
+    /// <summary>Says what the benchmark waits for, and does it.</summary>
+    /// <param name="step">Its token is cancelled when the time is over.</param>
+    /// <exception cref="TimeoutException">It did not end in time.</exception>
+    public async Task StepAsync(string waitsFor, TimeSpan within, Func<CancellationToken, Task> step, CancellationToken cancellationToken)
+    {
+        Note($"waiting for {waitsFor} (at most {within.TotalSeconds:0} s)");
+        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        limit.CancelAfter(within);
+        try
+        {
+            await step(limit.Token).WaitAsync(limit.Token);
+        }
+        catch (OperationCanceledException e) when (limit.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            throw new TimeoutException($"Gave up waiting for {waitsFor} after {within.TotalSeconds:0} s", e);
+        }
+    }
+
+    /// <summary>Says why the benchmark does nothing for a while.</summary>
+    public Task PauseAsync(string waitsFor, TimeSpan length, CancellationToken cancellationToken)
+    {
+        Note($"waiting {length.TotalSeconds:0} s for {waitsFor}");
+        return Task.Delay(length, cancellationToken);
+    }
+
     /// <summary>A figure where more is better.</summary>
     /// <param name="name">What was measured.</param>
     /// <param name="value">What it came to.</param>
