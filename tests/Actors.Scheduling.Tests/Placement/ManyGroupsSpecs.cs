@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Contracts.Jobs;
 using Actors.Scheduling.Tests.Support;
 using Actors.State.Jobs;
@@ -20,32 +19,34 @@ public class ManyGroupsSpecs
     }
 
     [Fact]
-    public void A_group_of_a_large_job_costs_about_as_much_as_one_of_a_small_job()
+    public void A_job_with_many_groups_gets_one_index_for_all_searches()
     {
-        // The smaller of two, because garbage collections count too.
-        var small = Math.Min(ProcessorTimePerGroup(500), ProcessorTimePerGroup(500));
-        var large = ProcessorTimePerGroup(8_000);
+        var job = JobWith(5_000, memory: 1);
+        var start = GC.GetAllocatedBytesForCurrentThread();
 
-        Assert.InRange(large / small, 0, 5);
+        job.GroupNamed("absent");
+        var indexed = GC.GetAllocatedBytesForCurrentThread();
+        foreach (var group in job.TaskGroups.AsSpan()) job.GroupNamed(group.Name);
+        var searched = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.InRange(indexed - start, 100_000, 500_000);
+        Assert.InRange(searched - indexed, 0, 20_000);
     }
 
-    // The thread's own time: other tests and other programs do not count.
-    private static double ProcessorTimePerGroup(int groups)
+    [Fact]
+    public void Each_of_many_groups_is_spread_over_the_nodes_by_its_own_allocations()
     {
         var region = new Region();
-        region.Add(Any.Node(1, cpu: 100_000, memory: 100_000, disk: 10_000_000));
-        var before = ThreadNanoseconds();
-        foreach (var memory in (int[])[1, 2])
-        {
-            var job = region.Register(JobWith(groups, memory));
-            region.ProcessAll();
-            Assert.Equal(groups, region.Live(job).Count(a => a.JobVersion == job.Version));
-        }
+        region.Add(Any.Node(1), Any.Node(2));
+        var single = JobWith(30, memory: 1);
+        region.Register(single);
+        region.Settle();
 
-        return (ThreadNanoseconds() - before) / groups;
+        var job = region.Register(single with { TaskGroups = single.TaskGroups.Map(group => group with { Count = 2 }) });
+        region.Settle();
+
+        Assert.Equal(60, region.Live(job).DistinctBy(a => (a.TaskGroup, a.NodeId)).Count());
     }
-
-    private static double ThreadNanoseconds() => double.Parse(File.ReadAllText("/proc/thread-self/schedstat").Split(' ')[0], CultureInfo.InvariantCulture);
 
     private static Job JobWith(int groups, int memory) => Any.Job() with { TaskGroups = [.. Enumerable.Range(0, groups).Select(i => Any.Group($"group-{i:00000}", cpu: 1, memory: memory))] };
 }
