@@ -7,7 +7,6 @@ using Actors.Drivers.Docker;
 using Actors.Drivers.Podman;
 using Actors.Drivers.Rkt;
 using Actors.Drivers.Tests;
-using Docker.DotNet;
 using Xunit;
 
 namespace Actors.Docker.Tests;

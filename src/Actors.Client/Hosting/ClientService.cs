@@ -104,6 +104,7 @@ internal sealed class ClientService(
             akka.log-dead-letters = off
             akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
             akka.coordinated-shutdown.exit-clr = off
+            akka.coordinated-shutdown.run-by-actor-system-terminate = off
             akka.loggers = []
             """));
         _system.ActorOf(Props.Create(() => new LogForwarder(logger)), "log");
