@@ -141,7 +141,7 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
     {
         var groups = deployment.Members("TaskGroups").Select(group => group.Value).ToList();
         var (wanted, placed, healthy) = (groups.Sum(group => group.Number("DesiredTotal")), groups.Sum(group => group.Number("PlacedAllocs")), groups.Sum(group => group.Number("HealthyAllocs")));
-        var promotion = deployment.Text("StatusDescription").Contains("promotion", StringComparison.Ordinal) ? $"; {deployment.Text("StatusDescription")}: pbm deployment promote {Output.Id(deployment.Text("ID"), false)}" : "";
+        var promotion = deployment.Text("StatusDescription").Contains("manual promotion", StringComparison.Ordinal) ? $"; {deployment.Text("StatusDescription")}: pbm deployment promote {Output.Id(deployment.Text("ID"), false)}" : "";
         return string.Create(CultureInfo.InvariantCulture, $"{healthy} of {wanted} healthy{(placed < wanted ? $", {wanted - placed} not placed yet" : "")}{promotion}");
     }
 
