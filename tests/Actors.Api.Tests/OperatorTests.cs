@@ -125,7 +125,7 @@ public sealed class OperatorTests
 
         Assert.Equal((HttpStatusCode.BadRequest, "evals must be deleted by either ID or filter"), await DeleteAsync("{}"));
         Assert.Equal((HttpStatusCode.NotFound, "eval not found"), await DeleteAsync($$"""{"EvalIDs": ["{{Guid.NewGuid()}}"]}"""));
-        Assert.Equal((HttpStatusCode.Conflict, $"evaluation {filled.Evaluation} is not safe to delete: it, or an allocation that it placed, has not ended"), await DeleteAsync(body));
+        Assert.Equal((HttpStatusCode.Conflict, $"evaluation {filled.Evaluation} is not safe to delete: it has not ended, or its job still needs an allocation that it placed"), await DeleteAsync(body));
         Assert.StartsWith("""{"Count":0""", (await DeleteAsync("""{"Filter": "JobID == web"}""")).Text, StringComparison.Ordinal);
 
         async Task<(HttpStatusCode Status, string Text)> DeleteAsync(string json)
