@@ -64,9 +64,19 @@ public sealed class PodmanFixture : IAsyncLifetime
 
         await RegistryAgent.TryAsync("podman", [.. Global, "rm", "--all", "--force", "--time", "0"]);
 
-        // The monitor of each container cleans up after it in a process of its own, which mounts the store again.
-        await Eventually.IsSoAsync(() => Task.FromResult(!Directory.EnumerateDirectories("/proc").Any(UsesStore)), "Podman's processes have ended", TimeSpan.FromMinutes(1));
-        _folder.Dispose();
+        // Monitors of containers mount the store again to clean up, and those of commands stay for five minutes.
+        await Eventually.IsSoAsync(
+            async () =>
+            {
+                string[] monitors = [.. Directory.EnumerateDirectories("/proc").Where(UsesStore).Select(process => Path.GetFileName(process))];
+                if (monitors.Length > 0)
+                    await RegistryAgent.TryAsync("kill", ["-KILL", .. monitors]);
+                else
+                    _folder.Dispose();
+                return monitors.Length == 0;
+            },
+            "Podman's store is deleted",
+            TimeSpan.FromMinutes(1));
     }
 
     private bool UsesStore(string process)
