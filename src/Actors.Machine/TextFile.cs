@@ -13,7 +13,11 @@ public static class TextFile
     /// <exception cref="IOException">It cannot be read, or has another encoding.</exception>
     public static string Read(string path, string shown) => Decode(File.ReadAllBytes(path), shown);
 
-    private static string Decode(byte[] bytes, string shown)
+    /// <summary>The text of a file that was read already.</summary>
+    /// <param name="bytes">Its content.</param>
+    /// <param name="shown">Its name in an error.</param>
+    /// <exception cref="IOException">It has another encoding.</exception>
+    public static string Decode(byte[] bytes, string shown)
     {
         if (bytes is [0xFF, 0xFE, ..]) return Encoding.Unicode.GetString(bytes, 2, bytes.Length - 2);
         if (bytes is [0xFE, 0xFF, ..]) return Encoding.BigEndianUnicode.GetString(bytes, 2, bytes.Length - 2);

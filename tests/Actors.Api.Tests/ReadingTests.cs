@@ -25,6 +25,7 @@ public sealed class ReadingTests : IAsyncLifetime
     [InlineData("/v1/job/nothing/summary", "job not found")]
     [InlineData("/v1/job/nothing/versions", "job versions not found")]
     [InlineData("/v1/job/web/submission", "job source not found")]
+    [InlineData("/v1/job/nothing/submission", "job source not found")]
     [InlineData("/v1/allocation/00000000-0000-0000-0000-000000000000", "alloc not found")]
     [InlineData("/v1/evaluation/00000000-0000-0000-0000-000000000000", "eval not found")]
     [InlineData("/v1/deployment/00000000-0000-0000-0000-000000000000", "deployment not found")]

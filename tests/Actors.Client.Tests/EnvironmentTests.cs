@@ -91,6 +91,22 @@ public sealed class EnvironmentTests
     }
 
     [Fact]
+    public async Task The_user_of_a_task_is_looked_up_on_its_node()
+    {
+        await using var client = await TestClient.StartAsync();
+        File.SetUnixFileMode(client.Data, File.GetUnixFileMode(client.Data) | UnixFileMode.OtherExecute);
+        var job = Given.Batch(Given.Shell("main", "echo $USER $HOME; echo daemon ~daemon") with { User = "daemon" });
+        var allocation = Given.Allocation(job);
+
+        client.Server.Want(allocation, job);
+        await client.Until(allocation.Id, AllocationClientStatus.Complete);
+
+        var lines = client.LogOf(allocation.Id, "main").Split('\n');
+        Assert.StartsWith("daemon /", lines[1], StringComparison.Ordinal);
+        Assert.Equal(lines[1], lines[0]);
+    }
+
+    [Fact]
     public void References_are_replaced_where_they_are_known_and_kept_where_not()
     {
         var env = Build(FileSystemIsolation.Image);

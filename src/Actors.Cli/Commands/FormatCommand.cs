@@ -1,5 +1,6 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
+using Actors.Cli.Terminal;
 using Actors.JobSpec;
 using Actors.Machine;
 
@@ -31,7 +32,7 @@ internal static class FormatCommand
     {
         if (invocation.Arguments is ["-"])
         {
-            var text = await invocation.Cli.In.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
+            var text = await StandardInput.ReadTextAsync(invocation, MaxBytes).ConfigureAwait(false);
             await invocation.Cli.Out.WriteAsync(await FormattedAsync(invocation, "stdin", text).ConfigureAwait(false)).ConfigureAwait(false);
             return 0;
         }

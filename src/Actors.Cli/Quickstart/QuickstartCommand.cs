@@ -79,7 +79,7 @@ internal static class QuickstartCommand
         return code;
     }
 
-    private static AgentSettings Settings(Invocation invocation)
+    public static AgentSettings Settings(Invocation invocation)
     {
         var settings = new AgentSettings
         {

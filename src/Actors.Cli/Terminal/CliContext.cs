@@ -12,7 +12,7 @@ internal sealed class CliContext
     /// <summary>Standard error.</summary>
     public required TextWriter Error { get; init; }
 
-    /// <summary>Standard input.</summary>
+    /// <summary>Standard input, for what a person types. See <see cref="StandardInput"/> for what takes the place of a file.</summary>
     public required TextReader In { get; init; }
 
     /// <summary>Opens standard input for bytes.</summary>

@@ -40,6 +40,10 @@ public sealed class AgentJourney
         await File.WriteAllTextAsync(file, Talker);
         await using var agent = await RunningAgent.StartAsync(folder.At("data"));
 
+        // The agent refuses this request before it has read it: its reason must arrive all the same.
+        await File.WriteAllTextAsync(folder.At("large.nomad.hcl"), Talker.Replace("sleep 0.1", new string('x', 11 << 20), StringComparison.Ordinal));
+        Assert.Contains("larger than 10485760 bytes, the limit for a job", (await agent.PbmAsync("run", folder.At("large.nomad.hcl"))).Output, StringComparison.Ordinal);
+
         Assert.Equal(0, (await agent.PbmAsync("validate", file)).ExitCode);
         var plan = await agent.PbmAsync("plan", file);
         Assert.Equal(1, plan.ExitCode);

@@ -1,5 +1,7 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Actors.Cli.Http;
+using Actors.Contracts.Jobs;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Commands;
@@ -21,13 +23,46 @@ public sealed class SavedFileSpecs
         Assert.Equal(saved, await File.ReadAllBytesAsync(folder.At("web.nomad.hcl")));
     }
 
+    [Theory]
+    [InlineData("fmt -")]
+    [InlineData("run -")]
+    [InlineData("quota apply -")]
+    [InlineData("acl policy apply readers -")]
+    [InlineData("var put app password=-")]
+    public async Task Standard_input_in_another_encoding_is_refused(string command)
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+
+        var run = await PipeAsync(agent, command, Encoding.Latin1.GetBytes("\n# Köln\n"));
+
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("standard input is not in UTF-8: line 2 has the byte 0xF6", run.Error, StringComparison.Ordinal);
+        Assert.Empty(run.Output);
+        Assert.Empty(agent.Bodies);
+    }
+
+    [Fact]
+    public async Task A_payload_from_standard_input_arrives_unchanged_up_to_its_limit()
+    {
+        byte[] payload = [0xFF, 0xFE, 0x00, 0xF6, 0x0D, 0x0A];
+        await using var agent = await RecordedAgent.StartAsync();
+        agent.Answers("/v1/jobs", """[{"ID":"resize","Namespace":"default"}]""").Answers("/v1/job/resize/dispatch", """{"DispatchedJobID":"resize/dispatch-1"}""");
+
+        var run = await PipeAsync(agent, "job dispatch -detach resize -", payload);
+        var large = await PipeAsync(agent, "job dispatch -detach resize -", new byte[DispatchJob.MaxPayload + 1]);
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Equal(Convert.ToBase64String(payload), (string?)JsonNode.Parse(agent.Bodies[0])!["Payload"]);
+        Assert.Contains($"standard input is larger than {DispatchJob.MaxPayload} bytes", large.Error, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task A_file_in_UTF_16_is_read()
     {
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(folder.At("q.hcl"), "name = \"trial\"\nlimitt {\n}\n", Encoding.Unicode);
 
-        Assert.Contains("unknown key \"limitt\"; did you mean \"limit\"?", (await PbmRun.InProcessAsync(["quota", "apply", folder.At("q.hcl")])).Error, StringComparison.Ordinal);
+        Assert.Contains("unknown key \"limitt\"; did you mean \"limit\"?", (await RunAsync(["quota", "apply", folder.At("q.hcl")])).Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -63,7 +98,7 @@ public sealed class SavedFileSpecs
     [Fact]
     public async Task A_limit_with_a_wrong_name_is_an_error()
     {
-        var run = await PbmRun.InProcessAsync(["quota", "apply", "-"], "name = \"q\"\nlimit {\n  region_limit {\n    memory_mb = 100\n  }\n}\n");
+        var run = await RunAsync(["quota", "apply", "-"], "name = \"q\"\nlimit {\n  region_limit {\n    memory_mb = 100\n  }\n}\n");
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("unknown key \"memory_mb\"", run.Error, StringComparison.Ordinal);
@@ -80,7 +115,7 @@ public sealed class SavedFileSpecs
     [InlineData("acl auth-method create -name m -type JWT -max-token-ttl 1h -config -", """{"BoundAudience": ["deploy"]}""", "BoundAudiences")]
     public async Task A_mistyped_key_is_an_error_that_names_the_nearest(string command, string file, string nearest)
     {
-        var run = await PbmRun.InProcessAsync(command.Split(' '), file);
+        var run = await RunAsync(command.Split(' '), file);
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains($"did you mean \"{nearest}\"?", run.Error, StringComparison.Ordinal);
@@ -90,12 +125,22 @@ public sealed class SavedFileSpecs
     [InlineData(".")]
     [InlineData("..")]
     public async Task Names_that_mean_directories_are_refused(string name) =>
-        Assert.Contains("means a directory", (await PbmRun.InProcessAsync(["validate", "-"], $"job \"{name}\" {{\n  group \"g\" {{\n    task \"t\" {{\n      driver = \"raw_exec\"\n      config {{ command = \"/bin/true\" }}\n    }}\n  }}\n}}\n")).Error, StringComparison.Ordinal);
+        Assert.Contains("means a directory", (await RunAsync(["validate", "-"], $"job \"{name}\" {{\n  group \"g\" {{\n    task \"t\" {{\n      driver = \"raw_exec\"\n      config {{ command = \"/bin/true\" }}\n    }}\n  }}\n}}\n")).Error, StringComparison.Ordinal);
 
     [Fact]
     public void A_token_may_end_with_a_carriage_return()
     {
         using var api = new ApiClient("127.0.0.1:1", token: "6f1d0a5c-0000-4000-8000-000000000000\r");
         Assert.NotNull(api);
+    }
+
+    private static Task<PbmRun> PipeAsync(RecordedAgent agent, string command, byte[] input) =>
+        PbmRun.InProcessAsync(command.Split(' '), environment: new Dictionary<string, string> { ["NOMAD_ADDR"] = agent.Address }, inputBytes: input);
+
+    // A file that is wrongly accepted must not reach a developer's agent at the default address.
+    private static async Task<PbmRun> RunAsync(string[] args, string input = "")
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+        return await PbmRun.InProcessAsync(args, input, new Dictionary<string, string> { ["NOMAD_ADDR"] = agent.Address });
     }
 }

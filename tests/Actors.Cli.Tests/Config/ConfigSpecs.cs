@@ -3,6 +3,7 @@ using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Agents;
+using Actors.Cli.Quickstart;
 using Actors.Cli.Terminal;
 using Actors.Server.Hosting;
 using Actors.Testing;
@@ -112,6 +113,9 @@ public sealed class ConfigSpecs
     public void A_development_agent_asks_no_cloud() => Assert.Empty(Settings("-dev").Client.CloudMetadata);
 
     [Fact]
+    public void The_agent_of_the_quickstart_asks_no_cloud() => Assert.Empty(QuickstartCommand.Settings(Invoke(QuickstartCommand.Make())).Client.CloudMetadata);
+
+    [Fact]
     public void A_flag_keeps_an_agent_from_asking_a_cloud() => Assert.Empty(Settings("-client", "-data-dir", "/d", "-servers", "a:1", "-cloud-metadata=false").Client.CloudMetadata);
 
     [Fact]
@@ -167,9 +171,10 @@ public sealed class ConfigSpecs
 
     private static AgentSettings Apply(string text) => SettingsReader.Apply(new AgentSettings(), HoconReader.ReadText(text, "test.hocon", _ => null));
 
-    private static AgentSettings Settings(params string[] args)
+    private static AgentSettings Settings(params string[] args) => AgentCommand.Settings(Invoke(AgentCommand.Make(), args), []);
+
+    private static Invocation Invoke(Command command, params string[] args)
     {
-        var command = AgentCommand.Make();
         var (flags, arguments) = FlagParser.Parse(args, command.AllFlags);
         var cli = new CliContext
         {
@@ -179,6 +184,6 @@ public sealed class ConfigSpecs
             Variable = name => name == "ACTORS_POSTGRESQL" ? "Host=db" : null,
             WorkingDirectory = Path.GetTempPath(),
         };
-        return AgentCommand.Settings(new Invocation(command, flags, arguments, cli, CancellationToken.None), []);
+        return new Invocation(command, flags, arguments, cli, CancellationToken.None);
     }
 }

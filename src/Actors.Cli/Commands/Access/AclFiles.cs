@@ -1,4 +1,5 @@
 using Actors.Cli.CommandLine;
+using Actors.Cli.Terminal;
 using Actors.Machine;
 
 namespace Actors.Cli.Commands.Access;
@@ -12,7 +13,7 @@ internal static class AclFiles
     /// <exception cref="CommandFailedException">The file cannot be read.</exception>
     public static async Task<string> ReadAsync(Invocation invocation, string path)
     {
-        if (path == "-") return await invocation.Cli.In.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
+        if (path == "-") return await StandardInput.ReadTextAsync(invocation, MaxBytes).ConfigureAwait(false);
         var file = Path.GetFullPath(path, invocation.Cli.WorkingDirectory);
         try
         {

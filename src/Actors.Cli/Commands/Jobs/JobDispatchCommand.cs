@@ -65,7 +65,7 @@ internal static class JobDispatchCommand
     private static async Task<byte[]> ReadAsync(Invocation invocation, string path)
     {
         if (path == "-")
-            return System.Text.Encoding.UTF8.GetBytes(await invocation.Cli.In.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false));
+            return await StandardInput.ReadBytesAsync(invocation, Contracts.Jobs.DispatchJob.MaxPayload).ConfigureAwait(false);
         try
         {
             var length = new FileInfo(path).Length;

@@ -170,7 +170,7 @@ internal static class JobSource
     public static async Task<string> ReadAsync(Invocation invocation, string path)
     {
         if (path == "-")
-            return await invocation.Cli.In.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
+            return await StandardInput.ReadTextAsync(invocation, MaxBytes).ConfigureAwait(false);
         var full = invocation.Cli.FullPath(path);
         var info = new FileInfo(full);
         if (Directory.Exists(full))

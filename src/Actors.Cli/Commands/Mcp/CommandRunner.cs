@@ -1,3 +1,4 @@
+using System.Text;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
 using ModelContextProtocol.Protocol;
@@ -30,8 +31,8 @@ internal sealed class CommandRunner(Invocation mcp, TimeSpan timeout)
         {
             Out = writer,
             Error = writer,
-            In = new StringReader(call.Input),
-            OpenInput = () => Stream.Null,
+            In = TextReader.Null,
+            OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(call.Input)),
             OpenOutput = () => output,
             OpenError = () => output,
             Variable = name => name == "NOMAD_NAMESPACE" && !string.IsNullOrEmpty(call.Namespace) ? call.Namespace : SettingOf(name),

@@ -167,12 +167,14 @@ internal static class OperatorApiCommand
         if (!path.StartsWith('/'))
             path = path.StartsWith("v1/", StringComparison.Ordinal) ? "/" + path : "/v1/" + path;
         var body = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : null;
-        if (body == "-")
-            body = await invocation.Cli.In.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
         var method = new HttpMethod(invocation.Flags.Text("X") ?? (body is null ? "GET" : "PUT"));
         using var request = new HttpRequestMessage(method, api.Url(path, [.. invocation.Flags.List("filter").Select(filter => ("filter", (string?)filter))]));
         if (body is not null)
-            request.Content = new StringContent(body, new MediaTypeHeaderValue("application/json"));
+        {
+            request.Content = body == "-" ? new ByteArrayContent(await StandardInput.ReadBytesAsync(invocation, Array.MaxLength).ConfigureAwait(false)) : new StringContent(body);
+            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
+        }
+
         foreach (var header in invocation.Flags.List("H"))
         {
             var colon = header.IndexOf(':');

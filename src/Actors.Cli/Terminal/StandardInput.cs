@@ -1,0 +1,31 @@
+using Actors.Cli.CommandLine;
+using Actors.Machine;
+
+namespace Actors.Cli.Terminal;
+
+/// <summary>Standard input in the place of a file, with the rules and limits of that file.</summary>
+internal static class StandardInput
+{
+    /// <exception cref="CommandFailedException">It is too large.</exception>
+    /// <exception cref="IOException">It has another encoding than a file may have.</exception>
+    public static async Task<string> ReadTextAsync(Invocation invocation, long maxBytes) =>
+        TextFile.Decode(await ReadBytesAsync(invocation, maxBytes).ConfigureAwait(false), "standard input");
+
+    /// <exception cref="CommandFailedException">It is too large.</exception>
+    public static async Task<byte[]> ReadBytesAsync(Invocation invocation, long maxBytes)
+    {
+        await using var input = invocation.Cli.OpenInput();
+        using var all = new MemoryStream();
+        var buffer = new byte[64 * 1024];
+
+        // The console's stream does not end a read that is cancelled.
+        while (await input.ReadAsync(buffer, invocation.Cancellation).AsTask().WaitAsync(invocation.Cancellation).ConfigureAwait(false) is > 0 and var read)
+        {
+            if (all.Length + read > maxBytes)
+                throw new CommandFailedException($"standard input is larger than {maxBytes} bytes, the limit for this command");
+            all.Write(buffer, 0, read);
+        }
+
+        return all.ToArray();
+    }
+}
