@@ -134,7 +134,8 @@ public sealed class SignInTests : IAsyncLifetime
         var read = _provider.KeysRead;
         _provider.ChangeKey();
         var forged = _provider.Sign("deploy");
-        for (var i = 0; i < 5; i++) await LoginAsync(forged);
+        _provider.ChangeKey();
+        for (var i = 0; i < 5; i++) Assert.Equal(HttpStatusCode.Unauthorized, (await LoginAsync(forged)).Status);
 
         Assert.InRange(_provider.KeysRead, read, read + 1);
     }

@@ -53,9 +53,10 @@ public sealed class VaultTests
         Assert.Single(vault.SignedIn);
 
         vault.IsTokenRenewable = false;
-        var refused = DateTimeOffset.UtcNow;
         await TestClient.Until(() => vault.SignedIn.Count > 1, "the task to sign in again");
-        Assert.True(DateTimeOffset.UtcNow - refused > TimeSpan.FromSeconds(1), "the token was still valid");
+
+        // The renewal that Vault refuses comes before half of the token's life.
+        Assert.True(DateTimeOffset.UtcNow - vault.TokenRenewedAt > TimeSpan.FromSeconds(2.5), "the token was still valid");
         await TestClient.Until(() => client.Server.Latest.TryGetValue(allocation, out var report) && report.TaskStates["main"].Events.Any(e => e.DisplayMessage.Contains("new Vault token")), "the task to be restarted");
     }
 

@@ -41,7 +41,7 @@ public sealed class AgentJourney
         await using var agent = await RunningAgent.StartAsync(folder.At("data"));
 
         // The agent refuses this request before it has read it: its reason must arrive all the same.
-        await File.WriteAllTextAsync(folder.At("large.nomad.hcl"), Talker.Replace("sleep 0.1", new string('x', 11 << 20), StringComparison.Ordinal));
+        await File.WriteAllTextAsync(folder.At("large.nomad.hcl"), LargeJob());
         Assert.Contains("larger than 10485760 bytes, the limit for a job", (await agent.PbmAsync("run", folder.At("large.nomad.hcl"))).Output, StringComparison.Ordinal);
 
         Assert.Equal(0, (await agent.PbmAsync("validate", file)).ExitCode);
@@ -278,4 +278,19 @@ public sealed class AgentJourney
         using var response = await agent.Api.Http.GetAsync(new Uri("/v1/jobs", UriKind.Relative));
         return ulong.Parse(response.Headers.GetValues("X-Nomad-Index").First(), CultureInfo.InvariantCulture);
     }
+
+    /// <summary>A job of 12 MiB, in values that are each small enough.</summary>
+    private static string LargeJob() => $$"""
+        job "large" {
+          meta {
+            {{string.Join('\n', Enumerable.Range(0, 12).Select(i => $"part{i} = \"{new string('x', 1 << 20)}\""))}}
+          }
+          group "main" {
+            task "main" {
+              driver = "raw_exec"
+              config { command = "/bin/true" }
+            }
+          }
+        }
+        """;
 }
