@@ -6,6 +6,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
 using Actors.Server.Entities;
 using Actors.Server.Services;
+using Actors.State.Nodes;
 using Actors.State.Volumes;
 using Akka.Actor;
 using Akka.Event;
@@ -43,6 +44,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private long _turnAt;
     private long _hellos;
     private bool _registering;
+    private bool _isRestored;
     private bool _suspected;
     private bool _reportsServices = true;
 
@@ -86,6 +88,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 Register(hello: null);
                 break;
             case NodeTouched touched:
+                _isRestored |= touched.Allocations is null;
+                RenewFacts();
                 _desired?.Changed(touched.Allocations);
                 SendDesired();
                 break;
@@ -105,6 +109,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 break;
             case Registered registered:
                 OnRegistered(registered);
+                RenewFacts();
                 break;
             case ReportTurn:
                 OnTurn();
@@ -213,6 +218,17 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private void EnsureReady()
     {
         if (!_registering && _link.Replica.State.FindNode(_node) is { Status: not NodeStatus.Ready })
+            Register(hello: null);
+    }
+
+    /// <summary>A restored state has the node as it was, with the volumes, metadata and drivers of that time. The client has no reason to say them again.</summary>
+    private void RenewFacts()
+    {
+        if (!_isRestored || _registering)
+            return;
+
+        _isRestored = false;
+        if (_link.Replica.State.FindNode(_node) is { } known && !NodeComparison.SameRegistration(known, _facts!))
             Register(hello: null);
     }
 

@@ -6,6 +6,7 @@ using Actors.Contracts.Serialization;
 using Actors.Server.RegionLog;
 using Actors.Server.Storage;
 using Actors.Server.Tests.Hosting;
+using Actors.Server.Tests.Link;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
@@ -105,6 +106,22 @@ public sealed class UnusualOrderJourney : IAsyncLifetime
         await RegisterAsync("other");
 
         await _server.SendAsync<JobChanged>(c => new RegisterJob(c, Samples.Id("web"), Samples.Service("web", cpu: 200)));
+    }
+
+    [Fact]
+    public async Task After_a_restore_a_connected_node_is_as_its_client_says_now()
+    {
+        var node = Samples.Node("changing");
+        await using (var before = await FakeClient.ConnectAsync(_server.Link, node with { NodeClass = "saved" }))
+            await before.WelcomeAsync();
+        var saved = await SaveAsync();
+        await using var client = await FakeClient.ConnectAsync(_server.Link, node with { NodeClass = "present" });
+        await client.WelcomeAsync();
+
+        await _server.SendAsync<CommandAccepted>(c => new RestoreRegion(c, saved));
+
+        await _server.EventuallyAsync(s => s.RestoredIndex > 0 && s.FindNode(node.Id) is { NodeClass: "present" } known ? known : null, "the node has its present class");
+        Assert.False(client.Ended);
     }
 
     [Fact]
