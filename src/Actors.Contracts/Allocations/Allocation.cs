@@ -8,6 +8,11 @@ namespace Actors.Contracts.Allocations;
 /// <summary>A task group placed on a node. Its desired half is written by plans, its client half by its node's reports.</summary>
 public sealed record Allocation
 {
+    // There may be millions, and each report makes a copy: times are kept as ticks, and what most lack is kept apart.
+    private readonly History _history = History.None;
+    private readonly long _createTime;
+    private readonly long _modifyTime;
+
     /// <summary>Its identity.</summary>
     public required AllocationId Id { get; init; }
 
@@ -39,16 +44,32 @@ public sealed record Allocation
     public bool Canary { get; init; }
 
     /// <summary>What it replaces, or null.</summary>
-    public AllocationId? PreviousAllocation { get; init; }
+    public AllocationId? PreviousAllocation
+    {
+        get => _history.PreviousAllocation;
+        init => _history = value == PreviousAllocation ? _history : _history with { PreviousAllocation = value };
+    }
 
     /// <summary>What replaces it, or null.</summary>
-    public AllocationId? NextAllocation { get; init; }
+    public AllocationId? NextAllocation
+    {
+        get => _history.NextAllocation;
+        init => _history = value == NextAllocation ? _history : _history with { NextAllocation = value };
+    }
 
     /// <summary>What made it leave its node, being of a higher priority; null: nothing did.</summary>
-    public AllocationId? PreemptedBy { get; init; }
+    public AllocationId? PreemptedBy
+    {
+        get => _history.PreemptedBy;
+        init => _history = value == PreemptedBy ? _history : _history with { PreemptedBy = value };
+    }
 
     /// <summary>What had to leave its node for it.</summary>
-    public IReadOnlyList<AllocationId> Preempted { get; init; } = [];
+    public IReadOnlyList<AllocationId> Preempted
+    {
+        get => _history.Preempted;
+        init => _history = value is not { Count: > 0 } && Preempted.Count == 0 ? _history : _history with { Preempted = value ?? [] };
+    }
 
     /// <summary>What the servers want of it.</summary>
     public AllocationDesiredStatus DesiredStatus { get; init; }
@@ -70,10 +91,18 @@ public sealed record Allocation
     public bool ForceReschedule { get; init; }
 
     /// <summary>The evaluation that will place it again after a delay, or null.</summary>
-    public EvaluationId? FollowupEvaluation { get; init; }
+    public EvaluationId? FollowupEvaluation
+    {
+        get => _history.FollowupEvaluation;
+        init => _history = value == FollowupEvaluation ? _history : _history with { FollowupEvaluation = value };
+    }
 
     /// <summary>When and why it was placed again before: the chain that its attempts are counted on.</summary>
-    public IReadOnlyList<RescheduleEvent> Reschedules { get; init; } = [];
+    public IReadOnlyList<RescheduleEvent> Reschedules
+    {
+        get => _history.Reschedules;
+        init => _history = value is not { Count: > 0 } && Reschedules.Count == 0 ? _history : _history with { Reschedules = value ?? [] };
+    }
 
     /// <summary>What its client says it is.</summary>
     public AllocationClientStatus ClientStatus { get; init; }
@@ -109,10 +138,18 @@ public sealed record Allocation
     public ulong AllocModifyIndex { get; init; }
 
     /// <summary>When it was placed.</summary>
-    public DateTimeOffset CreateTime { get; init; }
+    public DateTimeOffset CreateTime
+    {
+        get => new(_createTime, TimeSpan.Zero);
+        init => _createTime = value.UtcTicks;
+    }
 
     /// <summary>When it last changed.</summary>
-    public DateTimeOffset ModifyTime { get; init; }
+    public DateTimeOffset ModifyTime
+    {
+        get => new(_modifyTime, TimeSpan.Zero);
+        init => _modifyTime = value.UtcTicks;
+    }
 
     /// <summary>Its name: <c>job.group[index]</c>.</summary>
     [JsonIgnore]
@@ -131,6 +168,17 @@ public sealed record Allocation
     public bool Terminal => ServerTerminal || ClientTerminal;
 
     private static readonly IReadOnlyDictionary<string, TaskState> EmptyStates = new Dictionary<string, TaskState>();
+
+    private sealed record History(
+        AllocationId? PreviousAllocation,
+        AllocationId? NextAllocation,
+        AllocationId? PreemptedBy,
+        EvaluationId? FollowupEvaluation,
+        IReadOnlyList<AllocationId> Preempted,
+        IReadOnlyList<RescheduleEvent> Reschedules)
+    {
+        public static History None { get; } = new(null, null, null, null, [], []);
+    }
 }
 
 /// <summary>What the servers want of an allocation.</summary>
