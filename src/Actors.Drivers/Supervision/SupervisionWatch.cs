@@ -56,14 +56,16 @@ internal sealed class SupervisionWatch : IDisposable
         for (var looked = Stopwatch.GetTimestamp(); !_disposed;)
         {
             var entries = _tasks.ToArray();
+            // While all are quiet, their turns come together.
+            var periods = Array.TrueForAll(entries, e => e.Value.Seen && e.Value.Process.Descriptor >= 0 && e.Key.IsQuiet) ? LookAtQuietEvery : 1;
             // In whole milliseconds, as the kernel waits: with less it would not wait at all.
-            var left = Math.Max(0, Math.Ceiling((Period - Stopwatch.GetElapsedTime(looked)).TotalMilliseconds));
+            var left = Math.Max(0, Math.Ceiling(((periods * Period) - Stopwatch.GetElapsedTime(looked)).TotalMilliseconds));
             var ended = _wake.Wait(
                 Array.ConvertAll(entries, e => e.Value.Process.Descriptor),
                 entries.Length == 0 ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(left));
             // Between two looks at all there is only what ended or is new: many tasks that come at once would otherwise each cost a look at all.
-            var all = Stopwatch.GetElapsedTime(looked) >= Period;
-            if (all) (looked, round) = (Stopwatch.GetTimestamp(), round + 1);
+            var all = Stopwatch.GetElapsedTime(looked) >= periods * Period;
+            if (all) (looked, round) = (Stopwatch.GetTimestamp(), round + periods);
             var again = false;
             for (var i = 0; i < entries.Length && !_disposed; i++)
             {
@@ -71,8 +73,8 @@ internal sealed class SupervisionWatch : IDisposable
                 if (!all && !ended[i] && watched.Seen) continue;
 
                 // In turns, so that no period is much longer than another.
-                var closely = ended[i] || !watched.Seen || watched.Process.Descriptor < 0 || (round + i) % LookCloselyEvery == 0;
-                if (!closely && task.IsQuiet && (round + i) % LookAtQuietEvery != 0) continue;
+                var closely = ended[i] || !watched.Seen || watched.Process.Descriptor < 0 || (round + i) % LookCloselyEvery < periods;
+                if (!closely && task.IsQuiet && (round + i) % LookAtQuietEvery >= periods) continue;
                 watched.Seen = true;
                 if (!Poll(task, closely)) Remove(task);
                 else again |= ended[i];

@@ -49,8 +49,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(LeaderChanged));
-        Timers.StartPeriodicTimer("hello", new SayHello(), TimeSpan.Zero, HelloInterval);
-        Timers.StartPeriodicTimer("sweep", new Sweep(), SweepInterval);
+        Lost();
+        _target.Tell(new LogHello(), Self);
     }
 
     protected override void PostStop()
@@ -67,6 +67,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
             case LogClient.Pending pending:
                 _pending.Add(pending.Request.Id, pending);
                 _unsent.Add(pending);
+                if (!Timers.IsTimerActive(nameof(Sweep)))
+                    Timers.StartPeriodicTimer(nameof(Sweep), new Sweep(), SweepInterval);
                 if (!_flushing)
                 {
                     _flushing = true;
@@ -83,8 +85,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
                     Complete(answer);
                 break;
             case SayHello:
-                if (_log is null)
-                    _target.Tell(new LogHello(), Self);
+                _target.Tell(new LogHello(), Self);
                 break;
             case LogReady when _log is null || !_log.Equals(Sender):
                 Found(Sender);
@@ -97,6 +98,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
             case Terminated terminated when terminated.ActorRef.Equals(_log):
                 Lost();
                 break;
+            case Sweep when _pending.Count == 0:
+                Timers.Cancel(nameof(Sweep));
+                break;
             case Sweep:
                 Expire();
                 break;
@@ -105,7 +109,9 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
 
     private void Found(IActorRef log)
     {
-        Lost();
+        Timers.Cancel(nameof(SayHello));
+        if (_log is not null)
+            Context.Unwatch(_log);
         _log = Context.Watch(log);
         _unsent.Clear();
         _unsent.AddRange(_pending.Values);
@@ -117,6 +123,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
         if (_log is not null)
             Context.Unwatch(_log);
         _log = null;
+        Timers.StartPeriodicTimer(nameof(SayHello), new SayHello(), HelloInterval);
     }
 
     private void Send()

@@ -15,7 +15,7 @@ internal sealed class ElectionRequests : IDisposable
     public static readonly TimeSpan ConnectTimeout = TimeSpan.FromMilliseconds(RaftNode.MinElectionMilliseconds / 2);
 
     private static readonly TimeSpan VoteTimeout = TimeSpan.FromMilliseconds(RaftNode.MinElectionMilliseconds * 0.8);
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
 
     private readonly RaftCluster _cluster;
     private readonly TimeSpan _leaderTimeout;
@@ -26,18 +26,22 @@ internal sealed class ElectionRequests : IDisposable
     {
         (_cluster, _leaderTimeout) = (cluster, leaderTimeout);
         _cluster.LeaderChanged += Limit;
+        _cluster.MemberAdded += Limit;
 
-        // Members can be added at any time.
+        // Two events at once may leave the limit of the earlier one.
         _timer = time.CreateTimer(_ => Limit(), null, TimeSpan.Zero, Interval);
     }
 
     public void Dispose()
     {
         _cluster.LeaderChanged -= Limit;
+        _cluster.MemberAdded -= Limit;
         _timer.Dispose();
     }
 
     private void Limit(ICluster cluster, IClusterMember? leader) => Limit();
+
+    private void Limit(RaftCluster<RaftClusterMember> cluster, RaftClusterMemberEventArgs<RaftClusterMember> added) => Limit();
 
     private void Limit()
     {
