@@ -27,7 +27,8 @@ internal sealed class BenchmarkRegion : IAsyncDisposable
     /// </summary>
     /// <param name="program">What <see cref="PublishedPbm.MakeAsync"/> made.</param>
     /// <param name="isReplicated">Three servers instead of one.</param>
-    public static async Task<BenchmarkRegion> StartAsync(string program, bool isReplicated)
+    /// <param name="machines">Where each of the three servers runs. Default: on this machine, without limits.</param>
+    public static async Task<BenchmarkRegion> StartAsync(string program, bool isReplicated, IReadOnlyList<SmallMachine>? machines = null)
     {
         var folder = new TemporaryFolder("actors-bench-");
         if (isReplicated)
@@ -39,7 +40,7 @@ internal sealed class BenchmarkRegion : IAsyncDisposable
                     throw new InvalidOperationException($"pbm and the runtime in {runtime} can't be copied to {folder.Path}");
             }
 
-            var three = new ThreeServers { WithoutDatabase = true, Clients = 0, Pbm = i => [folder.At($"{i}", "dotnet"), "exec", folder.At($"{i}", "pbm", "pbm.dll")] };
+            var three = new ThreeServers { WithoutDatabase = true, Clients = 0, Pbm = i => [.. machines?[i].Launcher ?? [], folder.At($"{i}", "dotnet"), "exec", folder.At($"{i}", "pbm", "pbm.dll")] };
             await three.InitializeAsync();
             return new BenchmarkRegion(three.Servers[0], folder, three: three);
         }

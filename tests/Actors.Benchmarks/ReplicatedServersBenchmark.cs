@@ -104,7 +104,8 @@ internal sealed class ReplicatedServersBenchmark : IBenchmark
         report.AtMost("  the slowest", placed.Percentile(1), "s");
     }
 
-    private static JsonObject Job(string name) => new()
+    /// <summary>The request that registers a job with one simulated task.</summary>
+    public static JsonObject Job(string name) => new()
     {
         ["Job"] = new JsonObject
         {
