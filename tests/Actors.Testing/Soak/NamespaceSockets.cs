@@ -53,7 +53,8 @@ internal sealed partial class NamespaceSockets : IDisposable
 
         foreach (var request in _requests.GetConsumingEnumerable())
         {
-            if (failure is null) request.SetResult(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true });
+            // A closed socket must drop what it could not send. Else a request that its caller gave up arrives when a cut ends, and undoes later writes.
+            if (failure is null) request.SetResult(new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp) { NoDelay = true, LingerState = new LingerOption(true, 0) });
             else request.SetException(failure);
         }
     }
