@@ -36,7 +36,7 @@ internal sealed class BenchmarkRegion : IAsyncDisposable
             var runtime = Path.GetFullPath(Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."));
             for (var i = 0; i < 3; i++)
             {
-                if (await Shell.RunAsync($"mkdir {folder.At($"{i}")} && cp -r {runtime}/dotnet {runtime}/host {runtime}/shared {Path.GetDirectoryName(program)} {folder.At($"{i}")}", CancellationToken.None) != 0)
+                if (await Shell.RunAsync($"mkdir {folder.At($"{i}")} && cp -r {runtime}/dotnet {runtime}/host {runtime}/shared {folder.At($"{i}")} && cp -r {Path.GetDirectoryName(program)} {folder.At($"{i}", "pbm")}", CancellationToken.None) != 0)
                     throw new InvalidOperationException($"pbm and the runtime in {runtime} can't be copied to {folder.Path}");
             }
 

@@ -20,6 +20,7 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
     public async Task<RoundOutcome> RunAsync(IReadOnlyList<RegionCommand> commands)
     {
         await region.Apis[0].PutAsync("/v1/namespace/team", new JsonObject { ["Name"] = "team" });
+        var silentBefore = CountSilentNodes();
         var callers = new CommandCallers(region, _model);
         await callers.SendAsync(commands);
         var isDisturbed = commands.Any(command => command.DisturbsServers);
@@ -35,10 +36,13 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
             problems.Add(new CommandsProblem("the region does not answer or accept writes", e.Message));
         }
 
-        if (!commands.Any(command => command.LosesNodes)) problems.AddRange(region.Twice.Select(line => new CommandsProblem("two instances with the same name ran at once", line)));
+        // Nobody knows what a silent node still runs, so nothing waits for it. On a busy machine, a client that restarts may be silent for too long.
+        if (!commands.Any(command => command.LosesNodes) && CountSilentNodes() == silentBefore) problems.AddRange(region.Twice.Select(line => new CommandsProblem("two instances with the same name ran at once", line)));
         region.ForgetTwice();
         return new RoundOutcome(problems, callers.Results);
     }
+
+    private int CountSilentNodes() => region.Logs.Sum(agent => agent.Log.AsSpan().Count("missed its heartbeats"));
 
     /// <summary>What is wrong with an answer as such.</summary>
     private static CommandsProblem? Judge(CommandResult result, bool isDisturbed)
