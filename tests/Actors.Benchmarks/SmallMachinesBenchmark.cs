@@ -78,12 +78,25 @@ internal sealed class SmallMachinesBenchmark : IBenchmark
                 await Eventually.IsSoAsync(async () => await api.PutAsync("/v1/jobs", ReplicatedServersBenchmark.Job(name)) is not null, $"{name} is accepted", StepWithin);
 
                 // Asking more often would use up the server's share.
-                while ((await api.AllocationsAsync(name)).All(allocation => (string?)allocation["ClientStatus"] != "running"))
+                while (!await IsRunningAsync(api, name))
                     await Task.Delay(TimeSpan.FromMilliseconds(500), limit);
                 running.Add(submitted.Elapsed.TotalSeconds);
             }
         }, cancellationToken);
         report.AtMost($"with a twentieth of a core: job submitted → runs, p50 of {LaterJobs}", running.Median, "s");
         report.AtMost("  the slowest", running.Percentile(1), "s");
+    }
+
+    private static async Task<bool> IsRunningAsync(AgentApi api, string job)
+    {
+        try
+        {
+            return (await api.AllocationsAsync(job)).Any(allocation => (string?)allocation["ClientStatus"] == "running");
+        }
+        catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
+        {
+            // A throttled leader may lose its followers. The election counts as waiting.
+            return false;
+        }
     }
 }
