@@ -20,7 +20,7 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
     public async Task<RoundOutcome> RunAsync(IReadOnlyList<RegionCommand> commands)
     {
         await region.Apis[0].PutAsync("/v1/namespace/team", new JsonObject { ["Name"] = "team" });
-        var silentBefore = CountSilentNodes();
+        var silentBefore = CountSilences();
         var callers = new CommandCallers(region, _model);
         await callers.SendAsync(commands);
         var isDisturbed = commands.Any(command => command.DisturbsServers);
@@ -37,12 +37,15 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
         }
 
         // Nobody knows what a silent node still runs, so nothing waits for it. On a busy machine, a client that restarts may be silent for too long.
-        if (!commands.Any(command => command.LosesNodes) && CountSilentNodes() == silentBefore) problems.AddRange(region.Twice.Select(line => new CommandsProblem("two instances with the same name ran at once", line)));
+        var silent = CountSilences().Except(silentBefore).Select(node => node.Key).ToList();
+        if (!commands.Any(command => command.LosesNodes))
+            problems.AddRange(region.Twice.Where(line => !silent.Any(line.Contains)).Select(line => new CommandsProblem("two instances with the same name ran at once", line)));
         region.ForgetTwice();
         return new RoundOutcome(problems, callers.Results);
     }
 
-    private int CountSilentNodes() => region.Logs.Sum(agent => agent.Log.AsSpan().Count("missed its heartbeats"));
+    /// <summary>How often each node has missed its heartbeats.</summary>
+    private Dictionary<string, int> CountSilences() => region.Logs.SelectMany(agent => Silence().Matches(agent.Log)).CountBy(match => match.Groups[1].Value).ToDictionary();
 
     /// <summary>What is wrong with an answer as such.</summary>
     private static CommandsProblem? Judge(CommandResult result, bool isDisturbed)
@@ -187,6 +190,9 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
 
     [GeneratedRegex(@"[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}|[0-9a-f]{8}|\d+|[a-z]+-\d+")]
     private static partial Regex Names();
+
+    [GeneratedRegex(@"Node (\S+) missed its heartbeats")]
+    private static partial Regex Silence();
 
     // Whether clients have judged the health of all allocations that run.
     private static async Task<bool> IsJudgedAsync(AgentApi api) => (await api.GetAsync("/v1/allocations?namespace=*")).AsArray().All(a => IsJudged(a!));

@@ -23,12 +23,14 @@ internal static class JobDefinitions
     /// <summary>The meta of real clients that names the directory for the locks of tasks.</summary>
     public const string LocksMeta = "locks";
 
-    /// <summary>File in that directory with the instances that ran twice at once.</summary>
+    /// <summary>File in that directory with the instances that ran twice at once, and their nodes.</summary>
     public const string TwiceFile = "twice";
 
     // Holds a lock of its instance's name. The lock is free when the process has ended, which takes a while after it was asked to.
     private const string LockedTask =
-        "exec 9>>\"$LOCKS/$NOMAD_ALLOC_NAME\"; flock -n 9 || echo \"$NOMAD_ALLOC_NAME: $NOMAD_ALLOC_ID\" >>\"$LOCKS/twice\"; trap '' HUP; trap 'kill $!; sleep 0.3; exit 0' TERM INT; sleep 100000 9>&- & wait";
+        "exec 9>>\"$LOCKS/$NOMAD_ALLOC_NAME\"; holder=\"$LOCKS/$NOMAD_ALLOC_NAME.node\"; "
+        + "if flock -n 9; then echo $NODE >\"$holder\"; else echo \"$NOMAD_ALLOC_NAME: $NOMAD_ALLOC_ID on node $NODE, beside one on node $(cat \"$holder\")\" >>\"$LOCKS/twice\"; fi; "
+        + "trap '' HUP; trap 'kill $!; sleep 0.3; exit 0' TERM INT; sleep 100000 9>&- & wait";
 
     /// <summary>The jobs of a run.</summary>
     public static IReadOnlyList<SharedJob> All { get; } =
@@ -89,7 +91,7 @@ internal static class JobDefinitions
         {
             task["Driver"] = "raw_exec";
             task["Config"] = new JsonObject { ["command"] = "/bin/sh", ["args"] = new JsonArray("-c", LockedTask) };
-            task["Env"] = new JsonObject { ["LOCKS"] = $"${{meta.{LocksMeta}}}" };
+            task["Env"] = new JsonObject { ["LOCKS"] = $"${{meta.{LocksMeta}}}", ["NODE"] = "${node.unique.id}" };
         }
         else
         {
