@@ -56,14 +56,17 @@ public static class ActorsHocon
               }
             }
             """);
-        return storage.Kind == StorageKind.Raft ? entities : Database(ProviderOf(storage.Kind)).WithFallback(entities);
+        return storage.Kind == StorageKind.Raft ? entities : Database(storage.Kind).WithFallback(entities);
     }
 
-    private static Config Database(string provider) => ConfigurationFactory.ParseString($$"""
+    // A new connection may reach PostgreSQL where the old one hangs. A write to SQLite that seems to hang has a slow disk or a suspended process, and giving it up only ends the term.
+    private static string WriteTimeout(StorageKind kind) => kind == StorageKind.Sqlite ? "2m" : "20s";
+
+    private static Config Database(StorageKind kind) => ConfigurationFactory.ParseString($$"""
         akka.persistence {
           journal.sql {
             class = "Akka.Persistence.Sql.Journal.SqlWriteJournal, Akka.Persistence.Sql"
-            provider-name = "{{provider}}"
+            provider-name = "{{ProviderOf(kind)}}"
             connection-string = "given by StorageSetup"
             tag-write-mode = Csv
             auto-initialize = true
@@ -71,11 +74,11 @@ public static class ActorsHocon
             replay-batch-size = 32
             replay-filter.mode = off
             recovery-event-timeout = 10m
-            circuit-breaker { max-failures = 1000000, call-timeout = 20s, reset-timeout = 1s }
+            circuit-breaker { max-failures = 1000000, call-timeout = {{WriteTimeout(kind)}}, reset-timeout = 1s }
           }
           snapshot-store.sql {
             class = "Akka.Persistence.Sql.Snapshot.SqlSnapshotStore, Akka.Persistence.Sql"
-            provider-name = "{{provider}}"
+            provider-name = "{{ProviderOf(kind)}}"
             connection-string = "given by StorageSetup"
             auto-initialize = true
             circuit-breaker { max-failures = 1000000, call-timeout = 60s, reset-timeout = 1s }

@@ -74,6 +74,28 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
         Assert.True((await node.WriteAsync(node.Status("space again"))).Index > 0);
     }
 
+    [Fact]
+    public async Task A_write_that_stands_still_for_long_is_finished_in_its_term()
+    {
+        var suspensions = 0;
+        await using var server = await LogServer.StartAsync(new StorageOptions(), DataDir, pragmas: () =>
+        {
+            // As in a process that is suspended, for longer than PostgreSQL gets for a write.
+            if (Interlocked.Exchange(ref suspensions, 0) > 0)
+                Thread.Sleep(TimeSpan.FromSeconds(22));
+            return "";
+        });
+        var node = server.Node(1);
+        await node.RegisterAsync();
+
+        Volatile.Write(ref suspensions, 1);
+        Assert.NotNull((await node.WriteAsync(node.Status("suspended"))).Error);
+        await Eventually.IsSoAsync(async () => (await server.Node(2).WriteAsync(server.Node(2).Registered)).Index > 0, "the log takes events again", TimeSpan.FromMinutes(1));
+
+        Assert.Equal(2, (await node.RecoverAsync()).SequenceNr);
+        Assert.Single((await RowsAsync(new StorageOptions())).DistinctBy(row => row.Term));
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
