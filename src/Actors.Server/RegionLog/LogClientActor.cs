@@ -49,7 +49,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
     protected override void PreStart()
     {
         Context.System.EventStream.Subscribe(Self, typeof(LeaderChanged));
-        Lost();
+        Seek();
         _target.Tell(new LogHello(), Self);
     }
 
@@ -91,12 +91,12 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
                 Found(Sender);
                 break;
             case LeaderChanged:
-                Lost();
+                Seek();
                 _target.Tell(new LogHello(), Self);
                 break;
             case LogNotReady when Sender.Equals(_log):
             case Terminated terminated when terminated.ActorRef.Equals(_log):
-                Lost();
+                Seek();
                 break;
             case Sweep when _pending.Count == 0:
                 Timers.Cancel(nameof(Sweep));
@@ -110,20 +110,24 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
     private void Found(IActorRef log)
     {
         Timers.Cancel(nameof(SayHello));
-        if (_log is not null)
-            Context.Unwatch(_log);
+        Forget();
         _log = Context.Watch(log);
         _unsent.Clear();
         _unsent.AddRange(_pending.Values);
         Send();
     }
 
-    private void Lost()
+    private void Seek()
+    {
+        Forget();
+        Timers.StartPeriodicTimer(nameof(SayHello), new SayHello(), HelloInterval);
+    }
+
+    private void Forget()
     {
         if (_log is not null)
             Context.Unwatch(_log);
         _log = null;
-        Timers.StartPeriodicTimer(nameof(SayHello), new SayHello(), HelloInterval);
     }
 
     private void Send()
