@@ -57,6 +57,19 @@ public sealed class SavedFileSpecs
     }
 
     [Fact]
+    public async Task A_request_body_from_standard_input_arrives_unchanged()
+    {
+        const string Body = "{\"City\": \"Köln\"}\r\n";
+        await using var agent = await RecordedAgent.StartAsync();
+        agent.Answers("/v1/var/app", "{}");
+
+        var run = await PipeAsync(agent, "operator api -X PUT /v1/var/app -", Encoding.UTF8.GetBytes(Body));
+
+        Assert.True(run.ExitCode == 0, run.Error);
+        Assert.Equal(Body, Assert.Single(agent.Bodies));
+    }
+
+    [Fact]
     public async Task A_file_in_UTF_16_is_read()
     {
         using var folder = new TemporaryFolder();
