@@ -18,12 +18,15 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
     /// <summary>How many commands may wait for their turn, before more are refused.</summary>
     private const int MaxWaiting = 1000;
 
+    private static readonly TimeSpan ReplicaWithin = TimeSpan.FromSeconds(10);
+
     private Activity? _handling;
     private Pending? _pending;
     private int _stashed;
     private bool _waiting;
     private bool _stopping;
     private bool _isOver;
+    private bool _isConfirmed;
     private CommandRefused? _unrecovered;
 
     /// <param name="persistenceId">Its name in the log.</param>
@@ -79,7 +82,13 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         switch (message)
         {
             case TCommand command:
-                Take(command);
+                Take(command, isConfirmed: false);
+                break;
+            case Confirmed confirmed:
+                Take(confirmed.Command, isConfirmed: true);
+                break;
+            case Unconfirmed unconfirmed:
+                Answer(unconfirmed.Command, Sender, new CommandRefused(RefusalKind.Unavailable, unconfirmed.Problem));
                 break;
             case ReplicaReached:
                 Release();
@@ -120,14 +129,20 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
     /// <summary>Ends this actor. What comes meanwhile waits, and is the next one's.</summary>
     protected virtual void Leave() => Context.Parent.Tell(new Passivate(EntityStop.Instance));
 
-    /// <summary>Carries a decision out: writes its events and answers when they are in the log; without events, answers at once.</summary>
+    /// <summary>Carries a decision out: writes its events and answers when they are in the log; without events, answers when the state is known to be current.</summary>
     protected void Carry(RegionState state, TCommand command, IActorRef sender, Decision decision)
     {
-        if (decision.Events.Count == 0)
-            Answer(command, sender, decision.Reply(state.Index));
-        else
+        if (decision.Events.Count > 0)
             Commit(command, sender, decision.Events, decision.Reply);
+        else if (_isConfirmed || !NeedsCurrentState(command) || ConfirmOrRepeat(state, command, sender))
+            Answer(command, sender, decision.Reply(state.Index));
     }
+
+    /// <summary>
+    /// Whether an answer without events must come from the current state. The log refuses the events of an entity that was paused or cut off while another took its place,
+    /// but nothing else keeps it from saying "stopped already" of a job that runs again.
+    /// </summary>
+    protected virtual bool NeedsCurrentState(TCommand command) => true;
 
     /// <summary>Answers without an event.</summary>
     protected void Answer(TCommand command, IActorRef sender, ICommandReply reply)
@@ -167,7 +182,30 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         Context.Stop(Self);
     }
 
-    private void Take(TCommand command)
+    /// <returns>True: the state is current. False: the command comes again when the replica is.</returns>
+    private bool ConfirmOrRepeat(RegionState state, TCommand command, IActorRef sender)
+    {
+        var current = ReadCurrentAsync();
+        if (current.IsCompletedSuccessfully && current.Result.Index == state.Index)
+            return true;
+
+        _handling?.Dispose();
+        _handling = null;
+        current.PipeTo(
+            Self,
+            sender,
+            _ => new Confirmed(command),
+            cause => new Unconfirmed(command, cause is RegionUnavailableException ? cause.Message : "this server cannot find out whether its state is current"));
+        return false;
+    }
+
+    private async Task<RegionState> ReadCurrentAsync()
+    {
+        using var timeout = new CancellationTokenSource(ReplicaWithin, Entity.Time);
+        return await Entity.Replica.ReadAcknowledgedAsync(timeout.Token).ConfigureAwait(false);
+    }
+
+    private void Take(TCommand command, bool isConfirmed)
     {
         if (_isOver)
         {
@@ -194,7 +232,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
             if (LastIndex > 0 && (state.PositionOf(PersistenceId).Index == 0 || LastIndex < state.RestoredIndex))
                 BeginAnew(command);
             else
-                Begin(state, command);
+                Begin(state, command, isConfirmed);
             return;
         }
 
@@ -210,8 +248,10 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
             AwaitReplica(needed);
     }
 
-    private void Begin(RegionState state, TCommand command)
+    private void Begin(RegionState state, TCommand command, bool isConfirmed)
     {
+        _isConfirmed = isConfirmed;
+
         // A turn that waited for the replica comes a second time.
         _handling?.Dispose();
         _handling = Traced.Begin(command.GetType().Name, command.Context.Traceparent);
@@ -275,7 +315,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
 
     private async Task<ReplicaReached> WaitAsync(ulong index)
     {
-        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(10), Entity.Time);
+        using var timeout = new CancellationTokenSource(ReplicaWithin, Entity.Time);
         await Entity.Replica.WaitForIndexAsync(index, timeout.Token).ConfigureAwait(false);
         return ReplicaReached.Instance;
     }
@@ -322,6 +362,11 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
     }
 
     private sealed record ReplicaLate(ulong Index, Exception Cause) : INoSerializationVerificationNeeded;
+
+    /// <summary>The replica has all that was acknowledged when the command came.</summary>
+    private sealed record Confirmed(TCommand Command) : INoSerializationVerificationNeeded;
+
+    private sealed record Unconfirmed(TCommand Command, string Problem) : INoSerializationVerificationNeeded;
 
     private sealed class Pending(TCommand command, IActorRef sender, Func<ulong, ICommandReply> reply, Activity? activity, long begun, int left)
     {

@@ -47,6 +47,9 @@ internal sealed class EvaluationActor : EntityActor<IEvaluationCommand>
         return ActorFactory.PropsOf(() => new EvaluationActor(id, entity, leader)).WithDispatcher(ServerConfig.SchedulingDispatcher);
     }
 
+    // Only the leader sends these commands, and its term ends when it is replaced.
+    protected override bool NeedsCurrentState(IEvaluationCommand command) => false;
+
     protected override void Handle(RegionState state, IEvaluationCommand command, IActorRef sender)
     {
         if (command is ProcessEvaluation turn)

@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Services;
 using Actors.Server.Entities;
 using Actors.State;
 using Actors.State.Nodes;
@@ -17,6 +18,9 @@ internal sealed class NodeActor(NodeId id, EntityContext entity) : EntityActor<I
         var id = NodeId.Parse(entityId);
         return ActorFactory.PropsOf(() => new NodeActor(id, entity));
     }
+
+    // Only what users send: clients must be able to connect while there is no leader.
+    protected override bool NeedsCurrentState(INodeCommand command) => command is SetNodeEligibility or SetNodeDrain or EvaluateNode or PurgeNode or StopAllocation or DeleteService;
 
     protected override void Handle(RegionState state, INodeCommand command, IActorRef sender)
     {

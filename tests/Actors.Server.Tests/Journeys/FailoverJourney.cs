@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
 using Actors.Testing;
@@ -99,6 +100,43 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         await cluster.Servers[2].EventuallyAsync(s => acknowledged.All(j => s.FindJob(Samples.Id(j)) is not null) ? "all" : null, "everything acknowledged is there");
         await old.EventuallyAsync(s => acknowledged.All(j => s.FindJob(Samples.Id(j)) is not null) ? "all" : null, "the one that was cut off has it too, when it is back");
         output.WriteLine($"{acknowledged.Count} writes acknowledged; back after {cut.Elapsed.TotalSeconds:0.0} s");
+    }
+
+    [Fact]
+    public async Task A_server_that_is_cut_off_does_not_answer_commands_from_its_old_state()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var alone = cluster.Servers[2];
+        var jobs = Enumerable.Range(0, 20).Select(number => Samples.Id($"job-{number}")).ToList();
+        var nodes = Enumerable.Range(0, 20).Select(number => Samples.Node($"client-{number}")).ToList();
+        foreach (var job in jobs)
+        {
+            await alone.SendAsync<JobChanged>(c => new RegisterJob(c, job, Samples.Service(job.Id)));
+            await alone.SendAsync<JobChanged>(c => new DeregisterJob(c, job, Purge: false));
+        }
+
+        foreach (var node in nodes)
+            await alone.SendAsync<ICommandReply>(c => new RegisterNode(c, node));
+        Assert.All(await SendAllAsync(TimeSpan.FromSeconds(30)), reply => Assert.False(IsOpen(reply), $"{reply}"));
+
+        // The others may have started these jobs again, or drained these nodes.
+        await cluster.CutAsync(alone);
+
+        Assert.All(await SendAllAsync(TimeSpan.FromSeconds(3)), reply => Assert.True(IsOpen(reply), $"{reply}"));
+
+        static bool IsOpen(ICommandReply reply) => reply is CommandRefused { Kind: RefusalKind.Unavailable or RefusalKind.Timeout };
+
+        Task<ICommandReply[]> SendAllAsync(TimeSpan within)
+        {
+            IRegionCommand[] commands =
+            [
+                .. jobs.Select(job => new ScaleJob(Context(), job, "group", 2, "")),
+                .. nodes.Select(node => new SetNodeEligibility(Context(), node.Id, NodeEligibility.Eligible)),
+            ];
+            return Task.WhenAll(commands.Select(command => alone.Region.SendAsync(command, CancellationToken.None)));
+
+            CommandContext Context() => new(Guid.NewGuid().ToString(), DateTimeOffset.UtcNow + within);
+        }
     }
 
     [Fact]
