@@ -10,6 +10,9 @@ internal sealed class SoakRegion : IAsyncDisposable
     private const int Clients3 = 3;
     private const int Fleets2 = 2;
 
+    // A simulator collects its garbage after each 128 MB, and gives nothing back when idle. Its memory would only show how long ago it was started.
+    private static readonly Dictionary<string, string> FleetEnvironment = new() { ["DOTNET_GCgen0size"] = "0x400000" };
+
     private readonly string _id;
     private readonly string _folder;
     private readonly SoakNetwork _network;
@@ -52,7 +55,7 @@ internal sealed class SoakRegion : IAsyncDisposable
         foreach (var agent in Agents) Start(agent);
     }
 
-    public void Start(SoakAgent agent) => agent.Start(_environment);
+    public void Start(SoakAgent agent) => agent.Start(Fleets.Contains(agent) ? FleetEnvironment : _environment);
 
     /// <summary>Runs <c>pbm</c> as an operator does, against the first server.</summary>
     public Task<(int ExitCode, string Output)> RunCommandAsync(string arguments) =>
