@@ -153,10 +153,11 @@ public sealed class OverloadRun : IAsyncDisposable
     {
         var begun = Stopwatch.StartNew();
         var wanted = _options.Jobs * _options.Count;
-        var submitting = callers.SubmitAsync(_options.Jobs, _options.Callers);
+
+        // Nothing is complete before all are submitted, and asking for the list of jobs meanwhile would be a load of its own.
+        await callers.SubmitAsync(_options.Jobs, _options.Callers);
         await Eventually.BecomesAsync(async () => (await SummariesAsync(callers.Prefix)).Sum(s => s.Placed), placed => placed >= wanted, $"{wanted} allocations are placed", Patience);
         Add("All allocations committed", begun.Elapsed.TotalSeconds, "s", 30);
-        await submitting;
         await Eventually.BecomesAsync(async () => (await SummariesAsync(callers.Prefix)).Sum(s => s.Running), running => running >= wanted, $"{wanted} allocations run", Patience);
         Add("All allocations running", begun.Elapsed.TotalSeconds, "s", 90);
     }
