@@ -85,9 +85,11 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
                 Take(command, isConfirmed: false);
                 break;
             case Confirmed confirmed:
+                Release();
                 Take(confirmed.Command, isConfirmed: true);
                 break;
             case Unconfirmed unconfirmed:
+                Release();
                 Answer(unconfirmed.Command, Sender, new CommandRefused(RefusalKind.Unavailable, unconfirmed.Problem));
                 break;
             case ReplicaReached:
@@ -189,8 +191,8 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         if (current.IsCompletedSuccessfully && current.Result.Index == state.Index)
             return true;
 
-        _handling?.Dispose();
-        _handling = null;
+        // Later commands wait: a copy that was sent again must not undo what its caller does next.
+        Hold();
         current.PipeTo(
             Self,
             sender,
