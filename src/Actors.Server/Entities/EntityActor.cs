@@ -26,7 +26,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
     private bool _waiting;
     private bool _stopping;
     private bool _isOver;
-    private bool _isConfirmed;
+    private TCommand? _confirmed;
     private CommandRefused? _unrecovered;
 
     /// <param name="persistenceId">Its name in the log.</param>
@@ -82,11 +82,13 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         switch (message)
         {
             case TCommand command:
-                Take(command, isConfirmed: false);
+                Take(command);
                 break;
             case Confirmed confirmed:
                 Release();
-                Take(confirmed.Command, isConfirmed: true);
+                _confirmed = confirmed.Command;
+                Take(confirmed.Command);
+                _confirmed = null;
                 break;
             case Unconfirmed unconfirmed:
                 Release();
@@ -136,7 +138,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
     {
         if (decision.Events.Count > 0)
             Commit(command, sender, decision.Events, decision.Reply);
-        else if (_isConfirmed || !NeedsCurrentState(command) || ConfirmOrRepeat(state, command, sender))
+        else if (ReferenceEquals(command, _confirmed) || !NeedsCurrentState(command) || ConfirmOrRepeat(state, command, sender))
             Answer(command, sender, decision.Reply(state.Index));
     }
 
@@ -207,7 +209,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         return await Entity.Replica.ReadAcknowledgedAsync(timeout.Token).ConfigureAwait(false);
     }
 
-    private void Take(TCommand command, bool isConfirmed)
+    private void Take(TCommand command)
     {
         if (_isOver)
         {
@@ -234,7 +236,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
             if (LastIndex > 0 && (state.PositionOf(PersistenceId).Index == 0 || LastIndex < state.RestoredIndex))
                 BeginAnew(command);
             else
-                Begin(state, command, isConfirmed);
+                Begin(state, command);
             return;
         }
 
@@ -250,10 +252,8 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
             AwaitReplica(needed);
     }
 
-    private void Begin(RegionState state, TCommand command, bool isConfirmed)
+    private void Begin(RegionState state, TCommand command)
     {
-        _isConfirmed = isConfirmed;
-
         // A turn that waited for the replica comes a second time.
         _handling?.Dispose();
         _handling = Traced.Begin(command.GetType().Name, command.Context.Traceparent);

@@ -1,7 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
-using Actors.Contracts.Services;
 using Actors.Server.Entities;
 using Actors.State;
 using Actors.State.Nodes;
@@ -19,8 +18,8 @@ internal sealed class NodeActor(NodeId id, EntityContext entity) : EntityActor<I
         return ActorFactory.PropsOf(() => new NodeActor(id, entity));
     }
 
-    // Only what users send: clients must be able to connect while there is no leader.
-    protected override bool NeedsCurrentState(INodeCommand command) => command is SetNodeEligibility or SetNodeDrain or EvaluateNode or PurgeNode or StopAllocation or DeleteService;
+    // Not what clients and the leader send: clients must be able to connect while there is no leader.
+    protected override bool NeedsCurrentState(INodeCommand command) => command is not (RegisterNode or UpdateNodeStatus or ReportAllocations or ContinueDrain or CollectNode);
 
     protected override void Handle(RegionState state, INodeCommand command, IActorRef sender)
     {

@@ -140,6 +140,27 @@ public sealed class FailoverJourney(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task A_command_that_changes_nothing_does_not_undo_the_one_behind_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(3);
+        var server = cluster.Servers[2];
+        var nodes = Enumerable.Range(0, 20).Select(number => Samples.Node($"client-{number}")).ToList();
+        foreach (var node in nodes)
+            await server.SendAsync<ICommandReply>(c => new RegisterNode(c, node));
+
+        foreach (var node in nodes)
+        {
+            // The first waits until its server knows that the node is still eligible.
+            await Task.WhenAll(
+                server.SendAsync<ICommandReply>(c => new SetNodeEligibility(c, node.Id, NodeEligibility.Eligible)),
+                server.SendAsync<ICommandReply>(c => new SetNodeEligibility(c, node.Id, NodeEligibility.Ineligible)));
+        }
+
+        var state = await server.Region.Replica.ReadConsistentAsync();
+        Assert.All(nodes, node => Assert.Equal(NodeEligibility.Ineligible, state.FindNode(node.Id)!.Eligibility));
+    }
+
+    [Fact]
     public async Task A_leader_that_stops_in_order_hands_over_at_once()
     {
         await using var cluster = await TestCluster.StartAsync(2);
