@@ -34,8 +34,9 @@ internal sealed class Follower<T> : IAsyncDisposable
         {
             return _isTaken = await _next.WaitAsync(_pause, _time, _cancellation);
         }
-        catch (TimeoutException) when (!_next.IsCompleted)
+        catch (TimeoutException e) when (e != _next.Exception?.InnerException)
         {
+            // What has arrived since the pause ended is the next call's.
             return null;
         }
     }
