@@ -3,7 +3,7 @@ using Actors.Api.Http;
 
 namespace Actors.Api.Tests;
 
-/// <summary>What the source does in the moment in which a pause ends.</summary>
+/// <summary>Races between the follower's timeout and its source.</summary>
 public sealed class FollowerRaceTests
 {
     private readonly TaskCompletionSource<int> _item = new();
@@ -37,7 +37,7 @@ public sealed class FollowerRaceTests
         yield return await _item.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    /// <summary>Waits for an item, and does something between the end of the pause and the moment at which the follower notices it.</summary>
+    /// <summary>Waits for an item, and runs an action after the wait has timed out but before the follower resumes.</summary>
     private static Task<bool?> NextAsync(Follower<int> follower, Action meanwhile)
     {
         var before = SynchronizationContext.Current;

@@ -36,7 +36,7 @@ internal sealed class Follower<T> : IAsyncDisposable
         }
         catch (TimeoutException e) when (e != _next.Exception?.InnerException)
         {
-            // What has arrived since the pause ended is the next call's.
+            // The wait timed out, not the source. If an item has arrived since then, the next call returns it.
             return null;
         }
     }

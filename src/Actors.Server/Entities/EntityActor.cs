@@ -193,7 +193,7 @@ internal abstract class EntityActor<TCommand> : UntypedPersistentActor where TCo
         if (current.IsCompletedSuccessfully && current.Result.Index == state.Index)
             return true;
 
-        // Later commands wait: a copy that was sent again must not undo what its caller does next.
+        // Hold later commands, so that a resent command cannot undo the caller's next one.
         Hold();
         current.PipeTo(
             Self,

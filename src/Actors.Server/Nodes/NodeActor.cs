@@ -18,7 +18,7 @@ internal sealed class NodeActor(NodeId id, EntityContext entity) : EntityActor<I
         return ActorFactory.PropsOf(() => new NodeActor(id, entity));
     }
 
-    // Not what clients and the leader send: clients must be able to connect while there is no leader.
+    // Internal commands need no confirmation, so that clients can connect while there is no leader.
     protected override bool NeedsCurrentState(INodeCommand command) => command is not (RegisterNode or UpdateNodeStatus or ReportAllocations or ContinueDrain or CollectNode);
 
     protected override void Handle(RegionState state, INodeCommand command, IActorRef sender)
