@@ -41,6 +41,7 @@ internal static partial class Answers
         "operator scheduler get-config", "operator autopilot get-config", "operator autopilot health", "operator raft list-peers", "operator metrics", "operator root keyring list",
         "acl policy list", "acl policy info reader", "acl role list", "acl token list", "acl token self", "acl auth-method list", "acl auth-method info ci", "acl binding-rule list",
         "var list", "var get nomad/jobs/web", "volume status", "scaling policy list", "why web", "ingress status", "version",
+        "image list", "follow status", "alert status",
     ];
 
     /// <summary>The routes that the agent describes, without the names of their parameters.</summary>

@@ -6,7 +6,7 @@ namespace Actors.Releases.Tests;
 internal static class Recording
 {
     /// <summary>The releases whose promises are kept.</summary>
-    public static readonly string[] Releases = ["a76ec8be", "fb573ba7"];
+    public static readonly string[] Releases = ["a76ec8be", "fb573ba7", "7e0c7016"];
 
     /// <summary>Whether this release is being recorded now.</summary>
     public static bool IsWritten(string release) => Environment.GetEnvironmentVariable("ACTORS_RECORD") == release;

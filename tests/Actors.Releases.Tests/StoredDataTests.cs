@@ -13,6 +13,10 @@ public sealed class StoredDataTests
     [InlineData("fb573ba7", "raft")]
     [InlineData("fb573ba7", "region")]
     [InlineData("fb573ba7", "snapshot")]
+    [InlineData("7e0c7016", "single")]
+    [InlineData("7e0c7016", "raft")]
+    [InlineData("7e0c7016", "region")]
+    [InlineData("7e0c7016", "snapshot")]
     public async Task Data_of_a_release_opens_whole(string release, string form)
     {
         using var folder = new TemporaryFolder();
@@ -20,7 +24,8 @@ public sealed class StoredDataTests
         await File.WriteAllTextAsync(pbm, $"#!/bin/sh\nexec dotnet exec '{PbmProcess.Program}' \"$@\"\n");
         File.SetUnixFileMode(pbm, UnixFileMode.UserRead | UnixFileMode.UserExecute);
 
-        var start = new ProcessStartInfo("bash", [Path.Combine(AppContext.BaseDirectory, "Stored", "open.sh"), pbm, release, form]) { RedirectStandardOutput = true, RedirectStandardError = true };
+        var script = Path.Combine(await StoredRegion.UnpackAsync(release, folder), "open.sh");
+        var start = new ProcessStartInfo("bash", [script, pbm, form]) { RedirectStandardOutput = true, RedirectStandardError = true };
         start.Environment["PORT"] = $"{FreePorts.TakeRow(PortsOfOpen)}";
         start.Environment["TMPDIR"] = folder.Path;
         using var open = Process.Start(start)!;

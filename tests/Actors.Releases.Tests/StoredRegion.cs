@@ -7,8 +7,6 @@ namespace Actors.Releases.Tests;
 /// <summary>An agent on a copy of the region that a release stored, which has one thing of every kind.</summary>
 internal sealed class StoredRegion : IAsyncDisposable
 {
-    private static readonly string Stored = Path.Combine(AppContext.BaseDirectory, "Stored");
-
     private readonly TemporaryFolder _folder = new();
     private PbmProcess? _agent;
 
@@ -19,6 +17,15 @@ internal sealed class StoredRegion : IAsyncDisposable
     /// <summary>A token with all rights.</summary>
     public string Token { get; private set; } = "";
 
+    /// <returns>The folder with the release's data and the scripts that check it.</returns>
+    public static async Task<string> UnpackAsync(string release, TemporaryFolder folder)
+    {
+        using var tar = Process.Start("tar", ["-xzf", Path.Combine(AppContext.BaseDirectory, "Stored", release + ".tar.gz"), "-C", folder.Path]);
+        await tar.WaitForExitAsync();
+        Assert.Equal(0, tar.ExitCode);
+        return folder.At(release);
+    }
+
     /// <exception cref="InvalidOperationException">The agent did not become ready; the message has its output.</exception>
     public static async Task<StoredRegion> OpenAsync(string release)
     {
@@ -26,13 +33,11 @@ internal sealed class StoredRegion : IAsyncDisposable
         var region = new StoredRegion($"127.0.0.1:{port}");
         try
         {
-            using (var tar = Process.Start("tar", ["-xzf", Path.Combine(Stored, release + ".tar.gz"), "-C", region._folder.Path]))
-                await tar.WaitForExitAsync();
-            var folder = region._folder.At(release);
+            var folder = await UnpackAsync(release, region._folder);
             region.Token = (string)JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(folder, "manifest.json")))!["token"]!;
             region.Api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", region.Token);
             region._agent = PbmProcess.Start(
-                "agent", "-config", Path.Combine(Stored, "agent.hocon"), "-client", "-data-dir", Path.Combine(folder, "single", "data"),
+                "agent", "-config", Path.Combine(folder, "agent.hocon"), "-client", "-data-dir", Path.Combine(folder, "single", "data"),
                 "-http-port", $"{port}", "-rpc-port", $"{port + 1}", "-cluster-port", $"{port + 2}", "-raft-port", $"{port + 3}");
             await region.Api.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(90));
             return region;

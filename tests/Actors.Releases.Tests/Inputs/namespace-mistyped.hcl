@@ -1,0 +1,4 @@
+name = "locked"
+capabilities {
+  disabled_task_driver = ["raw_exec"]
+}

@@ -1,0 +1,4 @@
+name = "none"
+limit {
+  region_limit { memroy = 100 }
+}

@@ -1,0 +1,6 @@
+# Saved in Latin-1: Grüße
+path  = "app/settings"
+owner = "ann"
+items {
+  mode = "fast"
+}

@@ -1,1 +1,0 @@
-namespace "default" { policy = "read" variables { path "nomad/*" { capabilities = ["read","list"] } } }
