@@ -1,0 +1,3 @@
+service "counters" {
+  count = 3
+}
