@@ -52,7 +52,7 @@ public sealed partial record App(AppKind Kind, string Path)
 
     private static AppKind KindOf(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() switch
     {
-        ".slnx" or ".sln" or ".csproj" or ".fsproj" or ".vbproj" => AppKind.Dotnet,
+        ".slnx" or ".sln" or ".slnf" or ".csproj" or ".fsproj" or ".vbproj" => AppKind.Dotnet,
         ".hcl" or ".nomad" or ".json" => AppKind.JobFile,
         ".yaml" or ".yml" => AppKind.Compose,
         _ when System.IO.Path.GetFileName(path).Contains("file", StringComparison.OrdinalIgnoreCase) => AppKind.Dockerfile,

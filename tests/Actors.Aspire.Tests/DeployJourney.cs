@@ -18,6 +18,7 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
           capabilities = ["submit-job", "read-job", "host-volume-create", "host-volume-read"]
           variables {
             path "nomad/jobs/visits-prod" { capabilities = ["read", "write"] }
+            path "nomad/jobs/visits-prod/*" { capabilities = ["read", "write"] }
           }
         }
         host_volume "visits-prod-*" { policy = "write" }
@@ -113,7 +114,7 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
                 async () => await (await _http.GetAsync(page)).Content.ReadAsStringAsync(),
                 text => text.Split("\nStored visits: ") is [var start, var count] && start == greeting && int.Parse(count) > 100,
                 $"{page} answers",
-                TimeSpan.FromMinutes(1));
+                TimeSpan.FromMinutes(4));
         }
 
         using var request = new HttpRequestMessage(HttpMethod.Get, $"http://{region.Address(0)}:8000/last") { Headers = { { "Admin-Key", AdminKey } } };

@@ -63,6 +63,9 @@ public sealed partial class PackedSample : IAsyncLifetime
             ["ASPIRE_VERSION_CHECK_DISABLED"] = "true",
             ["features__updateNotificationsEnabled"] = "false",
             ["RestoreAdditionalProjectSources"] = _folder.At("packages"),
+
+            // NuGet asks all sources for the new version, although only that folder has it.
+            ["RestoreIgnoreFailedSources"] = "true",
             ["MSBUILDDISABLENODEREUSE"] = "1",
             ["NO_COLOR"] = "1",
         };

@@ -67,7 +67,7 @@ public sealed class SecretSpecs : TestApp
     }
 
     private static Dictionary<string, string> Render(JobTask task, Dictionary<string, string> items) =>
-        GoTemplate.Parse(task.Templates.Single().Data).Render(new Dictionary<string, object?>(), new Region(items), missing: null)
+        GoTemplate.Parse(task.Templates[0].Data).Render(new Dictionary<string, object?>(), new Region(items), missing: null)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('=', 2)).ToDictionary(line => line[0], line => JsonSerializer.Deserialize<string>(line[1])!);
 
     private sealed class Region(Dictionary<string, string> items) : ITemplateFunctions

@@ -2,6 +2,8 @@ using Actors.Aspire.Mapping;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Deploy;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Model;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Pipelines;
@@ -19,6 +21,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
     private Dictionary<string, string> _stored = [];
     private NodeSummary? _nodes;
     private AppJob? _app;
+    private Job? _before;
 
     private JobSettings Settings => environment.Settings;
 
@@ -87,12 +90,22 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         }
 
         var values = await _secrets.ReadAsync(app.Items, _stored, cancellation).ConfigureAwait(false);
-        app = await JobImages.UploadAsync(context, api, app, _nodes!).ConfigureAwait(false);
+        var report = new AppReport();
+        app = await JobImages.UploadAsync(context, api, app, _nodes!, report).ConfigureAwait(false);
+        foreach (var found in report.Found)
+            context.ReportingStep.Log(LogLevel.Information, $"Found {found}");
+        foreach (var note in report.Notes)
+            context.ReportingStep.Log(LogLevel.Warning, note);
+        var rollout = new Rollout(context, api, Settings.Id);
+        var current = await rollout.CheckAsync(_before).ConfigureAwait(false);
         foreach (var volume in await JobVolumes.CreateAsync(api, app, cancellation).ConfigureAwait(false))
             context.ReportingStep.Log(LogLevel.Information, $"Created the host volume {volume}");
         if (values.Count > 0 && await new JobVariable(api, Settings.VariablePath).WriteAsync(values, cancellation).ConfigureAwait(false) is { Count: > 0 } keys)
             context.ReportingStep.Log(LogLevel.Information, $"Stored {string.Join(", ", keys)} in the variable {Settings.VariablePath}");
-        await new Rollout(context, api, Settings.Id).RunAsync(app.Job).ConfigureAwait(false);
+        var rings = new KeyRings(new RegionVariables(api, cancellation), text => context.ReportingStep.Log(LogLevel.Warning, text));
+        var job = await rings.PlanAsync(app.Job, current.Report?.Job, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
+        await rings.StoreAsync().ConfigureAwait(false);
+        await rollout.RunAsync(job, current).ConfigureAwait(false);
     }
 
     private async Task DestroyAsync(PipelineStepContext context)
@@ -120,13 +133,17 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
     private async Task ReadNodesAsync(PipelineStepContext context, RegionApi api)
     {
         _nodes = await RegionNodes.ReadAsync(api, context.CancellationToken).ConfigureAwait(false);
+        _before = (await new Rollout(context, api, Settings.Id).ReadAsync().ConfigureAwait(false)).Report?.Job;
         environment.Settings = Settings with { Driver = _nodes.ContainerDriver!, Architecture = _nodes.RestrictionFor(_nodes.ContainerDriver!) };
         foreach (var resource in BuiltByAspire(context.Model))
             JobImages.Prepare(resource, Settings, _nodes);
     }
 
     private Task<AppJob> MapAsync(PipelineStepContext context) =>
-        new JobMapper(Settings, environment.ResourcesOf(context.Model), context.Model, context.ExecutionContext, context.CancellationToken).MapAsync();
+        new JobMapper(Settings, environment.ResourcesOf(context.Model), context.Model, context.ExecutionContext, context.CancellationToken)
+        {
+            Running = _before,
+        }.MapAsync();
 
     private IEnumerable<IResource> BuiltByAspire(DistributedApplicationModel model) => environment.ResourcesOf(model).Where(resource => resource.RequiresImageBuild() && AppJob.ProjectOf(resource) is null);
 

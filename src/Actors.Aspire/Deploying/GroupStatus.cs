@@ -21,6 +21,10 @@ internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, str
         return new GroupStatus(group.Name, isHealthy, $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}", problem, AddressesOf(group, healthy));
     }
 
+    /// <summary>Instances that were healthy in their deployment may not work any more.</summary>
+    /// <param name="reason">Why the region says that the group does not work, or null.</param>
+    public GroupStatus With(string? reason) => IsHealthy && reason is not null ? this with { IsHealthy = false, Text = $"does not work. {reason}", Problem = reason } : this;
+
     // Checks also fail while an instance starts.
     private static bool IsFailing(Allocation allocation) =>
         allocation.Health is { Healthy: false } || (allocation.Health is null && allocation.TaskStates.Values.Any(task => task.Failed || task.Restarts > 0));

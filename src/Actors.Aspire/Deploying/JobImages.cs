@@ -1,8 +1,10 @@
 using Actors.Aspire.Mapping;
 using Actors.Deploy;
 using Actors.Deploy.Building;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Pipelines;
 using Aspire.Hosting.Publishing;
@@ -34,7 +36,7 @@ internal static class JobImages
     }));
 
     /// <returns>The job with the digests of the images.</returns>
-    public static async Task<AppJob> UploadAsync(PipelineStepContext context, RegionApi api, AppJob app, NodeSummary nodes)
+    public static async Task<AppJob> UploadAsync(PipelineStepContext context, RegionApi api, AppJob app, NodeSummary nodes, AppReport report)
     {
         var cancellation = context.CancellationToken;
         var folder = Directory.CreateTempSubdirectory("actors-aspire-").FullName;
@@ -42,6 +44,7 @@ internal static class JobImages
         {
             var projects = await BuildProjectsAsync(context, app, nodes, folder).ConfigureAwait(false);
             var store = new ImageUploader(api.SendAsync, folder);
+            var (images, programs) = (new List<(IResource, StoredImage)>(), new List<(IResource, DotnetProgram?)>());
             foreach (var resource in app.Built)
             {
                 var repository = app.Settings.RepositoryOf(resource);
@@ -49,13 +52,18 @@ internal static class JobImages
                     $"Uploading {resource.Name}",
                     async () =>
                     {
-                        var image = AppJob.ProjectOf(resource) is { } project ? projects[project] : await ExportAsync(context, resource, repository, folder).ConfigureAwait(false);
+                        var project = AppJob.ProjectOf(resource) is { } path ? projects[path] : null;
+                        var image = project?.Image ?? await ExportAsync(context, resource, repository, folder).ConfigureAwait(false);
+                        programs.Add((resource, await DotnetImage.ReadAsync(image, project?.CompiledAssembly, cancellation).ConfigureAwait(false)));
                         return await store.PushAsync(repository, ServiceJob.Tag, image, cancellation).ConfigureAwait(false);
                     },
                     image => image.UploadedBytes == 0 ? $"The image of {resource.Name} is unchanged" : $"Uploaded {resource.Name}: {(image.UploadedBytes + 999) / 1000} KB").ConfigureAwait(false);
-                app = app.WithTasksOf(resource, task => ServiceJob.WithImage(task, stored, program: null));
+                images.Add((resource, stored));
             }
 
+            app = app.WithPrograms(programs, report);
+            foreach (var (resource, stored) in images)
+                app = app.WithTasksOf(resource, task => ServiceJob.WithImage(task, stored, program: null));
             return app;
         }
         catch (HttpRequestException e)
@@ -83,7 +91,7 @@ internal static class JobImages
         return Path.TrimEndingDirectorySeparator(common.FullName);
     }
 
-    private static async Task<Dictionary<string, LocalImage>> BuildProjectsAsync(PipelineStepContext context, AppJob app, NodeSummary nodes, string folder)
+    private static async Task<Dictionary<string, LocalService>> BuildProjectsAsync(PipelineStepContext context, AppJob app, NodeSummary nodes, string folder)
     {
         var projects = app.Built.Select(AppJob.ProjectOf).OfType<string>().Distinct().ToList();
         if (projects.Count == 0)
@@ -91,7 +99,7 @@ internal static class JobImages
         var root = RootOf([context.Services.GetRequiredService<IConfiguration>()["AppHost:Directory"]!, .. projects.Select(project => Path.GetDirectoryName(project)!)]);
         var names = string.Join(", ", projects.Select(Path.GetFileNameWithoutExtension));
         var built = await context.ReportAsync($"Building {names}", () => new AppBuilder(nodes, app.Settings.Driver, folder).BuildAsync(root, projects, context.CancellationToken), _ => $"Built {names}").ConfigureAwait(false);
-        return built.Services.ToDictionary(service => service.Source, service => service.Image, StringComparer.Ordinal);
+        return built.Services.ToDictionary(service => service.Source, StringComparer.Ordinal);
     }
 
     private static async Task<LocalImage> ExportAsync(PipelineStepContext context, IResource resource, string repository, string folder)

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Actors.Aspire.Mapping;
 using Actors.Deploy;
+using Actors.Deploy.Jobs;
 
 namespace Actors.Aspire.Deploying;
 
@@ -43,11 +44,18 @@ internal sealed class JobVariable(RegionApi api, string path)
             var (stored, index) = await ReadAsync(cancellation).ConfigureAwait(false);
             var items = Merge(stored, values);
             var changed = items.Except(stored).Select(item => item.Key).Order(StringComparer.Ordinal).ToList();
-            var body = new JsonObject { ["Path"] = path, ["Items"] = new JsonObject(items.Select(item => KeyValuePair.Create(item.Key, (JsonNode?)item.Value))) };
-            if (changed.Count == 0 || await api.PutAsync($"/v1/var/{path}?cas={index}", body, $"write the variable {path}", cancellation).ConfigureAwait(false) is not null)
+            if (changed.Count == 0 || await TryWriteAsync(new StoredItems(items, index), cancellation).ConfigureAwait(false))
                 return changed;
         }
 
         throw new DeployException($"Cannot write the variable {path}: it is locked or changes too often. Try again later.");
+    }
+
+    /// <returns>False: the variable is locked, or has another version.</returns>
+    public async Task<bool> TryWriteAsync(StoredItems next, CancellationToken cancellation)
+    {
+        var items = new JsonObject(next.Items.Select(item => KeyValuePair.Create(item.Key, (JsonNode?)item.Value)));
+        var body = new JsonObject { ["Path"] = path, ["Items"] = items };
+        return await api.PutAsync($"/v1/var/{path}?cas={next.Index}", body, $"write the variable {path}", cancellation).ConfigureAwait(false) is not null;
     }
 }

@@ -126,7 +126,10 @@ internal sealed class RegionApi : IDisposable
         if (answer.Content.Headers.ContentType?.MediaType == "text/html")
             throw NoAgent(null);
         var advice = answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized ? " Set NOMAD_TOKEN to a token with this right." : "";
-        return answer.IsSuccessStatusCode ? bytes : throw new DeployException($"Cannot {what}: {Encoding.UTF8.GetString(bytes).Trim().TrimEnd('.')}.{advice}");
+        if (answer.IsSuccessStatusCode)
+            return bytes;
+        var problem = $"Cannot {what}: {Encoding.UTF8.GetString(bytes).Trim().TrimEnd('.')}.{advice}";
+        throw new DeployException(problem, new HttpRequestException(problem, null, answer.StatusCode));
     }
 
     private DeployException NoAgent(Exception? cause) => new($"{Address} is not an agent. Set NOMAD_ADDR to the address of one. By default, agents listen on port 4646.", cause);

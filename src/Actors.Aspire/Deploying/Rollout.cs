@@ -4,7 +4,9 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
+using Actors.Contracts.Text;
 using Actors.Deploy;
+using Actors.Deploy.Jobs;
 using Actors.JobSpec;
 using Aspire.Hosting.Pipelines;
 using Microsoft.Extensions.Logging;
@@ -16,6 +18,9 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
 
+    // Without a deployment, nothing else ends the wait for an instance that does not work. This is the default of healthy_deadline.
+    private static readonly TimeSpan RecoveryLimit = TimeSpan.FromMinutes(5);
+
     // An instance may find no node for a moment: until its volume is ready, or its predecessor has stopped.
     private static readonly TimeSpan PlacementLimit = TimeSpan.FromSeconds(30);
 
@@ -23,12 +28,31 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
     private readonly Dictionary<string, IReportingTask> _open = new(StringComparer.Ordinal);
     private readonly Dictionary<string, GroupStatus> _shown = new(StringComparer.Ordinal);
     private Stopwatch? _unplaced;
+    private Stopwatch? _undeployed;
+
+    public Task<JobFound> ReadAsync() => FindAsync(0);
+
+    /// <summary>Reads the job again after the build.</summary>
+    /// <param name="before">The job before the build, or null.</param>
+    /// <exception cref="DeployException">Somebody else deployed it meanwhile.</exception>
+    public async Task<JobFound> CheckAsync(Job? before)
+    {
+        var found = await FindAsync(0).ConfigureAwait(false);
+        if (found.Report is not { Job: var job } || job.JobModifyIndex == before?.JobModifyIndex) return found;
+        var deployments = await api.FindAsync($"/v1/job/{id.Id}/deployments", "read the deployments of the job", _cancellation).ConfigureAwait(false);
+        if (!Overtaking.HasHappened(before, job, (deployments as JsonArray ?? []).Select(item => ((ulong)item!["JobVersion"]!, $"{item["StatusDescription"]}")))) return found;
+        var origin = await api.FindAsync($"/v1/job/{id.Id}/submission", "read who deployed the job", _cancellation).ConfigureAwait(false);
+        var happened = Overtaking.Describe(job, (string?)origin?["SubmittedBy"], (string?)origin?["Commit"]);
+        throw new DeployException($"{happened} during the build. The job was not changed. To replace that version, deploy again.");
+    }
 
     /// <exception cref="DeployException">The region refused the job, or the job did not become healthy. The message has the region's explanation.</exception>
-    public async Task RunAsync(Job job)
+    /// <param name="current">The result of <see cref="CheckAsync"/>.</param>
+    public async Task RunAsync(Job job, JobFound current)
     {
-        var firstIndex = (await FindAsync(0).ConfigureAwait(false)).Index;
-        var register = new RegisterJob(RegionApi.NewContext(), id, job with { Namespace = id.Namespace }, Submission: new JobSubmission { Source = JobHcl.Write(job) });
+        var (firstIndex, expected) = (current.Index, current.Report?.Job.JobModifyIndex ?? 0);
+        var submission = new JobSubmission { Source = JobHcl.Write(job) };
+        var register = new RegisterJob(RegionApi.NewContext(), id, job with { Namespace = id.Namespace }, expected, Submission: submission);
         var registered = await api.AskAsync<JobChanged>(register, $"register the job {id.Id}", _cancellation).ConfigureAwait(false);
         foreach (var warning in registered.Warnings)
             context.ReportingStep.Log(LogLevel.Warning, warning);
@@ -41,13 +65,16 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         {
             var isCurrent = found.Report?.Job.Version == version;
             var allocations = await ListAllocationsAsync().ConfigureAwait(false);
-            foreach (var status in job.TaskGroups.Select(group => GroupStatus.Of(group, version, firstIndex, allocations)).Where(status => isCurrent || status.Problem is not null))
+            var failing = await FindFailingAsync().ConfigureAwait(false);
+            var statuses = job.TaskGroups.Select(group => GroupStatus.Of(group, version, firstIndex, allocations).With(failing.GetValueOrDefault(group.Name)));
+            foreach (var status in statuses.Where(status => isCurrent || status.Problem is not null))
                 await ShowAsync(status).ConfigureAwait(false);
-            if (isCurrent && found.Report!.Health == JobHealth.Healthy)
+            if (isCurrent && found.Report!.Health == JobHealth.Healthy && failing.Count == 0)
                 break;
             var explanation = await api.FindAsync($"/v1/job/{id.Id}/explain", "read the state of the job", _cancellation).ConfigureAwait(false);
             _unplaced = explanation?["Failed"] is JsonObject { Count: > 0 } ? _unplaced ?? Stopwatch.StartNew() : null;
-            if (!isCurrent || found.Report!.Health != JobHealth.Pending || _unplaced?.Elapsed > PlacementLimit)
+            _undeployed = found.Report?.Deployment is { Active: true } ? null : _undeployed ?? Stopwatch.StartNew();
+            if (!isCurrent || found.Report!.Health != JobHealth.Pending || _unplaced?.Elapsed > PlacementLimit || _undeployed?.Elapsed > RecoveryLimit)
                 throw await FailAsync(explanation).ConfigureAwait(false);
             found = await FindAsync(found.Index).ConfigureAwait(false);
         }
@@ -82,7 +109,16 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         // After a rollback, the explanation is mostly about the version that returns.
         var lines = _shown.Values.Where(status => status.Problem is not null).Select(status => $"{status.Name}: {status.Problem}.")
             .Concat((explanation?["Text"] as JsonArray ?? []).Select(line => $"{line}")).Select(line => "\n  " + line);
-        return new DeployException($"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {(id.Namespace == JobId.DefaultNamespace ? "" : $"-namespace {id.Namespace} ")}{id.Id}");
+        return new DeployException($"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {ShellWord.InNamespace(id.Namespace, id.Id)}");
+    }
+
+    /// <summary>The region's reasons for the groups that are down or lack instances. Servers of earlier releases have none.</summary>
+    private async Task<Dictionary<string, string>> FindFailingAsync()
+    {
+        var groups = await api.FindAsync($"/v1/jobs/health?job={id.Id}&failing=true", "read the health of the job", _cancellation).ConfigureAwait(false);
+        return (groups as JsonArray ?? []).OfType<JsonNode>()
+            .Where(group => $"{group["Status"]}" == "down" || (int)group["Healthy"]! < (int)group["Wanted"]!)
+            .ToDictionary(group => $"{group["Group"]}", group => $"{group["Reason"]}".TrimEnd('.'));
     }
 
     private Task<JobFound> FindAsync(ulong after) =>

@@ -1,6 +1,9 @@
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -11,7 +14,8 @@ namespace Actors.Aspire.Mapping;
 /// <param name="Items">The items of its variable.</param>
 /// <param name="Built">The resources whose images are built from source.</param>
 /// <param name="Notes">What works differently than in <c>aspire run</c>.</param>
-internal sealed record AppJob(JobSettings Settings, Job Job, IReadOnlyList<VariableItem> Items, IReadOnlyList<IResource> Built, IReadOnlyList<string> Notes)
+internal sealed record AppJob(
+    JobSettings Settings, AppModel Model, Job Job, IReadOnlyList<VariableItem> Items, IReadOnlyList<IResource> Built, IReadOnlyList<string> Notes)
 {
     /// <summary>The image of a resource that is built from source, before its digest is known.</summary>
     public static string ImageOf(JobSettings settings, IResource resource) => $"{RegionImage.Host}/{settings.RepositoryOf(resource)}:{ServiceJob.Tag}";
@@ -22,6 +26,17 @@ internal sealed record AppJob(JobSettings Settings, Job Job, IReadOnlyList<Varia
         && resource.Annotations.OfType<IProjectMetadata>().LastOrDefault() is { IsFileBasedApp: false } project
             ? Path.GetFullPath(project.ProjectPath)
             : null;
+
+    /// <summary>Writes the job again, with what the images tell about their programs.</summary>
+    public AppJob WithPrograms(IEnumerable<(IResource Resource, DotnetProgram? Program)> found, AppReport report)
+    {
+        var programs = found.ToDictionary(built => App.NameOf(built.Resource.Name), built => built.Program);
+        AppService Complete(AppService service) => programs.GetValueOrDefault(service.Name) is { } program
+            ? service.WithMain(main => main with { Dotnet = program with { IsAspNet = program.IsAspNet || main.Dotnet?.IsAspNet == true } })
+            : service;
+        var model = Model with { Services = [.. Model.Services.Select(Complete)] };
+        return this with { Model = model, Job = AppMapper.ToJob(model, report) };
+    }
 
     /// <summary>Changes all tasks that run the image of a resource.</summary>
     public AppJob WithTasksOf(IResource resource, Func<JobTask, JobTask> change) => this with

@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Model;
 using Aspire.Hosting.ApplicationModel;
 
 namespace Actors.Aspire.Mapping;
@@ -26,7 +27,8 @@ internal static class Databases
         values.Set("PGDATABASE", [new("postgres")]);
         values.Set("PGUSER", serverValues.Find("POSTGRES_USER") ?? [new("postgres")]);
         values.Set("PGPASSWORD", serverValues.Find("POSTGRES_PASSWORD") ?? []);
-        return ResourceGroup.Helper(server, "databases", "sh", "-c", $"until pg_isready --quiet; do sleep 0.2; done; psql --set ON_ERROR_STOP=1 --file /{Script}") with
+        const string Command = $"until pg_isready --quiet; do sleep 0.2; done; psql --set ON_ERROR_STOP=1 --file /{Script}";
+        return AppMapper.Helper(server, "databases", "sh", "-c", Command) with
         {
             Lifecycle = new TaskLifecycle { Hook = "poststart" },
             Env = values.Env,

@@ -1,6 +1,6 @@
-using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -20,7 +20,8 @@ internal sealed class JobMapper
     {
         (Settings, _resources, Model, Execution, _cancellation) = (settings, resources, model, execution, cancellation);
         Ports = resources.ToDictionary(resource => resource, resource => new ResourcePorts(resource));
-        Values = new ValueRenderer(Ports, cancellation);
+        Values = new ValueRenderer(Ports, isPublic: false, cancellation);
+        PublicValues = new ValueRenderer(Ports, isPublic: true, cancellation);
     }
 
     public JobSettings Settings { get; }
@@ -33,6 +34,11 @@ internal sealed class JobMapper
 
     public ValueRenderer Values { get; }
 
+    public ValueRenderer PublicValues { get; }
+
+    /// <summary>The job that the region has, or null.</summary>
+    public Job? Running { get; init; }
+
     public HashSet<VariableItem> Items { get; } = [];
 
     public List<string> Notes { get; } = [];
@@ -42,12 +48,12 @@ internal sealed class JobMapper
     {
         if (_resources.Count == 0)
             throw new DeployException("The environment has no project and no container. Add one with AddProject or AddContainer.");
-        var (groups, problems) = (new List<TaskGroup>(), new List<string>());
+        var (services, problems) = (new List<AppService>(), new List<string>());
         foreach (var resource in _resources)
         {
             try
             {
-                groups.Add(await new ResourceGroup(resource, this).CreateAsync(_cancellation).ConfigureAwait(false));
+                services.Add(await new ResourceGroup(resource, this).ReadAsync(_cancellation).ConfigureAwait(false));
             }
             catch (DeployException e)
             {
@@ -57,11 +63,19 @@ internal sealed class JobMapper
 
         Notes.AddRange(Model.Resources.OfType<ExecutableResource>().Where(resource => !resource.IsExcludedFromPublish() && !resource.IsContainer() && !resource.RequiresImageBuild())
             .Select(resource => $"{resource.Name} is an executable and is not deployed. Add PublishAsDockerFile, or ExcludeFromManifest."));
-        var job = new Job { Id = Settings.Name, Namespace = Settings.Namespace == JobId.DefaultNamespace ? "" : Settings.Namespace, Constraints = Settings.Constraints, TaskGroups = [.. groups] };
+        var app = new AppModel(Settings.Name, Settings.Namespace, services)
+        {
+            Constraints = Settings.Constraints,
+            Environment = Settings.Environment,
+            Running = Running,
+            VolumeAdvice = _ => "Give its folder a volume, or use a database server.",
+        };
+        var job = AppMapper.ToJob(app, new AppReport());
         if (problems.Count == 0)
             problems.AddRange(JobValidator.Validate(JobCanonicalizer.Canonicalize(job)).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message));
         return problems.Count == 0
-            ? new AppJob(Settings, job, [.. Items.OrderBy(item => item.Key, StringComparer.Ordinal)], [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes)
+            ? new AppJob(Settings, app, job, [.. Items.OrderBy(item => item.Key, StringComparer.Ordinal)],
+                [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes)
             : throw new DeployException($"Job \"{Settings.Name}\" cannot be created:\n{string.Join('\n', problems.Select(problem => "  " + problem))}");
     }
 

@@ -14,6 +14,9 @@ internal sealed partial record JobSettings(string Name, string Namespace)
 {
     public string? OtlpEndpoint { get; init; }
 
+    /// <summary>The environment of the AppHost, such as <c>Staging</c>, or null.</summary>
+    public string? Environment { get; init; }
+
     public string Driver { get; init; } = "docker";
 
     /// <summary>Restricts the job to nodes of one architecture; null: it runs on all nodes.</summary>
@@ -31,7 +34,10 @@ internal sealed partial record JobSettings(string Name, string Namespace)
         var stage = builder.Environment.IsProduction() ? "" : builder.Environment.EnvironmentName;
         return new(
             App.NameOf($"{AppHostSuffix().Replace(builder.Environment.ApplicationName, "")}-{environment}-{stage}"),
-            builder.Configuration["NOMAD_NAMESPACE"] is { Length: > 0 } place ? place : JobId.DefaultNamespace);
+            builder.Configuration["NOMAD_NAMESPACE"] is { Length: > 0 } place ? place : JobId.DefaultNamespace)
+        {
+            Environment = stage.Length > 0 ? stage : null,
+        };
     }
 
     /// <summary>Where the region stores the image of a resource. <c>pbm up</c> uses the same names.</summary>

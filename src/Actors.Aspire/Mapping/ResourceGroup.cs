@@ -3,17 +3,17 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Model;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
 namespace Actors.Aspire.Mapping;
 
-/// <summary>Turns a project or container into a task group.</summary>
+/// <summary>Reads a project or container into the model of an application.</summary>
 internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
 {
     private const int MemoryMb = 512;
-    private const int HelperMemoryMb = 32;
-    private const int HelperCpuMhz = 10;
 
     // Somebody waits for the answer. Without a progress deadline, the first unhealthy instance fails the deployment.
     private static readonly UpdateStrategy Rolling = new() { AutoRevert = true, MinHealthyTime = TimeSpan.FromSeconds(2), ProgressDeadline = TimeSpan.Zero };
@@ -22,43 +22,36 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private readonly TaskValues _values = new(job.Settings.VariablePath);
     private readonly List<ContainerMountAnnotation> _volumes = [.. VolumesOf(resource)];
 
-    /// <summary>A small task that runs another program of a task's image.</summary>
-    public static JobTask Helper(JobTask main, string suffix, string program, params IEnumerable<string> arguments) => new()
-    {
-        Name = $"{main.Name}-{suffix}",
-        Driver = main.Driver,
-        Config = EquatableMap.Of(("image", main.Config["image"]), ("entrypoint", ListOf([program])), ("args", ListOf(arguments))),
-        Resources = new Resources { CpuMhz = HelperCpuMhz, MemoryMb = HelperMemoryMb },
-    };
-
     /// <exception cref="DeployException">The resource uses something that a job cannot express.</exception>
-    public async Task<TaskGroup> CreateAsync(CancellationToken cancellation)
+    public async Task<AppService> ReadAsync(CancellationToken cancellation)
     {
         await ReadValuesAsync(cancellation).ConfigureAwait(false);
         job.Items.UnionWith(_values.Items);
         var task = ToTask(await ContainerFiles.ReadAsync(resource, job.Execution.Services, cancellation).ConfigureAwait(false));
         var isOneOff = job.IsAwaitedToComplete(resource);
-        var count = resource.GetReplicaCount();
-        var group = new TaskGroup
+        var after = job.PrerequisitesOf(resource);
+        var hasHttp = _ports.All.Any(port => port.IsHttp);
+
+        // The build tells more, but "aspire publish" builds nothing.
+        var main = new AppProgram(task) { Dotnet = resource is ProjectResource ? new DotnetProgram { IsAspNet = hasHttp } : null };
+        var helpers = isOneOff ? [] : DatabaseTasks(task).Select(helper => new AppProgram(helper));
+
+        // Two versions of a database or a queue must not run side by side.
+        var updates = new AppUpdates(Rolling) { Overlaps = resource.RequiresImageBuild() && hasHttp ? null : false };
+        var service = new AppService(_ports.Host, [main, .. helpers], updates)
         {
-            Name = _ports.Host,
-            Count = count,
-            Meta = job.PrerequisitesOf(resource) is { Count: > 0 } names ? EquatableMap.Of((GroupOrder.MetaKey, string.Join(',', names))) : EquatableMap<string>.Empty,
-
-            // Two versions of a database or a queue must not run side by side.
-            Update = !isOneOff && _volumes.Count == 0 && resource.RequiresImageBuild() && _ports.All.Any(port => port.IsHttp) ? Rolling with { MaxParallel = count, Canary = count, AutoPromote = true } : Rolling,
-            Networks = [isOneOff ? _ports.ToNetwork() with { DynamicPorts = [] } : _ports.ToNetwork()],
-            Services = isOneOff ? [] : _ports.ToServices(job.Settings.Name, job.NextHttpPort),
-            Volumes = _volumes.Select(ToRequest).DistinctBy(volume => volume.Name).Select(volume => KeyValuePair.Create(volume.Name, volume)).ToEquatableMap(),
-
-            // A group of a service job cannot complete. This one is healthy as soon as its work has succeeded, which the start order can wait for.
-            Tasks = isOneOff
-                ? [task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } }, Helper(task, "done", "sleep", $"{int.MaxValue}") with { KillSignal = "SIGKILL" }]
-                : [task, .. DatabaseTasks(task)],
+            Count = resource.GetReplicaCount(),
+            After = after,
+            RunsOnce = isOneOff,
+            Network = new NetworkResource { Mode = "bridge" },
+            Ports = isOneOff ? [] : _ports.ToModel(job.Settings.Name, job.NextHttpPort),
+            Hostnames = [_ports.Host],
+            Volumes = [.. _volumes.Select(ToRequest).DistinctBy(volume => volume.Name)],
+            Customize = group => resource.Annotations.OfType<GroupAnnotation>().Aggregate(group, (changed, annotation) => annotation.Change(changed)),
         };
         if (resource.HasAnnotationOfType<ContainerRuntimeArgsCallbackAnnotation>())
             job.Notes.Add($"{resource.Name}: WithContainerRuntimeArgs has no effect. Change the task's config with PublishAsActorsGroup.");
-        return resource.Annotations.OfType<GroupAnnotation>().Aggregate(group, (changed, annotation) => annotation.Change(changed));
+        return service;
     }
 
     private async Task ReadValuesAsync(CancellationToken cancellation)
@@ -83,15 +76,20 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             var isDiscovery = name.StartsWith("services__", StringComparison.Ordinal) && job.Values.IsTerminated(value);
             var renamed = isDiscovery ? name.Replace("__https__", "__http__", StringComparison.Ordinal) : name;
             if (renamed == name || !variables.ContainsKey(renamed))
-                _values.Set(renamed, await job.Values.RenderAsync(value).ConfigureAwait(false));
+                _values.Set(renamed, await (IsForServers(name) ? job.Values : job.PublicValues).RenderAsync(value).ConfigureAwait(false));
         }
 
         var arguments = new CommandLineArgsCallbackContext([], resource, cancellation) { ExecutionContext = job.Execution };
         foreach (var annotation in resource.Annotations.OfType<CommandLineArgsCallbackAnnotation>().ToList())
             await annotation.Callback(arguments).ConfigureAwait(false);
         foreach (var argument in arguments.Args)
-            _values.AddArgument(await job.Values.RenderAsync(argument).ConfigureAwait(false));
+            _values.AddArgument(await job.PublicValues.RenderAsync(argument).ConfigureAwait(false));
     }
+
+    // The program itself connects to these, and to the addresses of its own endpoints. Others may reach a browser.
+    private static bool IsForServers(string variable) =>
+        ((string[])["services__", "ConnectionStrings__", "Kestrel__", "ASPNETCORE_URLS"])
+            .Any(start => variable.StartsWith(start, StringComparison.OrdinalIgnoreCase));
 
     private JobTask ToTask(ContainerFiles files)
     {
@@ -103,7 +101,8 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
         {
             Name = _ports.Host,
             Driver = job.Settings.Driver,
-            Config = EquatableMap.Of([("image", ConfigValue.Of(image)), .. lists.Where(list => list.Values.Count > 0).Select(list => (list.Key, ListOf(list.Values)))]),
+            Config = EquatableMap.Of([.. lists.Where(list => list.Values.Count > 0).Select(list => (list.Key, AppMapper.ListOf(list.Values)))])
+                .SetItem("image", ConfigValue.Of(image)),
             Env = _values.Env,
             Templates = [.. _values.ToTemplates(), .. files.Templates],
             VolumeMounts = [.. _volumes.Select(mount => new VolumeMount { Volume = NameOf(resource, mount), Destination = mount.Target, ReadOnly = mount.IsReadOnly ? true : null })],
@@ -141,8 +140,6 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private static IEnumerable<ContainerMountAnnotation> VolumesOf(IResource owner) => owner.Annotations.OfType<ContainerMountAnnotation>().Where(mount => mount.Type == ContainerMountType.Volume);
 
     private static string NameOf(IResource owner, ContainerMountAnnotation volume) => App.NameOf(volume.Source is null ? $"{owner.Name}-{volume.Target}" : AppHostPrefix().Replace(volume.Source, ""));
-
-    private static ConfigValue ListOf(IEnumerable<string> texts) => ConfigValue.Of(texts.Select(ConfigValue.Of));
 
     // Aspire begins generated names with the AppHost's name and its hash. Without them, the data survives a renamed AppHost.
     [GeneratedRegex("^.+?-[0-9a-f]{10}-")]

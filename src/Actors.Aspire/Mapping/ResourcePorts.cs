@@ -2,6 +2,7 @@ using System.Net.Sockets;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
+using Actors.Deploy.Model;
 using Aspire.Hosting.ApplicationModel;
 
 namespace Actors.Aspire.Mapping;
@@ -54,21 +55,27 @@ internal sealed class ResourcePorts
         _ports.Find(port => port.Endpoints.Exists(endpoint => endpoint.Name.Equals(endpointName, StringComparison.OrdinalIgnoreCase)))
         ?? throw new DeployException($"Resource \"{_resource.Name}\" has no endpoint \"{endpointName}\". Add it with WithEndpoint or WithHttpEndpoint.");
 
-    public NetworkResource ToNetwork() => new() { Mode = "bridge", DynamicPorts = [.. _ports.Select(port => new Port { Label = port.Label, To = port.Number })] };
-
     /// <param name="nextHttpPort">Chooses the public port of an external HTTP endpoint that has neither an address nor a port.</param>
-    public EquatableList<Service> ToServices(string job, Func<int> nextHttpPort)
+    public List<AppPort> ToModel(string job, Func<int> nextHttpPort)
     {
         var addresses = _resource.Annotations.OfType<AddressAnnotation>().ToLookup(PortOf, annotation => annotation.Address);
-        return [.. _ports.Select((port, index) => new Service
+        return [.. _ports.Select((port, index) => new AppPort(App.NameOf(index == 0 ? $"{job}-{Host}" : $"{job}-{Host}-{port.Label}"), port.Label, port.Number)
         {
-            Name = App.NameOf(index == 0 ? $"{job}-{Host}" : $"{job}-{Host}-{port.Label}"),
-            PortLabel = port.Label,
-            Provider = "nomad",
-            Meta = MetaOf(port, addresses.Contains(port) ? string.Join(',', addresses[port]) : DefaultAddress(port, nextHttpPort)),
+            IsMain = port == _ports.Find(first => first.IsHttp),
+            IsUdp = port.IsUdp,
+            Address = addresses.Contains(port) ? string.Join(',', addresses[port]) : DefaultAddress(port, nextHttpPort) ?? "",
+            Protocol = !port.IsHttp ? "tcp" : port.Scheme == "https" ? "https" : port.Endpoints[0].Transport == "http2" ? "h2c" : "",
             Checks = ChecksOf(port),
         })];
     }
+
+    /// <summary>The first address of an HTTP port that names a host, or null. An address without one differs from node to node.</summary>
+    public Uri? PublicUrlOf(ResourcePort port) => !port.IsHttp ? null : _resource.Annotations.OfType<AddressAnnotation>()
+        .Where(address => PortOf(address) == port)
+        .SelectMany(address => address.Address.Split(',', StringSplitOptions.TrimEntries))
+        .Select(address => address.Contains("://", StringComparison.Ordinal) ? address : $"http://{address}")
+        .Select(address => Uri.TryCreate(address, UriKind.Absolute, out var url) ? url : null)
+        .FirstOrDefault(url => url?.Scheme is "http" or "https");
 
     private ResourcePort PortOf(AddressAnnotation address) => address.EndpointName is { } name
         ? Find(name)
@@ -80,15 +87,6 @@ internal sealed class ResourcePorts
         var endpoint when port.IsHttp => $"http://:{endpoint.Port ?? nextHttpPort()}",
         var endpoint => $"{(port.IsUdp ? "udp" : "tcp")}://:{endpoint.Port ?? port.Number}",
     };
-
-    private EquatableMap<string> MetaOf(ResourcePort port, string? address)
-    {
-        var meta = port.IsUdp ? EquatableMap<string>.Empty : EquatableMap.Of(("hostnames", Host));
-        if (address is null)
-            return meta;
-        var protocol = port.IsUdp ? "udp" : !port.IsHttp ? "tcp" : port.Scheme == "https" ? "https" : port.Endpoints[0].Transport == "http2" ? "h2c" : null;
-        return (protocol is null ? meta : meta.SetItem("ingress_protocol", protocol)).SetItem("ingress", address);
-    }
 
     // WithHttpHealthCheck does not count: Aspire's templates serve that path only in development.
     private EquatableList<ServiceCheck> ChecksOf(ResourcePort port)

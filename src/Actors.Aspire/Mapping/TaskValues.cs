@@ -1,6 +1,6 @@
-using System.Text;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Jobs;
 
 namespace Actors.Aspire.Mapping;
 
@@ -49,10 +49,8 @@ internal sealed class TaskValues(string variablePath)
     {
         var items = value.Select(part => part.Item).OfType<VariableItem>().Select(item => "." + item.Key).ToList();
         if (items.Count == 0)
-            return Quote(TextOf(value));
+            return JobSecrets.Quote(TextOf(value));
         var format = string.Concat(value.Select(part => part.Item is null ? part.Text.Replace("%", "%%", StringComparison.Ordinal) : "%s"));
-        return format == "%s" ? items[0] : $"printf {Quote(format)} {string.Join(' ', items)}";
+        return format == "%s" ? items[0] : $"printf {JobSecrets.Quote(format)} {string.Join(' ', items)}";
     }
-
-    private static string Quote(string text) => $"\"{new StringBuilder(text).Replace("\\", "\\\\").Replace("\"", "\\\"").Replace("\n", "\\n").Replace("\r", "\\r")}\"";
 }

@@ -11,7 +11,8 @@ internal sealed record ValuePart(string Text, VariableItem? Item = null);
 
 /// <summary>Evaluates the values of environment variables and arguments as far as they are not secret.</summary>
 /// <param name="ports">The resources of the job.</param>
-internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, ResourcePorts> ports, CancellationToken cancellation)
+/// <param name="isPublic">An endpoint with a public address stands for that address, as in Azure Container Apps. Applications send browsers there.</param>
+internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, ResourcePorts> ports, bool isPublic, CancellationToken cancellation)
 {
     /// <exception cref="DeployException">The value depends on something that the job does not have.</exception>
     public async Task<IReadOnlyList<ValuePart>> RenderAsync(object? value) => value switch
@@ -90,6 +91,8 @@ internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, Resou
     {
         var target = PortsOf(endpoint.Resource);
         var port = target.Find(endpoint.EndpointName);
+        if (isPublic && property != EndpointProperty.TargetPort && target.PublicUrlOf(port) is { } url)
+            return Render(url, property);
         return property switch
         {
             EndpointProperty.Port or EndpointProperty.TargetPort => $"{port.Number}",
@@ -101,6 +104,16 @@ internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, Resou
             _ => target.Host,
         };
     }
+
+    private static string Render(Uri url, EndpointProperty property) => property switch
+    {
+        EndpointProperty.Url => url.AbsoluteUri.TrimEnd('/'),
+        EndpointProperty.Port => $"{url.Port}",
+        EndpointProperty.Scheme => url.Scheme,
+        EndpointProperty.TlsEnabled => (url.Scheme == Uri.UriSchemeHttps).ToString(),
+        EndpointProperty.HostAndPort => $"{url.Host}:{url.Port}",
+        _ => url.Host,
+    };
 
     private ResourcePorts PortsOf(IResource resource) => ports.GetValueOrDefault(resource)
         ?? throw new DeployException($"It refers to \"{resource.Name}\", which does not run in this environment. Deploy both together, or pass the address with AddParameter.");

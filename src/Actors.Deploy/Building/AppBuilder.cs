@@ -1,4 +1,4 @@
-using System.Security;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Building;
 
@@ -9,6 +9,9 @@ namespace Actors.Deploy.Building;
 public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
 {
     private const int AspNetPort = 8080;
+
+    /// <summary>What the settings file says about Dockerfiles, or null.</summary>
+    public BuildSettings? Settings { get; init; }
 
     private string Engine => driver ?? nodes.ContainerDriver ?? throw new DeployException("A Dockerfile needs nodes with Docker or Podman, and no node that is ready has one.");
 
@@ -39,7 +42,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         var projects = apps.Where(entry => entry.App.Kind == AppKind.Dotnet).ToList();
         if (projects.Count > 0)
         {
-            last = await BuildDotnetAsync(Solution(projects.Select(entry => entry.App.Path)), root, "", cancellation).ConfigureAwait(false);
+            last = await BuildDotnetAsync(WriteSolution(projects.Select(entry => entry.App.Path)), root, "", cancellation).ConfigureAwait(false);
             foreach (var (source, app) in projects)
             {
                 var built = last.Services.FirstOrDefault(service => Path.GetFullPath(service.Source, root) == app.Path) ?? throw new DeployException($"{source} builds no program that can run.");
@@ -68,7 +71,8 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
 
     private async Task<BuiltApp> BuildDockerfileAsync(App app, string root, string name, CancellationToken cancellation)
     {
-        var image = await new DockerfileBuild(folder).BuildAsync(app.Path, nodes.ArchitectureFor(Engine), cancellation).ConfigureAwait(false);
+        var source = DockerfileSource.Of(app.Path, root, Settings);
+        var image = await new DockerfileBuild(folder).BuildAsync(source, nodes.ArchitectureFor(Engine), cancellation).ConfigureAwait(false);
         return new BuiltApp([new LocalService(name, Relative(root, app.Path), image, null, image.ExposedPorts is [var port, ..] ? port : null, false)], Engine, nodes.RestrictionFor(Engine), [], null);
     }
 
@@ -99,8 +103,13 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         if (isProgram)
             result = await build.BuildProgramsAsync(path, nodes.ArchitectureFor(engine), cancellation).ConfigureAwait(false);
         var services = result!.Projects.Where(project => project.Kind == ProjectKind.Service).ToList();
+        var leftOut = result.Projects.Select(project => project.WhyLeftOut).OfType<string>().ToList();
         if (services.Count == 0)
-            throw new DeployException($"{Path.GetFileName(path)} has no project that builds a program.");
+            throw new DeployException($"{Path.GetFileName(path)} has no project that builds a program.{string.Concat(leftOut.Select(why => $" {why}."))}");
+        if (note is not null)
+            note += $" The services run as programs with the driver {engine} and bring their .NET runtime.";
+        foreach (var project in services.Where(project => project.LacksAot))
+            note = $"{note} {project.Name} is built without PublishAot, which needs a machine with the system and architecture of the nodes.".TrimStart();
         return new BuiltApp(
             [
                 .. services.Select(project =>
@@ -109,13 +118,17 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
 
                     // The SDK exposes a port for every program, because the base images set one for ASP.NET.
                     var port = !project.IsWeb ? (int?)null : image.ExposedPorts is [var first, ..] ? first : AspNetPort;
-                    return new LocalService(ShortName(project.Name, prefix, services), Relative(root, project.Path), image, isProgram ? project.Assembly : null, port, project.IsWeb);
+                    var name = ShortName(project.Name, prefix, services);
+                    return new LocalService(name, Relative(root, project.Path), image, isProgram ? project.Assembly : null, port, project.IsWeb)
+                    {
+                        CompiledAssembly = project.CompiledAssembly,
+                    };
                 }),
             ],
             engine,
             nodes.RestrictionFor(engine),
-            [.. result.Projects.Where(project => project.Kind is ProjectKind.Test or ProjectKind.Other).Select(project => $"{project.Name} {(project.Kind == ProjectKind.Test ? "is a test project" : "is not published")}")],
-            note is null ? null : $"{note} The services run as programs with the driver {engine} and bring their .NET runtime.");
+            leftOut,
+            note);
     }
 
     // "Shop.Web" of Shop.sln is "web".
@@ -131,10 +144,10 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     private static string Relative(string root, string path) => Path.GetRelativePath(root, path).Replace('\\', '/');
 
     // One run of MSBuild builds a shared project once.
-    private string Solution(IEnumerable<string> projects)
+    private string WriteSolution(IEnumerable<string> projects)
     {
-        var path = Path.Combine(folder, "tasks.slnx");
-        File.WriteAllText(path, $"<Solution>\n{string.Concat(projects.Distinct().Select(project => $"  <Project Path=\"{SecurityElement.Escape(project)}\" />\n"))}</Solution>\n");
+        var path = Path.Combine(folder, "tasks.sln");
+        Solution.Write(path, projects);
         return path;
     }
 }

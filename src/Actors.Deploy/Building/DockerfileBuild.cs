@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Images;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Building;
 
@@ -13,6 +14,25 @@ public sealed record DockerfileSource(string Path, string Context)
     public string Target { get; init; } = "";
 
     public EquatableMap<string> Arguments { get; init; } = EquatableMap<string>.Empty;
+
+    /// <summary>What <c>RUN --mount=type=secret</c> can read, by ID. Files have full paths.</summary>
+    public EquatableMap<BuildSecret> Secrets { get; init; } = EquatableMap<BuildSecret>.Empty;
+
+    /// <summary>Values for the variables of <see cref="Secrets"/>, besides the environment of this process.</summary>
+    public EquatableMap<string> SecretVariables { get; init; } = EquatableMap<string>.Empty;
+
+    /// <param name="path">The full path of the Dockerfile.</param>
+    /// <param name="root">The folder of the settings file.</param>
+    /// <exception cref="DeployException">The settings name a folder that does not exist.</exception>
+    public static DockerfileSource Of(string path, string root, BuildSettings? settings)
+    {
+        var context = settings is { Context.Length: > 0 } ? System.IO.Path.GetFullPath(settings.Context, root) : DockerfileContext.Find(path);
+        if (!Directory.Exists(context))
+            throw new DeployException($"There is no folder {context}. Correct the context in the block \"build\" of {DeployFile.Name}.");
+        var secrets = (settings?.Secrets ?? EquatableMap<BuildSecret>.Empty).Select(secret => KeyValuePair.Create(
+            secret.Key, secret.Value.File.Length == 0 ? secret.Value : secret.Value with { File = System.IO.Path.GetFullPath(secret.Value.File, root) }));
+        return new DockerfileSource(path, context) { Secrets = secrets.ToEquatableMap() };
+    }
 }
 
 /// <summary>Builds a Dockerfile with the container engine of this machine.</summary>
@@ -22,13 +42,7 @@ public sealed class DockerfileBuild(string folder)
     private const int ShownLines = 15;
     private static readonly string[] Engines = ["docker", "podman"];
 
-    /// <param name="path">The Dockerfile. Its folder is the build's context.</param>
     /// <param name="architecture">That of the nodes, such as <c>amd64</c>.</param>
-    /// <param name="cancellation">Ends the build.</param>
-    /// <exception cref="DeployException">There is no engine, or the build failed.</exception>
-    public Task<LocalImage> BuildAsync(string path, string architecture, CancellationToken cancellation) =>
-        BuildAsync(new DockerfileSource(Path.GetFullPath(path), Path.GetDirectoryName(Path.GetFullPath(path))!), architecture, cancellation);
-
     /// <exception cref="DeployException">There is no engine, or the build failed.</exception>
     public async Task<LocalImage> BuildAsync(DockerfileSource source, string architecture, CancellationToken cancellation)
     {
@@ -40,15 +54,41 @@ public sealed class DockerfileBuild(string folder)
         [
             .. source.Arguments.Select(argument => secrets.ContainsKey(argument.Key) ? $"--build-arg={argument.Key}" : $"--build-arg={argument.Key}={argument.Value}"),
             .. source.Target.Length > 0 ? (string[])["--target", source.Target] : [],
+            .. source.Secrets.Select(secret => SecretOption(secret.Key, secret.Value, source)),
         ];
+        foreach (var (name, value) in source.SecretVariables)
+            secrets[name] = value;
+
+        // Docker before version 23 takes its older builder, which has no secrets.
+        if (source.Secrets.Count > 0)
+            secrets["DOCKER_BUILDKIT"] = "1";
         var engine = await FindEngineAsync(context, cancellation).ConfigureAwait(false);
         var identifier = Path.Combine(folder, Path.GetRandomFileName());
         var (code, log) = await BuildProcess.RunAsync(engine, ["build", "--platform", $"linux/{architecture}", "--iidfile", identifier, .. options, "--file", path, context], context, null, cancellation, secrets).ConfigureAwait(false);
         if (code != 0)
-            throw new DeployException($"Cannot build {Path.GetFileName(path)} with {engine}:\n{string.Join('\n', log.TrimEnd().Split('\n').TakeLast(ShownLines).Select(line => "  " + line))}");
+        {
+            var end = string.Join('\n', log.TrimEnd().Split('\n').TakeLast(ShownLines).Select(line => "  " + line));
+            throw new DeployException($"Cannot build {Path.GetFileName(path)} with {engine}:\n{end}{ContextAdvice(source)}");
+        }
+
         var image = (await File.ReadAllTextAsync(identifier, cancellation).ConfigureAwait(false)).Trim();
         return await EngineImage.ExportAsync(engine, image, folder, cancellation).ConfigureAwait(false);
     }
+
+    private static string SecretOption(string id, BuildSecret secret, DockerfileSource source)
+    {
+        if (secret.File.Length > 0 && !File.Exists(secret.File))
+            throw new DeployException($"The secret {id} of the build is the file {secret.File}, which does not exist.");
+        if (secret.File.Length == 0 && !source.SecretVariables.ContainsKey(secret.Variable) && Environment.GetEnvironmentVariable(secret.Variable) is null)
+            throw new DeployException($"The secret {id} of the build is the environment variable {secret.Variable}, which is not set.");
+        return secret.File.Length > 0 ? $"--secret=id={id},src={secret.File}" : $"--secret=id={id},env={secret.Variable}";
+    }
+
+    private static string ContextAdvice(DockerfileSource source) =>
+        DockerfileContext.SourcesOf(File.ReadAllText(source.Path)).FirstOrDefault(copied => !Path.Exists(Path.Join(source.Context, copied))) is { } missing
+            ? $"\nThe Dockerfile copies {missing}, which is not in its context {source.Context}. " +
+                $"Name another folder in the compose file, or in {DeployFile.Name}: build {{ context = \"../..\" }}"
+            : "";
 
     private static async Task<string> FindEngineAsync(string folder, CancellationToken cancellation)
     {

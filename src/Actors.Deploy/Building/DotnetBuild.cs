@@ -15,65 +15,141 @@ public sealed partial class DotnetBuild(string root, string folder)
 {
     private const int ShownErrors = 10;
 
+    private readonly Dictionary<string, Selection> _selections = new(StringComparer.Ordinal);
+
     /// <summary>Builds container images, without a container engine.</summary>
-    /// <param name="path">A solution or project.</param>
+    /// <param name="path">A solution, a solution filter or a project.</param>
     /// <param name="architecture">That of the nodes, such as <c>amd64</c>.</param>
     /// <param name="cancellation">Ends the build.</param>
     /// <exception cref="DeployException">The source does not compile.</exception>
     public async Task<DotnetBuildResult> BuildImagesAsync(string path, string architecture, CancellationToken cancellation)
     {
+        var selection = await SelectAsync(path, cancellation).ConfigureAwait(false);
+        var output = Directory.CreateDirectory(Path.Combine(folder, "images")).FullName;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var probe = new RegistryProbe(Path.Combine(folder, "images")).RunAsync(end.Token);
-        var (output, code, log) = await RunAsync(path, "images", [$"-p:PbmContainer={RuntimeOf(architecture)}"], cancellation).ConfigureAwait(false);
+        var probe = new RegistryProbe(output).RunAsync(end.Token);
+        var (code, log) = await PublishAsync(selection, output, $"-p:PbmContainer={RuntimeOf(architecture)}", cancellation).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
-        var projects = Projects(output);
-        if (await probe.ConfigureAwait(false) is { } unreachable && code == 0)
-            return new DotnetBuildResult(projects, new Dictionary<string, LocalImage>(), unreachable);
-        var images = new Dictionary<string, LocalImage>(StringComparer.Ordinal);
-        foreach (var service in projects.Where(project => project.Kind == ProjectKind.Service))
+        var problem = await probe.ConfigureAwait(false);
+        if (code != 0)
         {
-            if (File.Exists(Path.Combine(output, service.Name + ".tar")))
-                images[service.Name] = await ImageArchive.ReadAsync(Path.Combine(output, service.Name + ".tar"), cancellation).ConfigureAwait(false);
+            var errors = ErrorsIn(log);
+            problem = errors.Count > 0 && errors.All(IsAboutContainers) ? Problem(errors) : throw Failed(path, errors, log);
         }
 
-        if (code == 0)
-            return new DotnetBuildResult(projects, images, null);
-        var errors = ErrorsIn(log);
-        return errors.Count > 0 && errors.All(IsAboutContainers)
-            ? new DotnetBuildResult(projects, new Dictionary<string, LocalImage>(), Problem(errors))
-            : throw Failed(path, errors, log);
+        var projects = Projects(output, selection);
+        var images = new Dictionary<string, LocalImage>(StringComparer.Ordinal);
+        foreach (var service in projects.Where(project => problem is null && project.Kind == ProjectKind.Service))
+        {
+            var archive = Path.Combine(output, service.Name + ".tar");
+            if (!File.Exists(archive))
+            {
+                throw new DeployException($"The .NET SDK made no image of {service.Name}. Use the SDK 8.0.200 or later, and remove " +
+                    "EnableSdkContainerSupport and ContainerArchiveOutputPath from the project. To run it without a container, use -driver exec.");
+            }
+
+            images[service.Name] = await ImageArchive.ReadAsync(archive, cancellation).ConfigureAwait(false);
+        }
+
+        return new DotnetBuildResult(projects, images, problem);
     }
 
     /// <summary>Builds programs that include the .NET runtime, for nodes without a container engine.</summary>
     /// <inheritdoc cref="BuildImagesAsync" />
     public async Task<DotnetBuildResult> BuildProgramsAsync(string path, string architecture, CancellationToken cancellation)
     {
-        var (output, code, log) = await RunAsync(path, "programs", [$"-p:PbmRuntime={RuntimeOf(architecture)}"], cancellation).ConfigureAwait(false);
+        var selection = await SelectAsync(path, cancellation).ConfigureAwait(false);
+        var output = Directory.CreateDirectory(Path.Combine(folder, "programs")).FullName;
+        var (code, log) = await PublishAsync(selection, output, $"-p:PbmRuntime={RuntimeOf(architecture)}", cancellation).ConfigureAwait(false);
         if (code != 0)
             throw Failed(path, ErrorsIn(log), log);
-        var projects = Projects(output);
+        var projects = Projects(output, selection);
         var images = new Dictionary<string, LocalImage>(StringComparer.Ordinal);
         foreach (var service in projects.Where(project => project.Kind == ProjectKind.Service))
-            images[service.Name] = await ProgramImage.CreateAsync(Path.Combine(output, service.Name), service.Assembly, architecture, folder, cancellation).ConfigureAwait(false);
+        {
+            var published = Path.Combine(output, service.Name);
+            if (!File.Exists(Path.Combine(published, service.Assembly)))
+                throw new DeployException($"The .NET SDK published {service.Name} to another folder than it was told. Remove PublishDir from the project.");
+            images[service.Name] = await ProgramImage.CreateAsync(published, service.Assembly, architecture, folder, cancellation).ConfigureAwait(false);
+        }
+
         return new DotnetBuildResult(projects, images, null);
     }
 
-    private async Task<(string Output, int Code, string Log)> RunAsync(string path, string name, IEnumerable<string> properties, CancellationToken cancellation)
+    // A project that is left out must not be restored: it may need Windows, or a workload that this machine lacks.
+    private async Task<Selection> SelectAsync(string path, CancellationToken cancellation)
     {
-        var output = Directory.CreateDirectory(Path.Combine(folder, name)).FullName;
-        var (code, log) = await BuildProcess.RunAsync(
-            "dotnet",
-            [
-                "msbuild", path, "-restore", "-maxCpuCount", "-nologo", "-verbosity:quiet", "-target:PbmPublish", "-p:Configuration=Release",
-                $"-p:PbmOutput={output}/", $"-p:PbmRoot={root}{Path.DirectorySeparatorChar}",
-                $"-p:CustomBeforeDirectoryBuildProps={Extract("pbm.props")}", $"-p:CustomAfterDirectoryBuildTargets={Extract("pbm.targets")}",
-                .. properties,
-            ],
-            root,
-            null,
-            cancellation).ConfigureAwait(false);
-        return (output, code, log);
+        // The solution in the folder of results lists only projects that the user has named.
+        if (!Solution.IsSolution(path) || Path.GetDirectoryName(path) == folder)
+            return new Selection(path, []);
+        if (_selections.TryGetValue(path, out var known))
+            return known;
+        var solution = Solution.Read(path);
+        var described = await DescribeAsync(path, solution, cancellation).ConfigureAwait(false);
+        var chosen = described.Where(project => project.Kind == ProjectKind.Service).ToList();
+        if (chosen.GroupBy(project => App.NameOf(project.Name)).FirstOrDefault(same => same.Skip(1).Any()) is { } twins)
+        {
+            var files = string.Join(" and ", twins.Select(project => Path.GetRelativePath(root, project.Path)));
+            throw new DeployException($"{files} would both be the service {twins.Key}. Rename one, or leave it out with a solution filter (.slnf).");
+        }
+
+        var filter = Path.Combine(folder, "services.slnf");
+        solution.WriteFilter(filter, chosen.Select(project => project.Path));
+        var leftOut = described.Where(project => project.Kind != ProjectKind.Service);
+        return _selections[path] = new Selection(chosen.Count == 0 ? null : filter, [.. leftOut]);
     }
+
+    private async Task<List<DotnetProject>> DescribeAsync(string path, Solution solution, CancellationToken cancellation)
+    {
+        // Projects of the .NET Framework import files that only Visual Studio has.
+        var usesSdk = solution.Projects.ToLookup(project => !LegacyProject().IsMatch(File.ReadAllText(project)));
+        var legacy = usesSdk[false].Select(project => new DotnetProject(Path.GetFileNameWithoutExtension(project), project, ProjectKind.Desktop, "", false));
+        if (!usesSdk[true].Any())
+            return [.. legacy];
+        var output = Directory.CreateDirectory(Path.Combine(folder, "projects")).FullName;
+        var filter = Path.Combine(folder, "projects.slnf");
+        solution.WriteFilter(filter, usesSdk[true]);
+        var (code, log) = await RunAsync(filter, output, ["-target:PbmDescribe"], cancellation).ConfigureAwait(false);
+        return code == 0 ? [.. Descriptions(output), .. legacy] : throw Failed(path, ErrorsIn(log), log);
+    }
+
+    private async Task<(int Code, string Log)> PublishAsync(Selection selection, string output, string runtime, CancellationToken cancellation) =>
+        selection.Path is null ? (0, "") : await RunAsync(selection.Path, output, ["-restore", "-maxCpuCount", "-target:PbmPublish", runtime], cancellation)
+            .ConfigureAwait(false);
+
+    private Task<(int Code, string Log)> RunAsync(string path, string output, IEnumerable<string> options, CancellationToken cancellation)
+    {
+        CopyResponseFile();
+        Extract("pbm.platform.targets");
+        var targets = Extract("pbm.targets");
+        string[] arguments =
+        [
+            "msbuild", path, "-nologo", "-verbosity:quiet", "-p:Configuration=Release",
+            Property("PbmOutput", output + "/"),
+            Property("PbmRoot", root + Path.DirectorySeparatorChar),
+            Property("CustomBeforeDirectoryBuildProps", Extract("pbm.props")),
+            Property("CustomAfterDirectoryBuildTargets", targets),
+            Property("CustomAfterMicrosoftCommonCrossTargetingTargets", targets),
+            .. options,
+        ];
+        return BuildProcess.RunAsync("dotnet", arguments, root, null, cancellation);
+    }
+
+    // MSBuild looks for it from the filter upwards, and that is in the folder of results.
+    private void CopyResponseFile()
+    {
+        const string Name = "Directory.Build.rsp";
+        var home = root;
+        while (home is not null && !File.Exists(Path.Combine(home, Name)))
+            home = Path.GetDirectoryName(home);
+        if (home is null)
+            return;
+        var text = File.ReadAllText(Path.Combine(home, Name));
+        File.WriteAllText(Path.Combine(folder, Name), text.Replace("%MSBuildThisFileDirectory%", home + Path.DirectorySeparatorChar));
+    }
+
+    // MSBuild splits values at commas and semicolons.
+    private static string Property(string name, string value) => $"-p:{name}={value.Replace("%", "%25").Replace(",", "%2C").Replace(";", "%3B")}";
 
     private string Extract(string name)
     {
@@ -92,7 +168,11 @@ public sealed partial class DotnetBuild(string root, string folder)
         _ => architecture,
     };
 
-    private static IReadOnlyList<DotnetProject> Projects(string output) => [.. Directory.EnumerateFiles(output, "*.project").Order(StringComparer.Ordinal).Select(DotnetProject.Read)];
+    private static IEnumerable<DotnetProject> Descriptions(string output) =>
+        Directory.EnumerateFiles(output, "*.project").Order(StringComparer.Ordinal).Select(DotnetProject.Read);
+
+    private static IReadOnlyList<DotnetProject> Projects(string output, Selection selection) =>
+        [.. Descriptions(output).Concat(selection.LeftOut).OrderBy(project => project.Name + ".project", StringComparer.Ordinal)];
 
     private static List<string> ErrorsIn(string log) => [.. log.Split('\n').Where(line => ErrorLine().IsMatch(line)).Select(line => line.Trim()).Distinct()];
 
@@ -118,4 +198,10 @@ public sealed partial class DotnetBuild(string root, string folder)
 
     [GeneratedRegex(@"^[\w.]+Exception( \([^)]*\))?: ")]
     private static partial Regex ExceptionName();
+
+    [GeneratedRegex(@"<TargetFrameworkVersion>\s*v[1-4]\.")]
+    private static partial Regex LegacyProject();
+
+    /// <param name="Path">What MSBuild builds; null: nothing.</param>
+    private sealed record Selection(string? Path, IReadOnlyList<DotnetProject> LeftOut);
 }

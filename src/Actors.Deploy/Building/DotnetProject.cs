@@ -14,6 +14,9 @@ public enum ProjectKind
 
     /// <summary>A program that is not deployed, because it says so (<c>IsPublishable</c>) or is an Aspire AppHost.</summary>
     Other,
+
+    /// <summary>A program that cannot run on Linux servers: for desktops, phones or the .NET Framework.</summary>
+    Desktop,
 }
 
 /// <summary>A project as the build described it.</summary>
@@ -23,14 +26,34 @@ public enum ProjectKind
 /// <param name="IsWeb">Whether it is a web application.</param>
 public sealed record DotnetProject(string Name, string Path, ProjectKind Kind, string Assembly, bool IsWeb)
 {
+    /// <summary>The compiled assembly. Unlike the published files, it also exists for single-file and native programs.</summary>
+    public string CompiledAssembly { get; init; } = "";
+
+    /// <summary>It asks for <c>PublishAot</c>, which this machine cannot do for the nodes.</summary>
+    public bool LacksAot { get; init; }
+
+    /// <summary>Why it is no service, for users; null: it is one, or a library.</summary>
+    public string? WhyLeftOut => Kind switch
+    {
+        ProjectKind.Test => $"{Name} is a test project",
+        ProjectKind.Other => $"{Name} is not published",
+        ProjectKind.Desktop => $"{Name} is not for Linux servers",
+        _ => null,
+    };
+
     internal static DotnetProject Read(string description)
     {
-        var values = File.ReadLines(description).Select(line => line.Split('=', 2)).Where(parts => parts.Length == 2).ToDictionary(parts => parts[0], parts => parts[1], StringComparer.Ordinal);
+        var values = File.ReadLines(description).Select(line => line.Split('=', 2)).Where(parts => parts.Length == 2)
+            .ToDictionary(parts => parts[0], parts => parts[1], StringComparer.Ordinal);
         return new DotnetProject(
-            System.IO.Path.GetFileNameWithoutExtension(description),
+            System.IO.Path.GetFileNameWithoutExtension(values["project"]),
             values["project"],
             Enum.Parse<ProjectKind>(values["kind"], ignoreCase: true),
             values["assembly"],
-            values["web"] == "true");
+            values["web"] == "true")
+        {
+            CompiledAssembly = values["compiled"],
+            LacksAot = values["without-aot"] == "true",
+        };
     }
 }

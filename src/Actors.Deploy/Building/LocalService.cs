@@ -1,3 +1,4 @@
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 
 namespace Actors.Deploy.Building;
@@ -8,7 +9,14 @@ namespace Actors.Deploy.Building;
 /// <param name="Program">The program to run if it is no container image; null: it is one.</param>
 /// <param name="Port">The port on which it listens; null: on none.</param>
 /// <param name="IsAspNet">ASP.NET chooses its port by environment variables.</param>
-public sealed record LocalService(string Name, string Source, LocalImage Image, string? Program, int? Port, bool IsAspNet);
+public sealed record LocalService(string Name, string Source, LocalImage Image, string? Program, int? Port, bool IsAspNet)
+{
+    /// <summary>The assembly that the compiler wrote; null: it was not built from a project.</summary>
+    public string? CompiledAssembly { get; init; }
+
+    /// <summary>Null: it is no .NET program, or its image was not read.</summary>
+    public DotnetProgram? Dotnet { get; init; }
+}
 
 /// <summary>An application that was built.</summary>
 /// <param name="Driver">The driver that runs it.</param>

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Actors.Contracts.Text;
 
 namespace Actors.Deploy.Ci;
 
@@ -13,13 +14,21 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     /// <summary>The claims of GitHub's tokens that <see cref="Selector"/> needs.</summary>
     public static IReadOnlyList<string> Claims { get; } = ["repository", "ref", "event_name"];
 
-    /// <summary>The host volumes that the job mounts: names, or patterns with <c>*</c>.</summary>
+    /// <summary>The names of the host volumes that the job mounts.</summary>
     public IReadOnlyList<string> Volumes { get; init; } = [];
 
-    /// <summary>The deployment creates volumes and stores secrets, as that of a compose file does.</summary>
-    public bool IsCompose { get; init; }
+    /// <summary>The deployment may create volumes, and the job may mount all volumes whose names begin with this text; null: no others.</summary>
+    public string? VolumePrefix { get; init; }
+
+    /// <summary>The deployment stores secrets or keys in the variables of the job's groups and tasks.</summary>
+    public bool StoresSecrets { get; init; }
+
+    /// <summary>The deployment stores the passwords of databases in the variable of the job itself.</summary>
+    public bool StoresPasswords { get; init; }
 
     public string PolicyName => App.NameOf($"github-{Namespace}-{JobId}");
+
+    public string PolicyDescription => $"Deployments of {JobId} from GitHub Actions";
 
     /// <summary>
     /// GitHub ignores the case of repository names, so that of a remote may differ from the token's. Workflows for pull requests of strangers
@@ -28,30 +37,54 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     public string Selector =>
         $"value.repository matches \"(?i)^{Repository.Replace(".", "[.]", StringComparison.Ordinal)}$\" and value.ref == \"refs/heads/{Branch}\" and (value.event_name == \"push\" or value.event_name == \"workflow_dispatch\")";
 
+    /// <exception cref="DeployException">A name cannot be written literally.</exception>
     public string Rules => $$"""
-        namespace "{{Namespace}}" {
-          capabilities = ["list-jobs", "read-job", "submit-job", "read-logs"{{(IsCompose ? ", \"host-volume-create\"" : "")}}]
-        {{(IsCompose ? $"\n  variables {{\n    path \"nomad/jobs/{JobId}/*\" {{\n      capabilities = [\"read\", \"write\"]\n    }}\n  }}\n" : "")}}}
+        namespace "{{Literal(Namespace, "namespace")}}" {
+          capabilities = ["list-jobs", "read-job", "submit-job", "read-logs"{{(VolumePrefix is not null ? ", \"host-volume-create\"" : "")}}]
+        {{VariableRules}}}
 
         node {
           policy = "read"
         }
-        {{string.Concat(Volumes.Select(volume => $"\nhost_volume \"{NoPolicyName().Replace(volume, "*")}\" {{\n  policy = \"write\"\n}}\n"))}}
+        {{string.Concat(VolumePatterns.Select(volume => $"\nhost_volume \"{volume}\" {{\n  policy = \"write\"\n}}\n"))}}
         """;
 
+    private string VariableRules => StoresSecrets ? $"\n  variables {{\n{PathRule("/*")}{(StoresPasswords ? PathRule("") : "")}  }}\n" : "";
+
+    private IEnumerable<string> VolumePatterns =>
+    [
+        .. VolumePrefix is null ? [] : (string[])[Literal(VolumePrefix, "job") + "*"],
+        .. Volumes.Select(volume => Literal(volume, "volume")),
+    ];
+
+    /// <summary>Whether a stored policy with the name <see cref="PolicyName"/> was written for another job: names lose their capitals and special characters.</summary>
+    public bool IsOfOtherJob(string description, string rules) => description.StartsWith("Deployments of ", StringComparison.Ordinal)
+        && (description != PolicyDescription || !rules.Contains($"namespace \"{Namespace}\"", StringComparison.Ordinal));
+
     /// <summary>The owner and name in the address of a remote, or null.</summary>
-    public static string? RepositoryOf(string remote) => Remote().Match(remote) is { Success: true } match ? match.Groups["repository"].Value : null;
+    /// <param name="isAnyHost">The tokens come from another issuer than github.com, where a stranger may have a repository of the same name.</param>
+    public static string? RepositoryOf(string remote, bool isAnyHost = false) =>
+        Remote().Match(remote) is { Success: true } match && (isAnyHost || match.Groups["host"].Value.ToLowerInvariant() is "github.com" or "www.github.com" or "ssh.github.com")
+            ? match.Groups["repository"].Value
+            : null;
 
     public static bool IsRepository(string text) => RepositoryName().IsMatch(text);
 
     /// <summary>Whether a branch has a name that needs no escapes in selectors and is no pattern in workflows.</summary>
     public static bool IsBranch(string text) => BranchName().IsMatch(text);
 
-    [GeneratedRegex(@"^(?:[a-z+]+://[^/]+/|[^/:]{2,}:)(?<repository>[\w.-]+/[\w.-]+?)(?:\.git)?/?$")]
-    private static partial Regex Remote();
+    private string PathRule(string end) => $"    path \"nomad/jobs/{Literal(JobId, "job")}{end}\" {{\n      capabilities = [\"read\", \"write\"]\n    }}\n";
 
-    [GeneratedRegex("[^A-Za-z0-9_.*-]")]
-    private static partial Regex NoPolicyName();
+    // Policies have no escapes, and * stands for any text in them.
+    private static string Literal(string name, string what) => Special().IsMatch(name)
+        ? throw new DeployException($"A policy cannot name the {what} {ShellWord.Quote(name)}. Nothing was changed. Choose a name without *, \", \\, ${{, %{{ and control characters.")
+        : name;
+
+    [GeneratedRegex(@"[*""\\\p{Cc}]|[$%]\{")]
+    private static partial Regex Special();
+
+    [GeneratedRegex(@"^(?:[a-z+]+://(?:[^/]*@)?(?<host>[^/:@]+)(?::\d+)?/|(?:[^/:]*@)?(?<host>[^/:@]{2,}):)(?<repository>[\w.-]+/[\w.-]+?)(?:\.git)?/?$")]
+    private static partial Regex Remote();
 
     [GeneratedRegex(@"\A[A-Za-z0-9_-]+/[A-Za-z0-9_.-]+\z")]
     private static partial Regex RepositoryName();

@@ -1,4 +1,4 @@
-using Actors.Deploy.Compose;
+using Actors.Contracts.Text;
 
 namespace Actors.Deploy.Ci;
 
@@ -23,6 +23,7 @@ public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDiction
     /// <summary>Relative to the root of the repository.</summary>
     public string Path => $".github/workflows/{Name}.yml";
 
+    /// <exception cref="DeployException">A setting or an argument cannot be written as text.</exception>
     public string Write() => $$$"""
         # Deploys each push. The region trusts the token that GitHub signs for this run, so no secret is stored.
         name: {{{Name}}}
@@ -70,7 +71,14 @@ public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDiction
     private string AuthoritySettings => Authority.Length == 0 ? "" :
         "\n          NOMAD_CACERT: ${{ runner.temp }}/region-ca.pem\n          REGION_CA: |" + string.Concat(Authority.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(line => "\n            " + line));
 
-    private static string Quote(string text) => $"'{text.Replace("'", "''", StringComparison.Ordinal)}'";
+    private static string Quote(string text) => $"'{Literal(text).Replace("'", "''", StringComparison.Ordinal)}'";
 
-    private static string Word(string text) => text.All(character => char.IsAsciiLetterOrDigit(character) || "-_./=".Contains(character)) ? text : ShellWords.Join([text]);
+    private static string Word(string text) => ShellWord.Quote(Literal(text));
+
+    // GitHub evaluates expressions before the shell sees any quotes, and YAML ends a value at a line break.
+    private static string Literal(string text) => text.Contains("${{", StringComparison.Ordinal) || text.Any(IsBreak)
+        ? throw new DeployException($"A workflow cannot contain {ShellWord.Quote(text)}: it has a control character or ${{{{. Nothing was changed. Choose another name.")
+        : text;
+
+    private static bool IsBreak(char character) => char.IsControl(character) || character is '\u2028' or '\u2029';
 }

@@ -1,11 +1,10 @@
-using System.Globalization;
-using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
 
-/// <summary>Makes the group of a service: its network, its names and public addresses, and how it is updated.</summary>
+/// <summary>Reads a service into the model: its network, its names and public addresses, and how it is updated.</summary>
 internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, ComposeTask main)
 {
     private const int MaxServiceName = 63;
@@ -14,7 +13,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
     private ComposeService Service => main.Service;
 
     /// <param name="tasks">The service's own task, and those that run to completion before it.</param>
-    public TaskGroup Create(IReadOnlyList<(ComposeTask Source, JobTask Task)> tasks)
+    public AppService Read(IReadOnlyList<(ComposeTask Source, AppProgram Program)> tasks)
     {
         var count = main.Policies.Count() ?? target.Counts.GetValueOrDefault(Service.TaskName, 1);
         var volumes = tasks.SelectMany(task => task.Source.Mounts.Volumes).GroupBy(mount => mount.Volume).ToList();
@@ -25,22 +24,37 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             reader.Note(Service["restart"] ?? Service.Value, $"{Service.Name} must keep running. If it is meant to end, let another service depend on it with the condition service_completed_successfully");
         if (Service.Ports.Count == 0 && Service.Settings is not { Address: "", Health: "" } && (main.Build is null || target.Built.ContainsKey(Service.Name)))
             reader.Error(Service.Value, $"{DeployFile.Name} has an address or a health path for {Service.Name}, whose port is unknown", "add the port, such as: expose: [\"8080\"]", DiagnosticCodes.Required);
-        return new TaskGroup
-        {
-            Name = Service.TaskName,
-            Count = count,
-            Meta = Service.After.Count == 0 ? EquatableMap<string>.Empty : EquatableMap.Of(("after", string.Join(',', Service.After.Select(other => other.TaskName).Order(StringComparer.Ordinal)))),
-            Constraints = [.. tasks.SelectMany(task => task.Source.Constraints()).Distinct()],
+        foreach (var (source, _) in tasks)
+            RefuseKeysOfSolutions(source.Service);
 
-            // Two versions of a database must never have its files open at once.
-            Update = main.Policies.Update(count, Service.Ports.Count > 0 && volumes.Count == 0, main.Health.StartPeriod),
-            ReschedulePolicy = restarts ? null : new ReschedulePolicy { Attempts = 0, Unlimited = false },
-            Networks = [Network()],
-            Volumes = volumes.Select(mounts => KeyValuePair.Create(mounts.Key, new VolumeRequest { Name = mounts.Key, Type = "host", Source = mounts.Key, ReadOnly = mounts.All(mount => mount.IsReadOnly) })).ToEquatableMap(),
-            Services = [.. Services(restarts)],
-            Tasks = [.. tasks.Select(task => task.Task)],
+        var script = main.Health.Script is { } check && !restarts ? check with { CheckRestart = null } : main.Health.Script;
+        return new AppService(Service.TaskName, [.. tasks.Select(task => task.Program)], main.Policies.Updates(count, main.Health.StartPeriod))
+        {
+            Count = count,
+            After = [.. Service.After.Select(other => other.TaskName).Order(StringComparer.Ordinal)],
+            Constraints = [.. tasks.SelectMany(task => task.Source.Constraints()).Distinct()],
+            StaysFailed = !restarts,
+            Network = Network(),
+            Ports = [.. Service.Ports.OrderBy(port => port.Number).ThenBy(port => port.IsUdp).Select(port => Port(port, script))],
+            Hostnames = [.. Service.Hostnames],
+            Check = Service.Ports.Count == 0 && script is not null ? (NameOf(""), script) : null,
+            Volumes = [.. volumes.Select(Volume)],
+            Settings = Service.Settings,
         };
     }
+
+    private void RefuseKeysOfSolutions(ComposeService service)
+    {
+        if (service.Settings is not { Image: "", Volume: "", Run: "", Connection: "", Discovery: null, Migrate: null, LocalPort: null })
+        {
+            var problem = $"{DeployFile.Name} has a key for {service.Name} that is only for solutions and Dockerfiles: "
+                + "image, volume, run, connection, discovery, migrate or local_port";
+            reader.Error(service.Value, problem, "write it in the compose file", DiagnosticCodes.NotSupported);
+        }
+    }
+
+    private static VolumeRequest Volume(IGrouping<string, HostMount> mounts) =>
+        new() { Name = mounts.Key, Type = "host", Source = mounts.Key, ReadOnly = mounts.All(mount => mount.IsReadOnly) };
 
     private NetworkResource Network()
     {
@@ -50,30 +64,21 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             Mode = "bridge",
             Hostname = reader.Text(Service["hostname"])?.Replace('_', '-') ?? "",
             Dns = dns == new DnsConfig() ? null : dns,
-            DynamicPorts = [.. Service.Ports.OrderBy(port => port.Number).ThenBy(port => port.IsUdp).Select(port => new Port { Label = port.Label, To = port.Number })],
         };
     }
 
     // The first port stands for the service: it has the plain name, and the check that restarts the task.
-    private IEnumerable<Service> Services(bool restarts)
+    private AppPort Port(ServicePort port, ServiceCheck? script)
     {
-        var first = Service.Ports.Find(port => !port.IsUdp) ?? Service.Ports.FirstOrDefault();
-        var script = main.Health.Script is { } check && !restarts ? check with { CheckRestart = null } : main.Health.Script;
-
-        // Only this provider lets a check fail several times before an instance gets no requests. It needs no Consul.
-        var common = new Service { Name = NameOf(""), Provider = script is null ? "nomad" : "consul" };
-        if (first is null && script is not null)
-            yield return common with { Checks = [script] };
-        foreach (var port in Service.Ports)
+        var isFirst = port == (Service.Ports.Find(other => !other.IsUdp) ?? Service.Ports[0]);
+        return new AppPort(NameOf(isFirst ? "" : "-" + port.Label), port.Label, port.Number)
         {
-            yield return common with
-            {
-                Name = port == first ? common.Name : NameOf("-" + port.Label),
-                PortLabel = port.Label,
-                Meta = Meta(port, port == first ? Service.Settings.Address : ""),
-                Checks = port == first ? [.. FirstChecks(port, script)] : script is not null && port.IsUsed ? [script with { CheckRestart = null }] : [],
-            };
-        }
+            IsMain = isFirst,
+            IsUdp = port.IsUdp,
+            Address = string.Join(',', port.Addresses),
+            LocalPort = port.Local?.Number,
+            Checks = isFirst ? [.. FirstChecks(port, script)] : script is not null && port.IsUsed ? [script with { CheckRestart = null }] : [],
+        };
     }
 
     private IEnumerable<ServiceCheck> FirstChecks(ServicePort port, ServiceCheck? script)
@@ -84,18 +89,6 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             yield return new ServiceCheck { Type = "http", Path = Service.Settings.Health, Interval = PortInterval, Timeout = PortInterval };
         else if (script is null && !main.Health.IsDisabled && port is { IsUsed: true, IsUdp: false })
             yield return new ServiceCheck { Type = "tcp", Interval = PortInterval, Timeout = PortInterval };
-    }
-
-    /// <param name="address">Replaces the published ports; "": they count.</param>
-    private EquatableMap<string> Meta(ServicePort port, string address)
-    {
-        var meta = port.IsUdp ? EquatableMap<string>.Empty : EquatableMap.Of(("hostnames", string.Join(',', Service.Hostnames)));
-        var addresses = address.Length > 0 ? address : string.Join(',', port.Addresses);
-        if (addresses.Length > 0)
-            meta = meta.SetItem("ingress", addresses);
-        if (port.Local is var (local, _))
-            meta = meta.SetItem("ingress_port", local.ToString(CultureInfo.InvariantCulture));
-        return port.IsUdp && meta.Count > 0 ? meta.SetItem("ingress_protocol", "udp") : meta;
     }
 
     private string NameOf(string suffix)

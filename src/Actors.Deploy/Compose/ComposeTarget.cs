@@ -1,6 +1,8 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -23,6 +25,14 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
 
     /// <summary>The images that were built, by service.</summary>
     public IReadOnlyDictionary<string, StoredImage> Built { get; init; } = new Dictionary<string, StoredImage>();
+
+    /// <summary>The .NET programs of the images that were built, by service.</summary>
+    public IReadOnlyDictionary<string, DotnetProgram?> Dotnet { get; init; } = new Dictionary<string, DotnetProgram?>();
+
+    public string? Environment { get; init; }
+
+    /// <summary>The job that the region has, or null.</summary>
+    public Job? Running { get; init; }
 
     /// <summary>The architecture for which they were built, or null.</summary>
     public string? Architecture { get; init; }
@@ -53,7 +63,8 @@ public sealed record ComposeResult(
     IReadOnlyDictionary<string, string> Images,
     IReadOnlyList<string> Uploads,
     IReadOnlyList<ComposeSecret> Secrets,
-    IReadOnlyList<VolumeSet> Volumes);
+    IReadOnlyList<VolumeSet> Volumes,
+    AppReport Report);
 
 /// <summary>An item of a region's variable.</summary>
 /// <param name="Task">The task that reads it.</param>

@@ -2,6 +2,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -53,7 +54,7 @@ internal sealed class ComposeTask
     }
 
     /// <summary>Call it once, after the environments of all services were read.</summary>
-    public JobTask Create()
+    public AppProgram Create()
     {
         Mounts.Read();
         Files.ReadSecretsAndConfigs();
@@ -70,22 +71,27 @@ internal sealed class ComposeTask
             Config = limit is null ? config : config.SetItem("memory_hard_limit", ConfigValue.Of(limit.Value)),
             Env = Environment.Plain,
             Meta = Build is null ? EquatableMap<string>.Empty : EquatableMap.Of((ServiceJob.SourceKey, $"{_reader.File.FileName}#{Service.Name}")),
-            Templates = [.. Environment.Templates, .. Files.Templates, .. Service.Settings.Secrets.Count == 0 ? [] : (Template[])[ServiceJob.Secrets(_target.JobId, Service.Settings.Secrets)]],
+            Templates = [.. Environment.Templates, .. Files.Templates],
             Artifacts = [.. Files.Artifacts],
             VolumeMounts = [.. Mounts.Volumes.Select(mount => new VolumeMount { Volume = mount.Volume, Destination = mount.Inside, ReadOnly = mount.IsReadOnly ? true : null })],
             Resources = resources,
             RestartPolicy = Policies.Restart(),
             KillSignal = _reader.Text(Service["stop_signal"]) ?? "",
-            KillTimeout = _reader.Duration(Service["stop_grace_period"]) ?? TimeSpan.FromSeconds(10),
+            KillTimeout = Service.Settings.StopTimeout ?? _reader.Duration(Service["stop_grace_period"]),
         };
-        return _target.Built.TryGetValue(Service.Name, out var built) ? ServiceJob.WithImage(task, built, null) : task;
+        return new AppProgram(task)
+        {
+            Build = _target.Built.GetValueOrDefault(Service.Name),
+            Dotnet = _target.Dotnet.GetValueOrDefault(Service.Name),
+            Secrets = Service.Settings.Secrets,
+        };
     }
 
     private DockerfileSource? ReadBuild(YamlValue build)
     {
         if (build.Entries is not null)
             _reader.Map(build, ["context", "dockerfile", "args", "target", "dockerfile_inline", "secrets", "ssh", "additional_contexts"], "cache_from", "cache_to", "labels", "tags", "platforms", "pull", "no_cache", "network", "shm_size", "extra_hosts");
-        foreach (var refused in ((string[])["dockerfile_inline", "secrets", "ssh", "additional_contexts"]).Select(key => build[key]).OfType<YamlValue>())
+        foreach (var refused in ((string[])["dockerfile_inline", "ssh", "additional_contexts"]).Select(key => build[key]).OfType<YamlValue>())
             _reader.Error(refused, $"{refused.Key} of a build is not supported", "build and push the image yourself, and name it under \"image\"", DiagnosticCodes.NotSupported);
         var written = _reader.Text(build.Entries is null ? build : build["context"]) ?? ".";
         var context = _reader.File.FullPath(written);
@@ -101,6 +107,7 @@ internal sealed class ComposeTask
                 arguments[name] = _reader.Plain(place, found);
         }
 
-        return new DockerfileSource(dockerfile, context) { Target = _reader.Text(build["target"]) ?? "", Arguments = arguments.ToEquatableMap() };
+        var source = new DockerfileSource(dockerfile, context) { Target = _reader.Text(build["target"]) ?? "", Arguments = arguments.ToEquatableMap() };
+        return _reader.Items(build["secrets"]).Aggregate(source, (all, item) => ComposeBuildSecrets.Add(all, item, _reader));
     }
 }

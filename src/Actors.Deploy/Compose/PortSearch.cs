@@ -77,7 +77,7 @@ internal static partial class PortSearch
         }
     }
 
-    private static int[] OfImage(string image)
+    public static int[] OfImage(string image)
     {
         var name = image.Split('@')[0];
         var repository = "/" + (name.LastIndexOf(':') > name.LastIndexOf('/') ? name[..name.LastIndexOf(':')] : name);

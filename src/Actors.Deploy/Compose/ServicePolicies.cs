@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -58,25 +59,24 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
         return attempts is null && delay is null ? null : new RestartPolicy { Attempts = attempts, Delay = delay, Interval = TimeSpan.FromHours(24) };
     }
 
-    /// <param name="mayOverlap">New instances may start beside the old ones, unless the file says otherwise.</param>
     /// <param name="startPeriod">The time that its health check allows for a start.</param>
-    public UpdateStrategy Update(int count, bool mayOverlap, TimeSpan startPeriod)
+    public AppUpdates Updates(int count, TimeSpan startPeriod)
     {
         var config = reader.Map(_deploy?["update_config"], ["parallelism", "delay", "order", "failure_action", "monitor"], "max_failure_ratio");
-        var overlaps = reader.OneOf(config?["order"], "start-first", "stop-first") is { } order ? order == "start-first" : mayOverlap;
-        var (all, monitor) = (Math.Max(1, count), reader.Duration(config?["monitor"]) ?? HealthyTime);
-        var parallel = reader.Number(config?["parallelism"]) switch { null => overlaps ? all : 1, 0 => all, { } given => given };
+        var monitor = reader.Duration(config?["monitor"]) ?? HealthyTime;
         var deadline = HealthyDeadline + startPeriod + (monitor > HealthyTime ? monitor : TimeSpan.Zero);
-        return new UpdateStrategy
+        var limits = new UpdateStrategy
         {
-            MaxParallel = parallel,
-            Canary = overlaps ? Math.Min(parallel, all) : null,
-            AutoPromote = overlaps ? true : null,
             AutoRevert = reader.OneOf(config?["failure_action"], "rollback", "pause", "continue") is null or "rollback",
             Stagger = reader.Duration(config?["delay"]) is { Ticks: > 0 } delay ? delay : null,
             MinHealthyTime = monitor,
             HealthyDeadline = deadline,
             ProgressDeadline = deadline + TimeSpan.FromMinutes(1),
+        };
+        return new AppUpdates(limits)
+        {
+            Overlaps = reader.OneOf(config?["order"], "start-first", "stop-first") is { } order ? order == "start-first" : null,
+            Parallel = reader.Number(config?["parallelism"]) switch { 0 => Math.Max(1, count), var given => given },
         };
     }
 

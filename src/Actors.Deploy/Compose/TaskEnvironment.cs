@@ -2,6 +2,8 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
+using Actors.Deploy.Jobs;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -28,7 +30,7 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
 
     /// <summary>The template that sets the secret environment variables, if there are any.</summary>
     public IEnumerable<Template> Templates => _hidden.Count == 0 ? [] :
-        [Reading("secrets/compose.env", $"\n{string.Concat(_hidden.Select(name => $"{name}={{{{ {Item(name)} | toJSON }}}}\n"))}", "\n") with { Env = true }];
+        [Reading("secrets/compose.env", $"\n{string.Concat(_hidden.Select(JobSecrets.Line))}", "\n") with { Env = true }];
 
     /// <summary>Reads <c>env_file</c> and <c>environment</c> of all services. A secret of one is a secret wherever its value occurs.</summary>
     public static void Read(IReadOnlyCollection<TaskEnvironment> all)
@@ -73,7 +75,7 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
         while (Secrets.Exists(secret => secret.Key == key))
             key += "_";
         Store(key, value, place);
-        return Reading($"secrets/{key}", $"{{{{ {Item(key)} }}}}", "");
+        return Reading($"secrets/{key}", $"{{{{ {JobSecrets.Item(key)} }}}}", "");
     }
 
     private IEnumerable<string> ReadDeclared()
@@ -138,7 +140,7 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     {
         var problem = value.Origin switch
         {
-            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: $"provide it here, or store it in the region: pbm var set {path} {key}=<value>"),
+            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: $"provide it here, or store it in the region: pbm var set {ShellWord.Quote(path)} {ShellWord.Quote(key)}=<value>"),
             ValueOrigin.Unset => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.UnsetVariable, value.Problem, place.Span),
             _ => null,
         };
@@ -156,8 +158,6 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     // A changed secret arrives with a new version of the job, so that it is rolled out and watched like any other change.
     private Template Reading(string destination, string content, string end) =>
         new() { Destination = destination, Data = $"{{{{ with nomadVar \"{path}\" }}}}{content}{{{{ end }}}}{end}", ChangeMode = "noop", ErrorOnMissingKey = true };
-
-    private static string Item(string key) => NoIdentifier().IsMatch(key) || char.IsAsciiDigit(key[0]) ? $"index . \"{key}\"" : $".{key}";
 
     [GeneratedRegex("[^A-Za-z0-9_]")]
     private static partial Regex NoIdentifier();

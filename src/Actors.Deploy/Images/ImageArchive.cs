@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using SharpCompress.Compressors.ZStandard;
 
 namespace Actors.Deploy.Images;
 
@@ -8,6 +9,7 @@ namespace Actors.Deploy.Images;
 public static class ImageArchive
 {
     private const int MaxConfigurationBytes = 8 * 1024 * 1024;
+    private const int MaxIndexDepth = 4;
 
     /// <summary>Finds the archive's first image.</summary>
     /// <exception cref="DeployException">The file is no image archive.</exception>
@@ -16,26 +18,50 @@ public static class ImageArchive
         try
         {
             var entries = await IndexAsync(path, cancellation).ConfigureAwait(false);
-            var manifest = Json(path, entries, "manifest.json")?.AsArray()[0]?.AsObject() ?? throw new DeployException($"{path} is no image archive: it has no manifest.json");
-            var configuration = Json(path, entries, (string)manifest["Config"]!)!.AsObject();
+            var (config, files) = DockerImage(path, entries) ?? OciImage(path, entries, Json(path, entries, "index.json"), 0)
+                ?? throw new DeployException($"{path} is no image archive: it has no manifest.json, and no index.json with an image");
+            var configuration = Json(path, entries, config)!.AsObject();
             var digests = configuration["rootfs"]!["diff_ids"]!.AsArray();
-            var files = manifest["Layers"]!.AsArray();
             if (digests.Count != files.Count)
                 throw new DeployException($"{path} is damaged: it has {files.Count} layers, and its configuration names {digests.Count}");
-            return new LocalImage(configuration, [.. digests.Zip(files, (digest, file) => Layer(path, (string)digest!, Find(entries, (string)file!)))]);
+            return new LocalImage(configuration, [.. digests.Zip(files, (digest, file) => Layer(path, (string)digest!, Find(entries, file)))]);
         }
-        catch (Exception e) when (e is JsonException or InvalidDataException or EndOfStreamException or KeyNotFoundException or NullReferenceException or InvalidOperationException or ArgumentOutOfRangeException)
+        catch (Exception e) when (e is JsonException or InvalidDataException or IOException or KeyNotFoundException or NullReferenceException
+            or InvalidOperationException or ArgumentException or FormatException or OverflowException or NotSupportedException)
         {
             throw new DeployException($"{path} is no image archive, or it is damaged: {e.Message}", e);
         }
     }
 
+    private static (string Config, List<string> Layers)? DockerImage(string path, Dictionary<string, Entry> entries) =>
+        Json(path, entries, "manifest.json")?[0] is { } image
+            ? ((string)image["Config"]!, [.. image["Layers"]!.AsArray().Select(file => (string)file!)])
+            : null;
+
+    // An index may name further indexes, attestations, and images for other architectures that the archive does not contain.
+    private static (string Config, List<string> Layers)? OciImage(string path, Dictionary<string, Entry> entries, JsonNode? node, int depth)
+    {
+        if (node?["layers"] is JsonArray layers)
+            return (BlobOf(node["config"]), [.. layers.Select(BlobOf)]);
+        return depth == MaxIndexDepth ? null : (node?["manifests"] as JsonArray ?? [])
+            .Where(manifest => (string?)manifest!["platform"]?["os"] != "unknown")
+            .Select(manifest => OciImage(path, entries, Json(path, entries, BlobOf(manifest)), depth + 1))
+            .FirstOrDefault(image => image is not null);
+    }
+
+    private static string BlobOf(JsonNode? descriptor) => "blobs/" + ((string)descriptor!["digest"]!).Replace(':', '/');
+
+    // Layers with zstd are uploaded with gzip, because Docker before version 23 cannot pull them.
     private static LocalLayer Layer(string path, string digest, Entry entry)
     {
-        Span<byte> start = stackalloc byte[2];
-        using var stream = new FileSlice(path, entry.Start, entry.Length);
-        var isCompressed = stream.ReadAtLeast(start, 2, throwOnEndOfStream: false) == 2 && start is [0x1f, 0x8b];
-        return new LocalLayer(digest, isCompressed, () => new FileSlice(path, entry.Start, entry.Length));
+        Span<byte> start = stackalloc byte[4];
+        using var stream = Open();
+        stream.ReadAtLeast(start, start.Length, throwOnEndOfStream: false);
+        return start is [0x28, 0xb5, 0x2f, 0xfd]
+            ? new LocalLayer(digest, false, () => new DecompressionStream(Open(), 0, checkEndOfStream: true, leaveOpen: false))
+            : new LocalLayer(digest, start is [0x1f, 0x8b, ..], Open);
+
+        Stream Open() => new FileSlice(path, entry.Start, entry.Length);
     }
 
     // Docker's older engines store a layer that occurs twice as a link.
@@ -74,7 +100,8 @@ public static class ImageArchive
         await using var reader = new TarReader(file);
         while (await reader.GetNextEntryAsync(copyData: false, cancellation).ConfigureAwait(false) is { } entry)
         {
-            entries[entry.Name] = entry.EntryType is TarEntryType.SymbolicLink or TarEntryType.HardLink
+            var name = entry.Name.StartsWith("./", StringComparison.Ordinal) ? entry.Name[2..] : entry.Name;
+            entries[name] = entry.EntryType is TarEntryType.SymbolicLink or TarEntryType.HardLink
                 ? new Entry(0, 0, entry.EntryType == TarEntryType.HardLink ? "/" + entry.LinkName : entry.LinkName)
                 : new Entry(entry.DataOffset, entry.Length, null);
         }

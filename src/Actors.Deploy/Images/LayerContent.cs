@@ -3,6 +3,8 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using SharpCompress.Common;
+using SharpCompress.Compressors.ZStandard;
 
 namespace Actors.Deploy.Images;
 
@@ -16,10 +18,43 @@ internal static partial class LayerContent
     private const string StaticFiles = ".staticwebassets.endpoints.json";
 
     /// <summary>The identity of a layer's files, as a digest.</summary>
+    /// <exception cref="DeployException">The layer is damaged, or has an unknown compression.</exception>
     public static async Task<string> IdentifyAsync(LocalLayer layer, CancellationToken cancellation)
     {
-        await using var stream = layer.Open();
-        await using var archive = layer.IsCompressed ? new GZipStream(stream, CompressionMode.Decompress) : stream;
+        try
+        {
+            return await IdentifyFilesAsync(layer, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (IsUnreadable(e))
+        {
+            // Engines read archives that .NET does not, such as those with sparse files.
+            return await IsIntactAsync(layer, cancellation).ConfigureAwait(false) ? layer.DiffId : throw new DeployException(
+                $"Cannot read the layer {layer.DiffId}: it is damaged, or compressed with neither gzip nor zstd. Pull the base image again.", e);
+        }
+    }
+
+    private static bool IsUnreadable(Exception e) =>
+        e is InvalidDataException or IOException or NotSupportedException or FormatException or OverflowException or ArgumentException
+            or ZstdException or SharpCompressException;
+
+    private static Stream OpenArchive(LocalLayer layer) => layer.IsCompressed ? new GZipStream(layer.Open(), CompressionMode.Decompress) : layer.Open();
+
+    private static async Task<bool> IsIntactAsync(LocalLayer layer, CancellationToken cancellation)
+    {
+        try
+        {
+            await using var archive = OpenArchive(layer);
+            return await Digest.OfAsync(archive, cancellation).ConfigureAwait(false) == layer.DiffId;
+        }
+        catch (Exception e) when (IsUnreadable(e))
+        {
+            return false;
+        }
+    }
+
+    private static async Task<string> IdentifyFilesAsync(LocalLayer layer, CancellationToken cancellation)
+    {
+        await using var archive = OpenArchive(layer);
         await using var reader = new TarReader(archive);
         var lines = new List<string>();
         while (await reader.GetNextEntryAsync(copyData: false, cancellation).ConfigureAwait(false) is { } entry)

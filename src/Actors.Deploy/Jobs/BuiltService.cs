@@ -1,3 +1,4 @@
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 
 namespace Actors.Deploy.Jobs;
@@ -9,4 +10,8 @@ namespace Actors.Deploy.Jobs;
 /// <param name="Program">The program to run if it is no container image; null: it is one.</param>
 /// <param name="Port">The port on which it listens; null: on none.</param>
 /// <param name="IsAspNet">ASP.NET chooses its port by environment variables.</param>
-public sealed record BuiltService(string Name, string Source, StoredImage Image, string? Program, int? Port, bool IsAspNet);
+public sealed record BuiltService(string Name, string Source, StoredImage Image, string? Program, int? Port, bool IsAspNet)
+{
+    /// <summary>Null: it is no .NET program.</summary>
+    public DotnetProgram? Dotnet { get; init; }
+}

@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Actors.Testing;
 
@@ -7,6 +8,8 @@ namespace Actors.Cli.Tests.Deploy;
 public sealed partial class ContainerRegion : IAsyncLifetime
 {
     public const int Machines = 3;
+
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private readonly TemporaryFolder _folder = new("pbm-region-");
     private readonly List<PbmProcess> _processes = [];
@@ -35,8 +38,10 @@ public sealed partial class ContainerRegion : IAsyncLifetime
         }
 
         (User["NOMAD_ADDR"], User["NOMAD_CACERT"]) = ($"https://{Address(0)}:4646", _folder.At("agent-0", "tls", "ca.pem"));
-        User["NOMAD_TOKEN"] = await Eventually.BecomesAsync(async () => SecretOf((await PbmProcess.RunAsync(["acl", "bootstrap"], User)).Output), secret => secret.Length > 0, "the region exists", TimeSpan.FromMinutes(3));
-        await Eventually.IsSoAsync(async () => ReadyNode().Count((await PbmProcess.RunAsync(["node", "status"], User)).Output) == Machines, "all nodes are ready", TimeSpan.FromMinutes(2));
+        User["NOMAD_TOKEN"] = SecretOf(await Eventually.BecomesAsync(BootstrapAsync, output => SecretOf(output).Length > 0, "the region exists", Patience));
+
+        // An agent may be ready before its engine.
+        await Eventually.BecomesAsync(CountNodesWithDockerAsync, count => count == Machines, "all nodes are ready and have Docker", Patience);
     }
 
     public async Task DisposeAsync()
@@ -58,6 +63,18 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     /// <summary>The secret ID in what <c>pbm acl</c> wrote; "": there is none.</summary>
     public static string SecretOf(string output) => SecretId().Match(output).Groups[1].Value;
 
+    private async Task<string> BootstrapAsync()
+    {
+        Assert.All(_processes, agent => Assert.True(agent.Running, agent.Output));
+        return (await PbmProcess.RunAsync(["acl", "bootstrap"], User)).Output;
+    }
+
+    private async Task<int> CountNodesWithDockerAsync()
+    {
+        var nodes = JsonNode.Parse((await PbmProcess.RunAsync(["node", "status", "-json"], User)).Output)!.AsArray();
+        return nodes.Count(node => (string?)node!["Status"] == "ready" && (bool?)node["Drivers"]?["docker"]?["Healthy"] == true);
+    }
+
     private void Start(int machine, Dictionary<string, string> environment, string program, params string[] arguments)
     {
         var (command, all) = _hosts.InNetworkOf(machine, program, arguments);
@@ -66,7 +83,4 @@ public sealed partial class ContainerRegion : IAsyncLifetime
 
     [GeneratedRegex(@"Secret ID\s*= (\S+)")]
     private static partial Regex SecretId();
-
-    [GeneratedRegex(@" ready\s*$", RegexOptions.Multiline)]
-    private static partial Regex ReadyNode();
 }

@@ -1,13 +1,42 @@
+using Actors.Contracts.Access;
+using Actors.Contracts.Collections;
+using Actors.Deploy;
 using Actors.Deploy.Ci;
+using Actors.JobSpec;
+using Actors.State.Access;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Deploy;
 
 public sealed class GitHubWorkflowSpecs
 {
-    [Fact]
-    public void The_policy_names_only_the_volumes_of_the_job() =>
-        Assert.Contains("host_volume \"db_data.v2\" {", new GitHubAccess("acme/shop", "main", "shop", "default") { Volumes = ["db_data.v2"] }.Rules, StringComparison.Ordinal);
+    [Theory]
+    [InlineData("db_data.v2")]
+    [InlineData("данные")]
+    public void The_policy_names_only_the_volumes_of_the_job(string name)
+    {
+        var access = new GitHubAccess("acme/shop", "main", "shop", "default") { Volumes = [name] };
+        Assert.Equal([name], RulesOf(access)[AccessKinds.HostVolume].Select(rule => rule.Name));
+    }
+
+    [Theory]
+    [InlineData("*", "default", "data")]
+    [InlineData("shop", "*", "data")]
+    [InlineData("shop", "default", "da*")]
+    [InlineData("shop", "default", "a\"{}host_volume\"b")]
+    [InlineData("x\" { capabilities = [\"read\"] } path \"y", "default", "data")]
+    public void A_name_that_would_be_a_pattern_or_a_rule_is_refused(string job, string home, string volume) =>
+        Assert.Throws<DeployException>(() => new GitHubAccess("acme/shop", "main", job, home) { StoresSecrets = true, Volumes = [volume] }.Rules);
+
+    [Theory]
+    [InlineData("${{ github.actor }}")]
+    [InlineData("two\nlines")]
+    [InlineData("two\u2028lines")]
+    public void Text_that_would_be_code_of_the_workflow_is_refused(string text)
+    {
+        Assert.Throws<DeployException>(() => new GitHubWorkflow("deploy", "main", new Dictionary<string, string>(), [text]).Write());
+        Assert.Throws<DeployException>(() => new GitHubWorkflow("deploy", "main", new Dictionary<string, string> { ["COMPOSE_PROJECT_NAME"] = text }, []).Write());
+    }
 
     [Theory]
     [InlineData("https://github.com/acme/shop.git", "acme/shop")]
@@ -15,6 +44,9 @@ public sealed class GitHubWorkflowSpecs
     [InlineData("git@github.com:acme/shop.git", "acme/shop")]
     [InlineData("ssh://git@ssh.github.com:443/acme/shop", "acme/shop")]
     [InlineData("/srv/shop.git", null)]
+    [InlineData("git@git.example.com:acme/shop.git", null)]
+    [InlineData("https://github.com@example.com/acme/shop.git", null)]
+    [InlineData("https://github.com.example.com/acme/shop.git", null)]
     [InlineData("https://example.com/group/team/shop.git", null)]
     public void The_repository_is_read_from_the_remote(string remote, string? repository) => Assert.Equal(repository, GitHubAccess.RepositoryOf(remote));
 
@@ -29,6 +61,8 @@ public sealed class GitHubWorkflowSpecs
         await using var actionlint = PbmProcess.StartProgram("actionlint", [folder.At("plain.yml"), folder.At("full.yml")]);
         Assert.True(await actionlint.EndAsync(TimeSpan.FromMinutes(1)) == 0, actionlint.Output);
     }
+
+    private static EquatableMap<EquatableList<AccessRule>> RulesOf(GitHubAccess access) => PolicyFile.Parse(access.Rules, "policy.hcl").Rules!.ByKind;
 }
 
 /// <summary>A test that needs actionlint. Debian has no package of it, so the test is skipped where it is missing.</summary>

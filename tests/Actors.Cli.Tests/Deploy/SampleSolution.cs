@@ -45,8 +45,11 @@ internal static partial class SampleSolution
     /// <summary>Asks the address that <c>pbm up</c> printed.</summary>
     public static async Task<string> ReadAsync(string output)
     {
+        // The command waits only 10 s for a node's proxy to start.
+        var url = new Uri(Address().Match(output).Value);
+        await Eventually.IsSoAsync(() => TcpPorts.CanConnectAsync(url.Host, url.Port), $"{url} accepts connections", RunningAgent.Patience);
         using var http = new HttpClient();
-        return await http.GetStringAsync(new Uri(Address().Match(output).Value));
+        return await http.GetStringAsync(url);
     }
 
     [GeneratedRegex(@"http://\S+:\d+")]

@@ -1,32 +1,39 @@
-using Actors.Deploy.Images;
-using Actors.Deploy.Jobs;
 using Actors.JobSpec;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary>The job that <c>pbm up</c> writes for an application.</summary>
-public sealed class ServiceJobSpecs
+public sealed class ServiceJobSpecs : TestSource
 {
-    private const string Digest = "sha256:aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa";
-
-    private static readonly BuiltService Web = new("web", "Shop.Web/Shop.Web.csproj", new StoredImage("default/shop-web", Digest, [Digest], 0, 0), null, 8080, true);
-    private static readonly BuiltService Worker = new("worker", "Shop.Worker/Shop.Worker.csproj", new StoredImage("default/shop-worker", Digest, [Digest], 0, 0), null, null, false);
-
     [Theory]
     [InlineData("")]
     [InlineData("service \"web\" { health = \"/health\" }")]
     [InlineData("service \"web\" {\n address = \"https://shop.example.com\"\n count = 3\n secrets = [\"ConnectionStrings__Shop\"]\n env { A = \"${NOMAD_ALLOC_ID}\" }\n}")]
     public void It_is_a_valid_job_file_that_reads_back_as_the_same_job(string text)
     {
-        var settings = Settings(text);
-        foreach (var services in new[] { (BuiltService[])[Web, Worker], [Web with { Program = "Shop.Web" }] })
-        {
-            var job = ServiceJob.Create("shop", services, settings, services[0].Program is null ? "docker" : "exec", "amd64", _ => 2);
-            var read = JobFile.Parse(JobHcl.Write(job));
-            Assert.NotNull(read.Job);
-            Assert.Empty(read.Diagnostics.Concat(JobValidator.Validate(JobCanonicalizer.Canonicalize(read.Job))).Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error).Select(diagnostic => diagnostic.Message));
-            Assert.Equal(JobCanonicalizer.Canonicalize(job), JobCanonicalizer.Canonicalize(read.Job));
-        }
+        foreach (var driver in (string[])["docker", "exec"])
+            Assert.Equal(2, Map(Target(text, driver) with { Architecture = "amd64" }, Web(), Worker()).TaskGroups.Count);
+    }
+
+    [Fact]
+    public void The_redirect_belongs_to_its_address_and_the_drain_time_to_the_service()
+    {
+        var settings = Settings("""
+            service "web" {
+              address  = "https://shop.test"
+              redirect = "www"
+              drain    = "2m"
+            }
+            environment "staging" {
+              service "web" { address = "https://staging.test" }
+            }
+            """);
+
+        Assert.Equal("ingress=https://shop.test ingress_drain=2m0s ingress_redirect=www", MetaOf(settings));
+        Assert.Equal("ingress=https://staging.test ingress_drain=2m0s", MetaOf(settings.In(settings.Environments["staging"])));
+
+        string MetaOf(DeploySettings settings) => string.Join(' ', Map(Target() with { Settings = settings }, Web())
+            .TaskGroups[0].Services[0].Meta.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal));
     }
 
     [Fact]

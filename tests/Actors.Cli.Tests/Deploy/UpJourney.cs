@@ -16,7 +16,7 @@ public sealed class UpJourney
         {
             // Quotes and lines of a secret arrive as they are.
             await File.AppendAllTextAsync(Path.Combine(source, "deploy.hcl"), "service \"worker\" {\n  secrets = [\"Motto\"]\n}\n");
-            var missing = await PbmProcess.RunAsync(["up", "-yes", source], new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://127.0.0.1:{agent.Ports[0]}" });
+            var missing = await agent.PbmAsync("up", "-yes", source);
             Assert.Equal(1, missing.ExitCode);
             Assert.Contains("pbm var set nomad/jobs/notes Motto=<value>", missing.Output, StringComparison.Ordinal);
             Assert.Equal(0, (await agent.PbmAsync("var", "set", "nomad/jobs/notes", "Motto=\"Keep <it>\"\nsimple")).ExitCode);

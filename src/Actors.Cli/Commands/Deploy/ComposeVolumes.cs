@@ -10,7 +10,7 @@ using Actors.Deploy.Compose;
 
 namespace Actors.Cli.Commands.Deploy;
 
-/// <summary>Finds and creates the host volumes of a compose file.</summary>
+/// <summary>Finds and creates the host volumes of an application.</summary>
 internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, RegionNodes nodes, string place)
 {
     /// <summary>Includes those of nodes that are down: an empty volume must not take the place of one with data.</summary>

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text.Json;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Deploy.Jobs;
 
 namespace Actors.Cli.Commands.Deploy;
 
@@ -11,7 +12,16 @@ internal sealed record CurrentJob(IReadOnlyList<JsonElement> Groups)
 {
     public Dictionary<string, int> Counts => Groups.ToDictionary(group => group.Text("Name"), group => (int)group.Number("Count"), StringComparer.Ordinal);
 
-    public IEnumerable<string> Drivers => Groups.SelectMany(group => group.Items("Tasks")).Select(task => task.Text("Driver"));
+    /// <summary>Those of the tasks that were built, if it has any: a database runs in a container also beside programs that do not.</summary>
+    public IEnumerable<string> Drivers
+    {
+        get
+        {
+            var isBuilt = Groups.SelectMany(group => group.Items("Tasks"))
+                .ToLookup(task => task.Members("Meta").Any(meta => meta.Name == ServiceJob.SourceKey));
+            return isBuilt[isBuilt.Contains(true)].Select(task => task.Text("Driver"));
+        }
+    }
 
     public static async Task<CurrentJob> ReadAsync(ApiClient api, string id, string place, CancellationToken cancellation)
     {

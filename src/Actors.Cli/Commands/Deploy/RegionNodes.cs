@@ -43,5 +43,9 @@ internal sealed record RegionNodes(NodeSummary Summary, IReadOnlyList<JsonElemen
         return new RegionNodes(summary with { Architecture = wanted }, all, details);
     }
 
+    /// <summary>Whether all nodes with a driver can give a group a network of its own.</summary>
+    public bool HaveBridge(string driver) => Details.Where(node => node.Child("Drivers")?.Child(driver)?.Flag("Healthy") == true)
+        .All(node => node.Child("NodeResources")?.Items("Networks").Any(network => network.Text("Mode") == "bridge") == true);
+
     public string NameOf(string id) => All.Where(node => node.Text("ID") == id).Select(node => node.Text("Name")).FirstOrDefault(id);
 }

@@ -11,6 +11,7 @@ using Actors.Contracts;
 using Actors.Deploy;
 using Actors.Deploy.Ci;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Machine;
 using Actors.Tls;
@@ -67,8 +68,11 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
 
     private async Task<(GitHubAccess Access, bool NeedsDotnet)> FindAccessAsync()
     {
-        var repository = invocation.Flags.Text("ci-repository") ?? GitHubAccess.RepositoryOf(await GitAsync("remote", "get-url", "origin").ConfigureAwait(false) ?? "")
-            ?? throw new CommandFailedException("The git remote origin does not exist, or is no repository of GitHub. Name the repository: -ci-repository owner/name");
+        var repository = invocation.Flags.Text("ci-repository")
+            ?? GitHubAccess.RepositoryOf(await GitAsync("remote", "get-url", "origin").ConfigureAwait(false) ?? "", isAnyHost: Issuer != GitHubAccess.Issuer)
+            ?? throw new CommandFailedException(
+                "The git remote origin does not exist, or is no repository on github.com. Nothing was changed. "
+                + "For GitHub Enterprise Server, add -ci-issuer <url>. Otherwise name the repository: -ci-repository owner/name");
         if (!GitHubAccess.IsRepository(repository))
             throw new UsageException($"-ci-repository: expected owner/name, found \"{repository}\"");
         var branch = invocation.Flags.Text("ci-branch") ?? await GitAsync("symbolic-ref", "--short", "HEAD").ConfigureAwait(false)
@@ -79,23 +83,40 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         if (app.Kind == AppKind.JobFile)
         {
             var job = settings.Apply((await JobSource.LoadAsync(invocation with { Flags = settings.WithVariables(invocation.Flags) }, app.Path).ConfigureAwait(false)).Job, invocation.Cli);
-            var volumes = job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.IsHost()).Select(volume => volume.Source + (volume.PerAlloc ? "*" : ""));
+            var volumes = job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.IsHost()).Select(volume => volume.Source);
             return (
-                new GitHubAccess(repository, branch, job.Id, place ?? (job.Namespace.Length > 0 ? job.Namespace : JobId.DefaultNamespace)) { Volumes = [.. volumes.Distinct()] },
+                new GitHubAccess(repository, branch, job.Id, place ?? (job.Namespace.Length > 0 ? job.Namespace : JobId.DefaultNamespace))
+                {
+                    Volumes = [.. volumes.Distinct()],
+                    StoresSecrets = KeyRings.AreUsedBy(job),
+                },
                 job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta.ContainsKey(ServiceJob.SourceKey)));
         }
 
         var access = new GitHubAccess(repository, branch, settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false)), place ?? JobId.DefaultNamespace);
-        return app.Kind == AppKind.Compose ? (access with { IsCompose = true, Volumes = await ComposeVolumesAsync(access).ConfigureAwait(false) }, false) : (access, app.Kind == AppKind.Dotnet);
+        return app.Kind == AppKind.Compose ? (await AddComposeAsync(access).ConfigureAwait(false), false) : (AddSource(access), app.Kind == AppKind.Dotnet);
     }
 
-    // Also those that the file gets later.
-    private async Task<IReadOnlyList<string>> ComposeVolumesAsync(GitHubAccess access)
+    private GitHubAccess AddSource(GitHubAccess access)
+    {
+        var hasImages = settings.Values.Services.Values.Any(service => service.Image.Length > 0);
+        var hasVolumes = hasImages || settings.Values.Services.Values.Any(service => service.Volume.Length > 0);
+        return access with
+        {
+            StoresSecrets = true,
+            StoresPasswords = hasImages,
+            VolumePrefix = hasVolumes ? ComposeJob.VolumePrefix(access.JobId, access.Namespace) : null,
+        };
+    }
+
+    // The prefix covers the volumes that the file gets later.
+    private async Task<GitHubAccess> AddComposeAsync(GitHubAccess access)
     {
         var known = await new ComposeVolumes(invocation, api, await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false), access.Namespace).ReadAsync().ConfigureAwait(false);
         var job = ComposeJob.Create(UpCompose.Read(invocation, app.Path), new ComposeTarget(access.JobId, access.Namespace, "docker") { Profiles = invocation.Flags.List("profile"), Volumes = known }).Job;
         var prefix = ComposeJob.VolumePrefix(access.JobId, access.Namespace);
-        return [prefix + "*", .. job.TaskGroups.SelectMany(group => group.Volumes.Keys).Where(name => !name.StartsWith(prefix, StringComparison.Ordinal)).Distinct()];
+        var named = job.TaskGroups.SelectMany(group => group.Volumes.Keys).Where(name => !name.StartsWith(prefix, StringComparison.Ordinal));
+        return access with { StoresSecrets = true, VolumePrefix = prefix, Volumes = [.. named.Distinct()] };
     }
 
     private GitHubWorkflow Workflow(GitHubAccess access, string root)
@@ -109,13 +130,14 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
             variables["COMPOSE_PROJECT_NAME"] = UpCompose.Read(invocation, app.Path).Name;
         else if (app.Kind == AppKind.Dockerfile && settings.Values.Name.Length == 0 && Path.GetRelativePath(root, app.Folder) == "." && app.Name != App.NameOf(access.Repository.Split('/')[1]))
             throw new CommandFailedException($"The job has the name of this folder, and would have that of the repository in CI. Write this line into deploy.hcl: name = \"{app.Name}\"");
+        var path = Path.GetRelativePath(root, app.Path).Replace(Path.DirectorySeparatorChar, '/');
         var assembly = typeof(UpCi).Assembly;
         var home = assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(attribute => attribute.Key == "RepositoryUrl")?.Value;
         return new GitHubWorkflow(
             App.NameOf($"deploy-{access.JobId}{(access.Namespace == JobId.DefaultNamespace ? "" : "-" + access.Namespace)}"),
             access.Branch,
             variables,
-            [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), Path.GetRelativePath(root, app.Path).Replace('\\', '/')])
+            [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), path.StartsWith('-') ? $"./{path}" : path])
         {
             Download = home is { Length: > 0 } ? $"{home}/releases/download/v{AgentVersion.Current.Split('+')[0]}/pbm-linux-x64.tar.gz" : null,
 
@@ -127,7 +149,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
     private async Task GrantAsync(GitHubAccess access)
     {
         var method = await ReadMethodAsync().ConfigureAwait(false);
-        await PutAsync($"/v1/acl/policy/{access.PolicyName}", new JsonObject { ["Name"] = access.PolicyName, ["Description"] = $"Deployments of {access.JobId} from GitHub Actions", ["Rules"] = access.Rules }).ConfigureAwait(false);
+        await WritePolicyAsync(access).ConfigureAwait(false);
         await PutAsync(method.ContainsKey("CreateIndex") ? MethodPath : "/v1/acl/auth-method", method).ConfigureAwait(false);
         var rules = new List<JsonElement>();
         foreach (var stub in (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).Body.EnumerateArray().Where(stub => stub.Text("AuthMethod") == GitHubAccess.Method))
@@ -143,6 +165,25 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         invocation.Cli.Out.WriteLine($"Access   auth method {GitHubAccess.Method}, policy {access.PolicyName}, and a binding rule");
         foreach (var rule in rules.Where(rule => rule.Text("Selector") != access.Selector))
             UpSteps.Note(invocation.Cli, $"{rule.Text("Description")} may deploy too. To end that: pbm acl binding-rule delete {rule.Text("ID")}");
+    }
+
+    private async Task WritePolicyAsync(GitHubAccess access)
+    {
+        var path = $"/v1/acl/policy/{access.PolicyName}";
+        var policy = new JsonObject { ["Name"] = access.PolicyName, ["Description"] = access.PolicyDescription, ["Rules"] = access.Rules };
+        try
+        {
+            // The repository of the other job would get the rights of this one.
+            var stored = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).Body;
+            if (access.IsOfOtherJob(stored.Text("Description"), stored.Text("Rules")))
+                throw new CommandFailedException($"The policy {access.PolicyName} belongs to another job. Nothing was changed. Rename this job, or delete that policy and its binding rules.");
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        {
+            // It is new.
+        }
+
+        await PutAsync(path, policy).ConfigureAwait(false);
     }
 
     // All repositories share the method. What it has stays, so that their workflows keep working.

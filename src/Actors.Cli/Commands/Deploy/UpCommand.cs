@@ -15,10 +15,11 @@ internal static class UpCommand
     public static Command Make() => new(
         "up",
         "[folder|file]",
-        $"Build an application on this machine, upload its images to the region, show what would change, and run it until it is healthy. No registry is needed.\n\nThe folder contains a job file, a compose file, a Dockerfile, or a .NET solution or project; the first of these is used. Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. If the nodes have no container engine, .NET services run with the driver exec.\n\nThe exit code is 0 if everything is healthy, 1 after an error or a failed deployment, and 2 if an allocation could not be placed.",
+        $"Build an application on this machine, upload its images to the region, show what would change, and run it until it is healthy. No registry is needed.\n\nThe folder contains a job file, a compose file, a Dockerfile, or a .NET solution or project; the first of these is used. Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. If the nodes have no container engine, .NET services run with the driver exec.\n\nThe exit code is 0 if this version runs, is healthy and its addresses answer, 1 after an error or a failed or cancelled deployment, and 2 if an allocation could not be placed.",
         [
             Flag.Text("env", "name", $"Environment in {DeployFile.Name}, such as production."),
             Flag.Switch("yes", "Skip the confirmation."),
+            Flag.Switch("force", "Replace the job even if somebody else deploys it while this command runs."),
             Flag.Switch("write", "Save the generated job file. Later runs of \"pbm up\" use it."),
             Flag.List("profile", "name", "Profile of a compose file whose services run too. Can be repeated."),
             Flag.Text("arch", "name", "Architecture to build for, such as arm64. Default: that of most nodes."),
@@ -49,10 +50,10 @@ internal static class UpCommand
                 _ when invocation.Flags.Has("ci") => new UpCi(invocation, api, app, settings).RunAsync(),
                 AppKind.JobFile => RunJobFileAsync(invocation, api, app, settings, folder),
                 AppKind.Compose => new UpCompose(invocation, api, app, settings, folder).RunAsync(),
-                _ => RunSourceAsync(invocation, api, app, settings, folder),
+                _ => new UpSource(invocation, api, app, settings, folder).RunAsync(),
             }).ConfigureAwait(false);
         }
-        catch (DeployException e)
+        catch (Exception e) when (e is DeployException or IOException or UnauthorizedAccessException)
         {
             throw new CommandFailedException(e.Message, 1, e);
         }
@@ -60,27 +61,6 @@ internal static class UpCommand
         {
             Directory.Delete(folder, recursive: true);
         }
-    }
-
-    // The job follows from what was built.
-    private static async Task<int> RunSourceAsync(Invocation invocation, ApiClient api, App app, UpSettings settings, string folder)
-    {
-        var id = settings.JobId(app.Name);
-        var place = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
-        await UpSteps.CheckVariablesAsync(invocation, api, id, place, ServiceJob.VariablesOf(id, settings.Values)).ConfigureAwait(false);
-        var nodes = await RegionNodes.ReadAsync(invocation, api).ConfigureAwait(false);
-        var driver = invocation.Flags.Text("driver") ?? nodes.KeptDriver((await CurrentJob.ReadAsync(api, id, place, invocation.Cancellation).ConfigureAwait(false)).Drivers);
-        var built = await UpSteps.BuildAsync(invocation, app, nodes, () => new AppBuilder(nodes, driver, folder).BuildAsync(app, invocation.Cancellation)).ConfigureAwait(false);
-        settings.CheckServices(built.Services.Select(service => service.Name));
-        var services = await UpSteps.UploadAsync(invocation, api, built, $"{place}/{App.NameOf(app.Name)}", settings.Tag, folder).ConfigureAwait(false);
-
-        // Somebody may have scaled the job during the build.
-        var counts = (await CurrentJob.ReadAsync(api, id, place, invocation.Cancellation).ConfigureAwait(false)).Counts;
-        var job = ServiceJob.Create(id, services, settings.Values with { Namespace = place == JobId.DefaultNamespace ? "" : place }, built.Driver, built.Architecture, service => counts.TryGetValue(service.Name, out var count) ? count : service.Port is not null && nodes.Nodes.Count > 1 ? 2 : 1);
-        var text = JobHcl.Write(job);
-        var name = $"{id}.nomad.hcl";
-        await UpSteps.WriteAsync(invocation, app, name, text).ConfigureAwait(false);
-        return await UpSteps.SubmitAsync(invocation, api, app, await JobSource.ParseAsync(invocation, name, text).ConfigureAwait(false), place).ConfigureAwait(false);
     }
 
     // The job file says everything; only what it names as source is built.
@@ -93,14 +73,15 @@ internal static class UpCommand
         var place = settings.Namespace(invocation) ?? (loaded.Job.Namespace is { Length: > 0 } own ? own : JobId.DefaultNamespace);
         loaded = loaded with { Job = settings.Apply(loaded.Job with { Namespace = place }, invocation.Cli) };
         await UpSteps.CheckVariablesAsync(invocation, api, loaded.Job.Id, place, RequiredVariables.Of(loaded.Job)).ConfigureAwait(false);
+        var guard = await VersionGuard.BeginAsync(invocation, api, loaded.Job.Id, place, app.Folder).ConfigureAwait(false);
         var tasks = loaded.Job.TaskGroups.SelectMany(group => group.Tasks).Where(task => task.Meta.ContainsKey(ServiceJob.SourceKey)).ToList();
         if (tasks.Count == 0)
-            return await UpSteps.SubmitAsync(run, api, app, loaded, place).ConfigureAwait(false);
+            return await UpSteps.SubmitAsync(run, api, app, loaded, place, guard).ConfigureAwait(false);
         var drivers = tasks.Select(task => task.Driver).Distinct().ToList();
         if (drivers.Count > 1)
             throw new DeployException($"All tasks that \"pbm up\" builds must have the same driver. Found: {string.Join(", ", drivers)}");
         var nodes = await RegionNodes.ReadAsync(invocation, api, BuiltJobs.ArchitectureOf(loaded.Job)).ConfigureAwait(false);
-        var builder = new AppBuilder(nodes, drivers[0], folder);
+        var builder = new AppBuilder(nodes, drivers[0], folder) { Settings = settings.Values.Build };
 
         // The same names as without a job file, so that one written by -write finds its images again.
         var names = loaded.Job.TaskGroups.Reverse().SelectMany(group => group.Tasks.Select(task => (Source: task.Meta.GetValueOrDefault(ServiceJob.SourceKey), group.Name))).Where(task => task.Source is not null).GroupBy(task => task.Source!).ToDictionary(task => task.Key, task => task.Last().Name, StringComparer.Ordinal);
@@ -115,6 +96,6 @@ internal static class UpCommand
             services.AddRange(await UpSteps.UploadAsync(invocation, api, built, $"{place}/{App.NameOf(loaded.Job.Id)}", settings.Tag, folder).ConfigureAwait(false));
         }
 
-        return await UpSteps.SubmitAsync(run, api, app, loaded with { Job = BuiltJobs.With(loaded.Job, services, nodes.ArchitectureFor(drivers[0])) }, place).ConfigureAwait(false);
+        return await UpSteps.SubmitAsync(run, api, app, loaded with { Job = BuiltJobs.With(loaded.Job, services, nodes.ArchitectureFor(drivers[0])) }, place, guard).ConfigureAwait(false);
     }
 }

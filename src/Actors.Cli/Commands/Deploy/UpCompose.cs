@@ -7,7 +7,7 @@ using Actors.Deploy;
 using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Images;
-using Actors.Deploy.Jobs;
+using Actors.Deploy.Source;
 using Actors.JobSpec;
 using Actors.Machine;
 
@@ -38,19 +38,23 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
     {
         var target = new ComposeTarget(settings.JobId(_file.Name), _place, "docker") { Profiles = invocation.Flags.List("profile"), Settings = settings.Values };
         var nodes = await ExamineNodesAsync(target).ConfigureAwait(false);
+        var guard = await VersionGuard.BeginAsync(invocation, api, target.JobId, _place, app.Folder).ConfigureAwait(false);
         var (volumes, secrets) = (new ComposeVolumes(invocation, api, nodes, _place), new ComposeSecrets(invocation, api, _place));
-        target = await WithRegionAsync(target, nodes, volumes).ConfigureAwait(false);
+        target = await WithRegionAsync(target with { Environment = settings.Environment, Running = guard.Known }, nodes, volumes).ConfigureAwait(false);
         var result = ComposeJob.Create(_file, target);
         await secrets.ReadAsync(result.Secrets).ConfigureAwait(false);
         Check([.. result.Problems, .. secrets.Problems(result.Secrets)]);
         settings.CheckServices(result.Services);
-        await UpSteps.CheckVariablesAsync(invocation, api, target.JobId, _place, ServiceJob.VariablesOf(target.JobId, settings.Values)).ConfigureAwait(false);
+        await UpSteps.CheckVariablesAsync(invocation, api, target.JobId, _place, SourceApp.VariablesOf(target.JobId, settings.Values)).ConfigureAwait(false);
 
         // The images tell further ports.
         target = await WithUploadsAsync(target, result, nodes.Summary).ConfigureAwait(false);
         result = ComposeJob.Create(_file, target);
         Check(result.Problems);
+        UpSteps.Show(invocation.Cli, result.Report);
         ShowNotes([.. result.Problems, .. secrets.Problems(result.Secrets)]);
+        var keys = new UpVariables(invocation, api, _place).KeyRings();
+        result = result with { Job = await keys.PlanAsync(result.Job, guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false) };
         secrets.Describe(result.Secrets);
         volumes.Describe(result.Volumes);
 
@@ -58,19 +62,23 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         var planned = await JobSource.ParseAsync(invocation, name, JobHcl.Write(ComposeJob.WithSecretVersions(result, secrets.Versions(result.Secrets)))).ConfigureAwait(false);
         if (invocation.Flags.IsOn("write") && File.Exists(Path.Combine(app.Folder, name)))
             throw new UsageException($"-write: {name} exists already");
-        var missing = result.Volumes.SelectMany(set => set.Missing).Select(volume => volume.Name).ToList();
-        var (run, hasPrevious) = await UpPlan.ConfirmAsync(invocation, api, planned.Job, _place, [.. result.Job.TaskGroups.Where(group => missing.Exists(group.Volumes.ContainsKey)).Select(group => group.Name)]).ConfigureAwait(false);
+        await guard.CheckAsync().ConfigureAwait(false);
+        var unplaced = UpSteps.WaitingFor(result.Volumes, result.Job);
+        var (run, hasPrevious) = await UpPlan.ConfirmAsync(invocation, api, planned.Job, _place, unplaced).ConfigureAwait(false);
         if (!run)
         {
             await UpSteps.WriteAsync(invocation, app, name, planned.Text).ConfigureAwait(false);
             return 0;
         }
 
+        // The question may have been open for long, and the secrets belong to the version that runs.
+        await guard.CheckAsync().ConfigureAwait(false);
         await volumes.CreateAsync(result.Volumes).ConfigureAwait(false);
         await secrets.StoreAsync(result.Secrets).ConfigureAwait(false);
+        await keys.StoreAsync().ConfigureAwait(false);
         var text = JobHcl.Write(ComposeJob.WithSecretVersions(result, secrets.Versions(result.Secrets)));
         await UpSteps.WriteAsync(invocation, app, name, text).ConfigureAwait(false);
-        return await UpSteps.RunAsync(invocation, api, app, await JobSource.ParseAsync(invocation, name, text).ConfigureAwait(false), _place, hasPrevious).ConfigureAwait(false);
+        return await UpSteps.RunAsync(invocation, api, app, await JobSource.ParseAsync(invocation, name, text).ConfigureAwait(false), _place, guard, hasPrevious).ConfigureAwait(false);
     }
 
     private async Task<RegionNodes> ExamineNodesAsync(ComposeTarget target)
@@ -115,12 +123,14 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         if (needs.Builds.Count > 0)
         {
             var built = await UpSteps.BuildAsync(invocation, app, nodes, () => new AppBuilder(nodes, target.Driver, folder).BuildServicesAsync(Path.GetFileName(app.Path), needs.Builds, invocation.Cancellation)).ConfigureAwait(false);
+            built = await UpSteps.InspectAsync(invocation, built).ConfigureAwait(false);
             var stored = await UpSteps.UploadAsync(invocation, api, built, prefix, settings.Tag, folder).ConfigureAwait(false);
             static string NameOf(string source) => source[(source.LastIndexOf('#') + 1)..];
             target = target with
             {
                 Architecture = built.Architecture,
                 Built = stored.ToDictionary(service => NameOf(service.Source), service => service.Image),
+                Dotnet = stored.ToDictionary(service => NameOf(service.Source), service => service.Dotnet),
                 ImagePorts = target.ImagePorts.Concat(built.Services.Select(service => KeyValuePair.Create(NameOf(service.Source), service.Image.ExposedPorts))).ToDictionary(),
             };
         }

@@ -1,74 +1,223 @@
-using System.Globalization;
+using System.Diagnostics;
 using System.Text.Json;
 using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
+using Actors.Deploy.Dotnet;
+using Actors.Ingress;
 
 namespace Actors.Cli.Commands.Deploy;
 
-/// <summary>Shows where the services of a job run and which address answers.</summary>
-internal static class UpResult
+/// <summary>Shows where the services of a job run and what their addresses answer.</summary>
+internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, string place)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
 
-    /// <param name="isPrevious">The deployment failed, so what runs is the previous version.</param>
-    public static async Task ShowAsync(Invocation invocation, ApiClient api, Job job, string place, bool isPrevious)
-    {
-        var cli = invocation.Cli;
-        var allocations = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job.Id)}/allocations", invocation.Cancellation, ("namespace", place), ("resources", "true")).ConfigureAwait(false)).Body;
-        var running = allocations.ValueKind != JsonValueKind.Array ? [] : allocations.EnumerateArray().Where(allocation => allocation.Text("DesiredStatus") == "run" && allocation.Text("ClientStatus") is "running" or "pending").ToList();
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = AnswerLimit };
-        List<IReadOnlyList<string>> rows = [];
-        foreach (var group in job.TaskGroups)
-        {
-            var instances = running.Where(allocation => allocation.Text("TaskGroup") == group.Name).ToList();
-            var healthy = instances.Where(allocation => allocation.Text("ClientStatus") == "running" && allocation.Child("DeploymentStatus")?.Flag("Healthy") != false).ToList();
+    /// <summary>Not every instance has a deployment that waits for it: a replacement of a lost one has none. This is the default of <c>healthy_deadline</c>.</summary>
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
 
-            // Instances of the version before may still be stopping.
-            var newest = healthy.Select(allocation => allocation.Number("JobVersion")).DefaultIfEmpty().Max();
-            healthy = healthy.FindAll(allocation => allocation.Number("JobVersion") == newest);
-            var wanted = group.Count ?? 1;
-            rows.Add([
-                healthy.Count >= wanted ? cli.Paint(Paint.Green, "✓") : cli.Paint(Paint.Red, "✗"),
-                group.Name,
-                string.Create(CultureInfo.InvariantCulture, $"{healthy.Count} of {wanted} healthy{(healthy.Count == 0 ? "" : " on " + string.Join(", ", healthy.Select(allocation => allocation.Text("NodeName")).Distinct().Order(StringComparer.Ordinal)))}"),
-                await FindAddressAsync(http, group, healthy, invocation.Cancellation).ConfigureAwait(false),
-            ]);
+    /// <summary>How long a group may lack instances although none is starting.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(5);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly CliContext _cli = invocation.Cli;
+    private readonly CancellationToken _cancellation = invocation.Cancellation;
+
+    /// <summary>Waits for instances that are still starting, and asks the addresses.</summary>
+    /// <returns>Whether all groups work.</returns>
+    public async Task<bool> VerifyAsync()
+    {
+        var (begun, lastStarting) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp());
+        var groups = await ReadAsync().ConfigureAwait(false);
+        while (groups.FindAll(group => !group.IsComplete) is { Count: > 0 } lacking && Stopwatch.GetElapsedTime(begun) < StartLimit)
+        {
+            if (lacking.Exists(group => group.IsStarting)) lastStarting = Stopwatch.GetTimestamp();
+            else if (Stopwatch.GetElapsedTime(lastStarting) > Patience) break;
+            await Task.Delay(Pause, _cancellation).ConfigureAwait(false);
+            groups = await ReadAsync().ConfigureAwait(false);
         }
 
-        if (isPrevious && rows.Any(row => row[2].Contains(" on ", StringComparison.Ordinal)))
-            cli.Out.WriteLine("The previous version is still running:");
-        foreach (var row in rows)
-            cli.Out.WriteLine($"{row[0]} {row[1].PadRight(rows.Max(other => other[1].Length))}  {row[2].PadRight(rows.Max(other => other[2].Length))}  {row[3]}".TrimEnd());
+        var probes = ServiceProbes.RunAsync(api, job.Id, place, [.. job.TaskGroups.SelectMany(PublishedTcpPorts)], _cancellation);
+        var rows = (await Task.WhenAll(groups.Select(group => VerifyAsync(group, probes))).ConfigureAwait(false)).ToList();
+        await probes.ConfigureAwait(false);
+        Show(rows);
+        return rows.TrueForAll(row => row.Reach != Reach.Fails);
     }
 
-    // The public address if the service has one, else the first instance that answers this machine.
-    private static async Task<string> FindAddressAsync(HttpClient http, TaskGroup group, IReadOnlyList<JsonElement> instances, CancellationToken cancellation)
+    /// <summary>Shows what runs after a deployment that did not succeed. Nothing gets a tick.</summary>
+    /// <param name="isPrevious">What runs is the previous version.</param>
+    public async Task ShowRemainsAsync(bool isPrevious)
     {
-        var ports = instances.SelectMany(allocation => allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports") ?? []).Select(port => $"{Host(port.Text("HostIP"))}:{port.Text("Value")}").ToList();
-        var listed = group.Services.SelectMany(service => service.Meta.GetValueOrDefault("ingress", "").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)).ToList();
-        if (listed.Count > 0)
-            return string.Join(", ", listed.Select(address => address.Contains("://:", StringComparison.Ordinal) && ports.Count > 0 ? address.Replace("://:", $"://{ports[0][..ports[0].LastIndexOf(':')]}:", StringComparison.Ordinal) : address));
+        var groups = await ReadAsync().ConfigureAwait(false);
+        if (isPrevious && groups.Exists(group => group.Healthy.Count > 0))
+            _cli.Out.WriteLine("The previous version is still running:");
+        Show([.. groups.Select(group => new Row(group, [], group.IsComplete ? null : Reach.Fails))]);
+    }
+
+    private async Task<List<Group>> ReadAsync()
+    {
+        if (job.Type is JobTypes.Batch or JobTypes.SysBatch) return [];
+        var verdicts = (await JobHealthView.OfJobAsync(api, job.Id, place, _cancellation).ConfigureAwait(false)).Groups;
+        var listed = await JobStatusCommand.PartAsync(invocation, api, $"/v1/job/{Uri.EscapeDataString(job.Id)}", place, "allocations", ("resources", "true")).ConfigureAwait(false);
+        List<JsonElement> live = listed.ValueKind != JsonValueKind.Array ? [] : [.. listed.EnumerateArray().Where(IsLive)];
+        return [.. job.TaskGroups.Select(group => Group.Of(
+            group, verdicts.FirstOrDefault(verdict => verdict.Text("Group") == group.Name), live.FindAll(allocation => allocation.Text("TaskGroup") == group.Name)))];
+
+        static bool IsLive(JsonElement allocation) => allocation.Text("DesiredStatus") == "run" && allocation.Text("ClientStatus") is "running" or "pending";
+    }
+
+    private void Show(List<Row> rows)
+    {
+        var names = rows.Select(row => row.Group.Definition.Name.Length).DefaultIfEmpty().Max();
+        var counts = rows.Select(row => row.Group.Text.Length).DefaultIfEmpty().Max();
+        foreach (var (group, answers, reach) in rows)
+        {
+            var mark = reach switch
+            {
+                Reach.Works => _cli.Paint(Paint.Green, "✓"),
+                Reach.Unknown => _cli.Paint(Paint.Yellow, "?"),
+                Reach.Fails => _cli.Paint(Paint.Red, "✗"),
+                _ => "-",
+            };
+            var addresses = string.Join(", ", answers.Select(answer => answer.Text).Where(text => text.Length > 0));
+            _cli.Out.WriteLine($"{mark} {group.Definition.Name.PadRight(names)}  {group.Text.PadRight(counts)}  {addresses}".TrimEnd());
+
+            var reason = reach == Reach.Fails ? group.Reason : "";
+            var further = answers.Select(answer => answer.Problem).Where(problem => !reason.Contains(problem, StringComparison.Ordinal));
+            foreach (var problem in further.Prepend(reason).Where(problem => problem.Length > 0).Distinct())
+                _cli.Out.WriteLine($"    {problem}");
+        }
+    }
+
+    private async Task<Row> VerifyAsync(Group group, Task<ServiceProbes> probing)
+    {
+        if (!group.IsComplete) return new Row(group, [], Reach.Fails);
+        var answers = await AskAsync(group, probing).ConfigureAwait(false);
+        if ((await probing.ConfigureAwait(false)).FindBrokenRoute(group.Definition.Name) is { } broken) answers = [.. answers, broken];
+        return new Row(group, answers, group.IsDown ? Reach.Fails : answers.Select(answer => answer.Reach).DefaultIfEmpty().Max());
+    }
+
+    // The public addresses if the service has some, else the first instance that answers this machine.
+    private async Task<AddressAnswer[]> AskAsync(Group group, Task<ServiceProbes> probing)
+    {
+        if (group.Healthy.Count == 0) return [];
+        var services = ServicesOf(group.Definition).ToList();
+        var asked = services
+            .SelectMany(service => RuleReader.Read(service.Meta).Addresses, (service, address) => (service.PortLabel, Address: address))
+            .DistinctBy(published => published.Address)
+            .Select(published => AskPublicAsync(group, published.PortLabel, published.Address, probing));
+        if (await Task.WhenAll(asked).ConfigureAwait(false) is { Length: > 0 } answers) return answers;
 
         // Other services reach it by name. It may be a database, which would log the request as an attack.
-        if (group.Services.Any(service => service.Meta.ContainsKey("hostnames")))
-            return string.Join(", ", group.Services.Select(service => service.Meta.GetValueOrDefault("ingress_port")).OfType<string>().Select(port => $"127.0.0.1:{port} on every node"));
+        if (services.Exists(service => service.Meta.ContainsKey("hostnames")))
+        {
+            var probes = await probing.ConfigureAwait(false);
+            return [.. services.Where(HasStablePort).Select(service => AskStablePort(group, service, probes))];
+        }
+
+        var ports = group.Healthy.SelectMany(PortsOf).Where(port => !ClusterRules.IsMemberPort(port.Text("Label"))).ToList();
+        if (ports.Count == 0) return [];
+        if (await FindInstanceAsync(ports.Select(AddressOf)).ConfigureAwait(false) is { } found) return [found];
+        var silent = new AddressAnswer($"{AddressOf(ports[0])} (no HTTP response)", Reach.Works);
+        return [(await probing.ConfigureAwait(false)).Confirm(silent, group.Definition.Name, ports[0].Text("Label"))];
+
+        static string AddressOf(JsonElement port) => $"{HostText.Bracket(port.Text("HostIP"))}:{port.Text("Value")}";
+    }
+
+    private static AddressAnswer AskStablePort(Group group, Service service, ServiceProbes probes)
+    {
+        var text = $"127.0.0.1:{service.Meta["ingress_port"]} on every node";
+        return IsUdp(service) ? AddressRequest.OfUdp(text) : probes.Confirm(new AddressAnswer(text, Reach.Works), group.Definition.Name, service.PortLabel);
+    }
+
+    private async Task<AddressAnswer> AskPublicAsync(Group group, string portLabel, PublicAddress address, Task<ServiceProbes> probing)
+    {
+        var nodes = group.Healthy.SelectMany(
+            PortsOf, (allocation, port) => new IngressNode(allocation.Text("NodeID"), allocation.Text("NodeName"), port.Text("HostIP")));
+        var answer = await new AddressProbe(api, job.Id, place, _cancellation).AskAsync(address, [.. nodes]).ConfigureAwait(false);
+        return IsTcp(address) ? (await probing.ConfigureAwait(false)).Confirm(answer, group.Definition.Name, portLabel) : answer;
+    }
+
+    private static IEnumerable<(string Group, string PortLabel)> PublishedTcpPorts(TaskGroup group) => ServicesOf(group)
+        .Where(service => (HasStablePort(service) && !IsUdp(service)) || RuleReader.Read(service.Meta).Addresses.Any(IsTcp))
+        .Select(service => (group.Name, service.PortLabel));
+
+    private static bool IsTcp(PublicAddress address) => address.Protocol is IngressProtocol.Tcp or IngressProtocol.Tls;
+
+    private static bool HasStablePort(Service service) => service.Meta.ContainsKey("ingress_port");
+
+    private static bool IsUdp(Service service) => RuleReader.Read(service.Meta).Protocol == InstanceProtocol.Udp;
+
+    private static IEnumerable<Service> ServicesOf(TaskGroup group) => group.Services.Concat(group.Tasks.SelectMany(task => task.Services));
+
+    private static IEnumerable<JsonElement> PortsOf(JsonElement allocation) => allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports") ?? [];
+
+    private async Task<AddressAnswer?> FindInstanceAsync(IEnumerable<string> ports)
+    {
+        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false }) { Timeout = AnswerLimit };
         foreach (var port in ports)
         {
             try
             {
-                using var answer = await http.GetAsync(new Uri($"http://{port}"), HttpCompletionOption.ResponseHeadersRead, cancellation).ConfigureAwait(false);
-                return $"http://{port}";
+                using var answer = await http.GetAsync(new Uri($"http://{port}"), HttpCompletionOption.ResponseHeadersRead, _cancellation).ConfigureAwait(false);
+                var text = $"http://{port} (answers {(int)answer.StatusCode})";
+                return AddressRequest.IsError(answer)
+                    ? new AddressAnswer(text, Reach.Unknown, "It answers with an error.")
+                    : new AddressAnswer(text, Reach.Works);
             }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+            catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !_cancellation.IsCancellationRequested)
             {
                 // It speaks something else, or this machine cannot reach the node.
             }
         }
 
-        return ports.Count == 0 ? "" : $"{ports[0]} (no HTTP response)";
+        return null;
     }
 
-    private static string Host(string ip) => ip.Contains(':') ? $"[{ip}]" : ip;
+    /// <param name="Reach">Null: it is not this command's version.</param>
+    private sealed record Row(Group Group, IReadOnlyList<AddressAnswer> Answers, Reach? Reach);
+
+    /// <param name="Healthy">Its healthy instances of the newest version.</param>
+    /// <param name="IsStarting">An instance may still become healthy.</param>
+    /// <param name="Reason">Why the region calls it degraded or down, or "".</param>
+    private sealed record Group(TaskGroup Definition, int Wanted, List<JsonElement> Healthy, bool IsStarting, bool IsDown, string Reason)
+    {
+        public bool IsComplete => Healthy.Count >= Wanted;
+
+        public string Text
+        {
+            get
+            {
+                var nodes = Healthy.Select(allocation => allocation.Text("NodeName")).Distinct().Order(StringComparer.Ordinal);
+                return $"{Healthy.Count} of {Wanted} healthy{(Healthy.Count == 0 ? "" : " on " + string.Join(", ", nodes))}";
+            }
+        }
+
+        /// <param name="verdict">Undefined from a server of an earlier release.</param>
+        public static Group Of(TaskGroup definition, JsonElement verdict, List<JsonElement> live)
+        {
+            var hasVerdict = verdict.ValueKind == JsonValueKind.Object;
+            var ids = verdict.Items("Allocations").Select(id => id.Show()).ToHashSet();
+            var healthy = live.FindAll(allocation => hasVerdict ? ids.Contains(allocation.Text("ID")) : allocation.Text("ClientStatus") == "running" && HealthOf(allocation) != false);
+
+            // Instances of the version before may still be stopping.
+            var newest = healthy.Select(allocation => allocation.Number("JobVersion")).DefaultIfEmpty().Max();
+
+            // A deployment that does not wait for checks may end before they pass.
+            var isStarting = live.Except(healthy).Any(allocation => HealthOf(allocation) is null || definition.Update?.HealthCheck is "task_states" or "manual");
+            return new Group(
+                definition,
+                hasVerdict ? (int)verdict.Number("Wanted") : definition.Count ?? 1,
+                healthy.FindAll(allocation => allocation.Number("JobVersion") == newest),
+                isStarting,
+                verdict.Text("Status") == "down",
+                verdict.Text("Reason"));
+        }
+
+        private static bool? HealthOf(JsonElement allocation) => allocation.Child("DeploymentStatus")?.Child("Healthy")?.GetBoolean();
+    }
 }

@@ -81,8 +81,8 @@ internal sealed partial record UpSettings(DeploySettings Values, string? Environ
     public Job Apply(Job job, CliContext cli)
     {
         CheckServices(job.TaskGroups.Select(group => group.Name));
-        foreach (var (name, _) in Values.Services.Where(service => service.Value is not { Health: "", Port: null, Cpu: null, Memory: null, Secrets.Count: 0 }))
-            UpSteps.Note(cli, $"{DeployFile.Name}, service \"{name}\": only count, address and env have an effect, because the job file sets the rest.");
+        foreach (var (name, _) in Values.Services.Where(service => HasOtherKeys(service.Value)))
+            UpSteps.Note(cli, $"{DeployFile.Name}, service \"{name}\": only count, address, redirect, drain and env have an effect, because the job file sets the rest.");
         return job with
         {
             Id = Environment is null && Values.Name.Length == 0 ? job.Id : JobId(job.Id),
@@ -90,10 +90,13 @@ internal sealed partial record UpSettings(DeploySettings Values, string? Environ
         };
     }
 
+    private static bool HasOtherKeys(ServiceSettings settings) =>
+        settings with { Count = null, Address = "", Redirect = "", Drain = null, Env = EquatableMap<string>.Empty } != new ServiceSettings();
+
     private static TaskGroup Apply(TaskGroup group, ServiceSettings settings) => group with
     {
         Count = settings.Count ?? group.Count,
-        Services = settings.Address.Length == 0 ? group.Services : group.Services.Map(service => service.Meta.ContainsKey("ingress") || group.Services.Count == 1 ? service with { Meta = service.Meta.SetItem("ingress", settings.Address) } : service),
+        Services = group.Services.Map(service => service.Meta.ContainsKey("ingress") || group.Services.Count == 1 ? service with { Meta = settings.AddIngress(service.Meta) } : service),
         Tasks = group.Tasks.Map(task => task with { Env = settings.Env.Aggregate(task.Env, (all, variable) => all.SetItem(variable.Key, variable.Value)) }),
     };
 

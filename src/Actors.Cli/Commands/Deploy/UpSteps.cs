@@ -5,10 +5,15 @@ using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
 using Actors.Deploy;
 using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
 
 namespace Actors.Cli.Commands.Deploy;
 
@@ -30,6 +35,27 @@ internal static class UpSteps
 
         // Also if all nodes have this architecture now: others may be down, or join later.
         return built with { Architecture = nodes.ArchitectureFor(built.Driver) };
+    }
+
+    /// <summary>Finds the .NET programs in the images.</summary>
+    public static async Task<BuiltApp> InspectAsync(Invocation invocation, BuiltApp built)
+    {
+        var services = new List<LocalService>();
+        foreach (var service in built.Services)
+        {
+            var dotnet = await DotnetImage.ReadAsync(service.Image, service.CompiledAssembly, invocation.Cancellation).ConfigureAwait(false);
+            services.Add(service with { Dotnet = dotnet is not null && service.IsAspNet ? dotnet with { IsAspNet = true } : dotnet });
+        }
+
+        return built with { Services = services };
+    }
+
+    public static void Show(CliContext cli, AppReport report)
+    {
+        foreach (var (index, line) in report.Found.Index())
+            cli.Out.WriteLine((index == 0 ? "Found    " : "         ") + line);
+        foreach (var note in report.Notes)
+            Note(cli, note);
     }
 
     public static ImageUploader StoreOf(ApiClient api, string folder) => new(
@@ -54,7 +80,7 @@ internal static class UpSteps
         {
             var repository = prefix.EndsWith("/" + service.Name, StringComparison.Ordinal) ? prefix : $"{prefix}-{service.Name}";
             var image = await store.PushAsync(repository, service.Program is null ? tag : $"{tag}-program", service.Image, invocation.Cancellation).ConfigureAwait(false);
-            services.Add(new BuiltService(service.Name, service.Source, image, service.Program, service.Port, service.IsAspNet));
+            services.Add(new BuiltService(service.Name, service.Source, image, service.Program, service.Port, service.IsAspNet) { Dotnet = service.Dotnet });
         }
 
         invocation.Cli.Out.WriteLine($"Uploaded {Size(services.Sum(service => service.Image.UploadedBytes))} ({Size(services.Sum(service => service.Image.ReusedBytes))} reused)");
@@ -99,24 +125,49 @@ internal static class UpSteps
             return;
         var option = place == JobId.DefaultNamespace ? "" : $" -namespace {place}";
         throw new CommandFailedException($"Job \"{id}\" needs variables that are not set. Nothing was started. Set them first:\n"
-            + string.Join('\n', missing.Select(entry => $"  pbm var set{option} {entry.Variable.Path} {(entry.Keys.Count == 0 ? "<key>=<value>" : string.Join(' ', entry.Keys.Select(key => $"{key}=<value>")))}")));
+            + string.Join('\n', missing.Select(entry => $"  pbm var set{option} {ShellWord.Quote(entry.Variable.Path)} {(entry.Keys.Count == 0 ? "<key>=<value>" : string.Join(' ', entry.Keys.Select(key => $"{ShellWord.Quote(key)}=<value>")))}")));
     }
 
-    public static async Task<int> SubmitAsync(Invocation invocation, ApiClient api, App app, LoadedJob loaded, string place)
+    /// <param name="volumes">Those that <paramref name="prepare"/> creates.</param>
+    /// <param name="prepare">Gives the region what the job needs, after the plan was confirmed.</param>
+    public static async Task<int> SubmitAsync(
+        Invocation invocation, ApiClient api, App app, LoadedJob loaded, string place, VersionGuard guard,
+        IReadOnlyList<VolumeSet>? volumes = null, Func<Task>? prepare = null)
     {
-        var (run, hasPrevious) = await UpPlan.ConfirmAsync(invocation, api, loaded.Job, place).ConfigureAwait(false);
-        return run ? await RunAsync(invocation, api, app, loaded, place, hasPrevious).ConfigureAwait(false) : 0;
+        await guard.CheckAsync().ConfigureAwait(false);
+        var keys = new UpVariables(invocation, api, place).KeyRings();
+        loaded = loaded with { Job = await keys.PlanAsync(loaded.Job, guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false) };
+        var (run, hasPrevious) = await UpPlan.ConfirmAsync(invocation, api, loaded.Job, place, WaitingFor(volumes ?? [], loaded.Job)).ConfigureAwait(false);
+        if (!run)
+            return 0;
+        if (prepare is not null)
+            await prepare().ConfigureAwait(false);
+        await keys.StoreAsync().ConfigureAwait(false);
+        return await RunAsync(invocation, api, app, loaded, place, guard, hasPrevious).ConfigureAwait(false);
     }
+
+    /// <summary>The groups that need volumes which do not exist yet.</summary>
+    public static List<string> WaitingFor(IReadOnlyList<VolumeSet> volumes, Job job) =>
+        [.. job.TaskGroups.Where(group => volumes.SelectMany(set => set.Missing).Any(volume => group.Volumes.ContainsKey(volume.Name)))
+            .Select(group => group.Name)];
 
     /// <summary>Registers a job whose plan was confirmed, and follows it.</summary>
-    public static async Task<int> RunAsync(Invocation invocation, ApiClient api, App app, LoadedJob loaded, string place, bool hasPrevious)
+    /// <returns>0 only if this version runs and works.</returns>
+    public static async Task<int> RunAsync(Invocation invocation, ApiClient api, App app, LoadedJob loaded, string place, VersionGuard guard, bool hasPrevious)
     {
-        var cli = invocation.Cli;
-        var origin = await SourceOrigin.FindAsync(app.Folder, cli.Variable, invocation.Cancellation).ConfigureAwait(false);
-        var answer = await JobRegistration.SendAsync(api, loaded, origin, [("namespace", place)], null, invocation.Cancellation).ConfigureAwait(false);
-        var code = await FollowUp.RunAsync(invocation, api, answer.Body, "Job registration successful", loaded.Warnings).ConfigureAwait(false);
-        if (!invocation.Flags.IsOn("detach"))
-            await UpResult.ShowAsync(invocation, api, loaded.Job, place, isPrevious: hasPrevious && code == 1).ConfigureAwait(false);
+        var origin = await SourceOrigin.FindAsync(app.Folder, invocation.Cli.Variable, invocation.Cancellation).ConfigureAwait(false);
+        var answer = await guard.RegisterAsync(loaded, origin).ConfigureAwait(false);
+        var code = await FollowUp.RunAsync(invocation, api, answer, "Job registration successful", loaded.Warnings).ConfigureAwait(false);
+        if (invocation.Flags.IsOn("detach") || loaded.Job.Stop == true)
+            return code;
+
+        var version = (ulong)answer.Number("JobModifyIndex");
+        var result = new UpResult(invocation, api, loaded.Job, place);
+        if (loaded.Job.Multiregion is null && await guard.FindSuccessorAsync(version).ConfigureAwait(false) is { } successor)
+            throw new CommandFailedException($"{successor} meanwhile, so the version of this command does not run.");
+        if (code == 0)
+            return await result.VerifyAsync().ConfigureAwait(false) ? 0 : 1;
+        await result.ShowRemainsAsync(isPrevious: hasPrevious && code == 1).ConfigureAwait(false);
         return code;
     }
 }

@@ -1,0 +1,67 @@
+using System.Diagnostics;
+using System.Text.Json;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Commands.Deploy;
+
+/// <summary>What the nodes found when they connected to the services of a job. This machine may have no way to their ports.</summary>
+internal sealed class ServiceProbes(List<JsonElement> results)
+{
+    /// <summary>A program without a check is healthy before it listens.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    /// <param name="published">The ports that users connect to with TCP. Others may be declared although nothing listens there.</param>
+    public static async Task<ServiceProbes> RunAsync(
+        ApiClient api, string job, string place, IReadOnlyList<(string Group, string PortLabel)> published, CancellationToken cancellation)
+    {
+        var begun = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            var results = await ReadAsync(api, job, place, cancellation).ConfigureAwait(false);
+            var mayImprove = results.Exists(result => IsUnreachable(result) || (IsRefused(result) && published.Contains(PortOf(result))));
+            if (!mayImprove || Stopwatch.GetElapsedTime(begun) > Patience) return new ServiceProbes(results);
+            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A group fails if a node that runs a part of its job cannot reach it. For other nodes that may be intended.</summary>
+    /// <returns>Null if all nodes reach it.</returns>
+    public AddressAnswer? FindBrokenRoute(string group) => results
+        .Where(result => result.Text("Group") == group && IsUnreachable(result))
+        .Select(result => new AddressAnswer("", result.Flag("IsCaller") ? Reach.Fails : Reach.Unknown, result.Text("Problem")))
+        .MaxBy(answer => answer.Reach);
+
+    /// <summary>Keeps an address's tick only if its instances listen. The ingress accepts a TCP connection before it knows that.</summary>
+    public AddressAnswer Confirm(AddressAnswer accepted, string group, string portLabel)
+    {
+        if (accepted.Reach != Reach.Works) return accepted;
+        var own = results.FindAll(result => PortOf(result) == (group, portLabel));
+        var problem = own.Count == 0
+            ? "No node has tried to connect to its instances."
+            : own.Where(IsRefused).Select(result => result.Text("Problem")).FirstOrDefault();
+        return problem is null ? accepted : accepted with { Reach = Reach.Unknown, Problem = problem };
+    }
+
+    private static (string Group, string PortLabel) PortOf(JsonElement result) => (result.Text("Group"), result.Text("PortLabel"));
+
+    private static bool IsUnreachable(JsonElement result) => result.Text("Result") == "Unreachable";
+
+    private static bool IsRefused(JsonElement result) => result.Text("Result") == "Refused";
+
+    private static async Task<List<JsonElement>> ReadAsync(ApiClient api, string job, string place, CancellationToken cancellation)
+    {
+        try
+        {
+            var answer = await api.GetAsync("/v1/jobs/probe", cancellation, ("job", job), ("namespace", place)).ConfigureAwait(false);
+            return answer.Body.ValueKind == JsonValueKind.Array ? [.. answer.Body.EnumerateArray()] : [];
+        }
+        catch (ApiException)
+        {
+            // Servers of earlier releases do not have the route.
+            return [];
+        }
+    }
+}

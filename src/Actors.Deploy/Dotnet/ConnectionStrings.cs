@@ -1,0 +1,43 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
+using Actors.Deploy.Model;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>The connection strings of a .NET program, as far as they are no secrets.</summary>
+internal static partial class ConnectionStrings
+{
+    public const string Section = "ConnectionStrings:";
+
+    /// <summary>The values by their keys, which begin with <see cref="Section"/>.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> Of(AppProgram program)
+    {
+        var withoutPlain = program with { Task = program.Task with { Env = EquatableMap<string>.Empty } };
+        return program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), program.Task.Env)
+            .Where(value => value.Key.StartsWith(Section, StringComparison.OrdinalIgnoreCase) && !withoutPlain.Sets(value.Key));
+    }
+
+    /// <summary>The files of SQLite that they name.</summary>
+    public static IEnumerable<string> FilesOf(AppProgram program) => Of(program).Select(value => FileOf(value.Value)).OfType<string>().Distinct();
+
+    /// <summary>Whether one of them is a secret of the user, or names a database on another server.</summary>
+    public static bool MayLeadElsewhere(AppProgram program) =>
+        program.Secrets.Any(name => DotnetProgram.KeyOf(name).StartsWith(Section, StringComparison.OrdinalIgnoreCase))
+        || Of(program).Any(value => value.Value.Contains('=') && FileOf(value.Value) is null && !IsPlaceholder(value.Value));
+
+    /// <summary>Whether it is empty or names a server on the machine of a developer.</summary>
+    public static bool IsPlaceholder(string connection) => connection.Length == 0 || LocalServer().IsMatch(connection);
+
+    private static string? FileOf(string connection) => DatabaseFile().Match(connection) is { Success: true } match && !ReadOnlyOrMemory().IsMatch(connection)
+        ? match.Groups["file"].Value.Replace('\\', '/')
+        : null;
+
+    [GeneratedRegex("""(^|;)\s*(data ?source|filename)\s*=\s*["']?(?<file>[^;"']+\.(db3?|sqlite3?))["']?\s*(;|$)""", RegexOptions.IgnoreCase)]
+    private static partial Regex DatabaseFile();
+
+    [GeneratedRegex(@"(host|server|data source)\s*=\s*(tcp:)?(localhost|127\.0\.0\.1|\(local|\.[;\\])", RegexOptions.IgnoreCase)]
+    private static partial Regex LocalServer();
+
+    [GeneratedRegex(@"mode\s*=\s*(readonly|memory)", RegexOptions.IgnoreCase)]
+    private static partial Regex ReadOnlyOrMemory();
+}

@@ -1,0 +1,77 @@
+using System.Reflection.Metadata;
+using System.Reflection.PortableExecutable;
+using System.Text.RegularExpressions;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>Tells what a program uses, from its <c>deps.json</c> and from what the assemblies of its own projects refer to.</summary>
+internal sealed partial class DotnetCode
+{
+    private static readonly string[] HubMethods = ["MapHub", "MapBlazorHub", "AddInteractiveServerRenderMode"];
+    private static readonly string[] SchemaMethods = ["Migrate", "MigrateAsync", "EnsureCreated", "EnsureCreatedAsync"];
+    private static readonly string[] ClientAssemblies = ["System.Net.Http", "Microsoft.Extensions.Http"];
+    private static readonly string[] ClientPackages =
+    [
+        "Microsoft.Extensions.ServiceDiscovery", "Grpc.Net.Client", "Yarp.ReverseProxy", "Microsoft.AspNetCore.SignalR.Client",
+        "Refit", "RestSharp", "Flurl.Http",
+    ];
+
+    private readonly HashSet<string> _packages;
+    private readonly int _version;
+
+    /// <param name="manifest">The values of <c>deps.json</c>, with keys such as <c>targets:net:Shop/1.0.0:runtime:Shop.dll</c>.</param>
+    public DotnetCode(IReadOnlyDictionary<string, string> manifest)
+    {
+        var keys = manifest.Select(value => (Path: value.Key.Split(':'), value.Value)).ToList();
+        var isOwn = keys.Where(key => key.Path is ["libraries", _, "type"]).ToLookup(key => key.Value == "project", key => key.Path[1]);
+        var assets = keys.Where(key => key.Path is ["targets", _, var library, "runtime", _, ..] && isOwn[true].Contains(library));
+        OwnAssemblies = [.. assets.Select(key => key.Path[4])];
+        _packages = isOwn.SelectMany(libraries => libraries).Select(library => library.Split('/')[0]).ToHashSet(StringComparer.OrdinalIgnoreCase);
+        _version = int.TryParse(MajorVersion().Match(manifest.GetValueOrDefault("runtimeTarget:name", "")).Groups[1].Value, out var version) ? version : 0;
+    }
+
+    /// <summary>The names of their files.</summary>
+    public HashSet<string> OwnAssemblies { get; }
+
+    public DotnetProgram Describe(DotnetProgram program, IEnumerable<byte[]> ownAssemblies)
+    {
+        var (assemblies, members) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
+        foreach (var bytes in ownAssemblies)
+            ReadReferences(bytes, assemblies, members);
+
+        bool RefersTo(string start) => assemblies.Any(name => name.StartsWith(start, StringComparison.Ordinal));
+        var isAspNet = assemblies.Contains("Microsoft.AspNetCore") || RefersTo("Microsoft.AspNetCore.Hosting");
+        var usesEntities = RefersTo("Microsoft.EntityFrameworkCore");
+        return program with
+        {
+            Packages = _packages,
+            Version = _version,
+            IsAspNet = isAspNet,
+            IsHost = isAspNet || assemblies.Count == 0 || RefersTo("Microsoft.Extensions.Hosting") || _packages.Contains("Microsoft.Extensions.Hosting"),
+            HasHubs = members.Overlaps(HubMethods),
+            HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
+            HasMigrations = usesEntities && members.Contains("MigrationAttribute"),
+            MigratesItself = usesEntities && members.Overlaps(SchemaMethods),
+        };
+    }
+
+    /// <param name="members">Gets the names of methods and types.</param>
+    private static void ReadReferences(byte[] assembly, HashSet<string> assemblies, HashSet<string> members)
+    {
+        try
+        {
+            using var file = new PEReader(new MemoryStream(assembly));
+            var metadata = file.GetMetadataReader();
+            assemblies.UnionWith(metadata.AssemblyReferences.Select(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name)));
+            members.UnionWith(metadata.MemberReferences.Select(handle => metadata.GetString(metadata.GetMemberReference(handle).Name)));
+            members.UnionWith(metadata.TypeReferences.Select(handle => metadata.GetString(metadata.GetTypeReference(handle).Name)));
+        }
+        catch (Exception e) when (e is BadImageFormatException or InvalidOperationException)
+        {
+            // An obfuscated assembly tells nothing.
+        }
+    }
+
+    [GeneratedRegex("Version=v([0-9]{1,3})")]
+    private static partial Regex MajorVersion();
+}

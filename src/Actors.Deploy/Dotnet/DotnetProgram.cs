@@ -1,0 +1,63 @@
+using System.Collections.Frozen;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>What is known about a .NET program. <see cref="DotnetImage"/> reads it from the program's files.</summary>
+public sealed record DotnetProgram
+{
+    public bool IsAspNet { get; init; }
+
+    /// <summary>It has a host that runs until it is stopped. If its assemblies cannot be read, it counts as one.</summary>
+    public bool IsHost { get; init; } = true;
+
+    /// <summary>It serves SignalR or Blazor Server.</summary>
+    public bool HasHubs { get; init; }
+
+    /// <summary>It has a client for HTTP or gRPC, and so may call other services.</summary>
+    public bool HasHttpClient { get; init; }
+
+    /// <summary>It contains migrations of EF Core.</summary>
+    public bool HasMigrations { get; init; }
+
+    /// <summary>It creates or migrates a database with its own code.</summary>
+    public bool MigratesItself { get; init; }
+
+    /// <summary>The major version of .NET for which it was built; 0: unknown.</summary>
+    public int Version { get; init; }
+
+    /// <summary>The libraries of its <c>deps.json</c>.</summary>
+    public IReadOnlySet<string> Packages { get; init; } = FrozenSet<string>.Empty;
+
+    /// <summary>Its folder in the image.</summary>
+    public string Folder { get; init; } = "/app";
+
+    /// <summary>The image starts it by an absolute path, so the working directory may change.</summary>
+    public bool StartsAnywhere { get; init; }
+
+    /// <summary>The files in its folder and below, relative to it.</summary>
+    public IReadOnlySet<string> Files { get; init; } = FrozenSet<string>.Empty;
+
+    /// <summary>The environment variables of the image.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = FrozenDictionary<string, string>.Empty;
+
+    /// <summary>The values in <c>appsettings.*.json</c> by the name of the environment, which is "" for <c>appsettings.json</c>.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyDictionary<string, string>> Settings { get; init; } =
+        FrozenDictionary<string, IReadOnlyDictionary<string, string>>.Empty;
+
+    /// <summary>The key of the configuration that an environment variable sets.</summary>
+    public static string KeyOf(string variable) => variable.Replace("__", ":", StringComparison.Ordinal);
+
+    /// <summary>The environment variable that sets a key of the configuration.</summary>
+    public static string VariableOf(string key) => key.Replace(":", "__", StringComparison.Ordinal);
+
+    /// <summary>The configuration in an environment, with keys such as <c>Kestrel:EndpointDefaults:Protocols</c>.</summary>
+    /// <param name="variables">Those of the task. They win over the image's, and these over the files.</param>
+    public SortedDictionary<string, string> ConfigurationIn(string environment, IEnumerable<KeyValuePair<string, string>> variables)
+    {
+        var values = new SortedDictionary<string, string>(StringComparer.OrdinalIgnoreCase);
+        var files = ((string[])["", environment]).Where(Settings.ContainsKey).SelectMany(name => Settings[name]);
+        foreach (var (key, value) in files.Concat(Variables).Concat(variables))
+            values[KeyOf(key)] = value;
+        return values;
+    }
+}

@@ -1,0 +1,76 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Model;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>Gives .NET programs what they expect from the place where they run. What the input or the settings say is never replaced.</summary>
+internal sealed class DotnetRules(AppModel app, AppReport report)
+{
+    // HostOptions.ShutdownTimeout.
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+
+    public AppService Apply(AppService service)
+    {
+        service = service with { Programs = [.. service.Programs.Select(program => program.Dotnet is null ? program : ApplyToProgram(service, program))] };
+        if (service.Main.Dotnet is not { } dotnet)
+            return service;
+        WarnOfDatabaseFiles(service.Main);
+        if (!dotnet.IsAspNet || service.MainPort is not { IsUdp: false })
+            return service;
+        service = new KestrelRules(service, report).Apply();
+        return WithAffinity(WithKeyRing(service));
+    }
+
+    private AppProgram ApplyToProgram(AppService service, AppProgram program)
+    {
+        program = program with { Task = program.Task with { KillTimeout = program.Task.KillTimeout ?? StopTimeout } };
+        return EnvironmentName.Apply(app, service.Name, program, report);
+    }
+
+    private AppService WithAffinity(AppService service)
+    {
+        if (!service.Main.Dotnet!.HasHubs || service.Settings.Sticky.Length > 0)
+            return service;
+        report.AddFound(service.Name, "SignalR or Blazor Server (a browser stays with its instance)");
+        return service.WithMainPort(port => port with { Sticky = "cookie" });
+    }
+
+    private AppService WithKeyRing(AppService service)
+    {
+        var main = service.Main;
+        if (service.Settings.KeyRing == false || main.Sets(KeyRing.FolderVariable) || main.Dotnet!.Variables.ContainsKey(KeyRing.FolderVariable))
+            return service;
+        if (service.Settings.KeyRing is null && MountsOf(main.Task).Any(KeyRing.MayHoldOwnKeys))
+            return service;
+        if (!KeyRing.IsPossible(app.Id, service.Name, main.Task.Name))
+        {
+            report.AddNote($"The instances of {service.Name} cannot share their keys, so users are signed out. "
+                + "Give the job a name of letters, digits and dashes.");
+            return service;
+        }
+
+        // The path of the content root is part of the encryption, and that of such a task contains the ID of its allocation.
+        if (main.Task.Driver == "raw_exec")
+            main = main.WithDefault("ASPNETCORE_CONTENTROOT", "/proc/self/cwd");
+        report.AddFound(service.Name, "ASP.NET Core (instances share their keys)");
+        return service.WithMain(_ => main.WithTemplates(KeyRing.Templates(keys: 1)));
+    }
+
+    private void WarnOfDatabaseFiles(AppProgram program)
+    {
+        var task = program.Task;
+        var configured = (task.Config.GetValueOrDefault("work_dir") ?? task.Config.GetValueOrDefault("working_dir"))?.AsString();
+        var work = Inside(configured ?? (program.Executable is null ? program.Dotnet!.Folder : Jobs.ServiceJob.ProgramFolder));
+        foreach (var file in ConnectionStrings.FilesOf(program))
+        {
+            if (MountsOf(task).Any(mount => ImagePaths.Below(mount, ImagePaths.Resolve(work, file)) is not null))
+                continue;
+            var folder = file.Contains('/') ? file[..file.LastIndexOf('/')] : ".";
+            report.AddNote($"{task.Name} keeps a database in {file}, which it may not write and loses with each update. {app.VolumeAdvice(folder)}");
+        }
+    }
+
+    private static IEnumerable<string> MountsOf(JobTask task) => task.VolumeMounts.Select(mount => Inside(mount.Destination));
+
+    private static string Inside(string path) => ImagePaths.Resolve("/", path.Replace("${NOMAD_TASK_DIR}", "/local", StringComparison.Ordinal));
+}

@@ -1,0 +1,73 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Actors.Deploy.Model;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>Makes a web server listen where its service is expected, and finds out which version of HTTP it speaks.</summary>
+internal sealed partial class KestrelRules(AppService service, AppReport report)
+{
+    private const string Endpoints = "Kestrel:Endpoints:";
+
+    private readonly SortedDictionary<string, string> _values = service.Main.Dotnet!.ConfigurationIn(EnvironmentName.Of(service.Main), service.Main.Task.Env);
+    private readonly AppPort _port = service.MainPort!;
+
+    private string Url => _port.Number > 0 ? $"http://*:{_port.Number}" : $"http://*:${{NOMAD_PORT_{_port.Label}}}";
+
+    public AppService Apply()
+    {
+        // Endpoints win over Urls, and Urls wins over ASPNETCORE_HTTP_PORTS.
+        var endpoints = _values.Keys.Where(key => EndpointUrl().IsMatch(key)).ToList();
+        var endpoint = endpoints.Find(key => IsReachable(_values[key]))
+            ?? endpoints.Find(key => _values[key].StartsWith("http://", StringComparison.OrdinalIgnoreCase));
+        var changed = Redirect(endpoints.Count == 0 ? "Urls" : endpoint);
+        foreach (var secure in endpoints.Where(LacksCertificate))
+            report.AddNote($"{service.Name} has no certificate for {secure} ({_values[secure]}). "
+                + "TLS ends at the ingress: move it to appsettings.Development.json.");
+
+        var protocols = endpoint is null ? null : _values.GetValueOrDefault(Sibling(endpoint, "Protocols"));
+        var isHttp2 = "Http2".Equals(protocols ?? _values.GetValueOrDefault("Kestrel:EndpointDefaults:Protocols"), StringComparison.OrdinalIgnoreCase);
+        return isHttp2 && service.Settings.Protocol.Length == 0 && _port.Protocol is "" or "h2c" ? WithHttp2(changed) : changed;
+    }
+
+    private AppService Redirect(string? key)
+    {
+        if (key is null || _values.GetValueOrDefault(key) is not { Length: > 0 } urls || service.Main.Sets(key) || urls.Split(';').Any(IsReachable))
+            return service;
+        report.AddFound(service.Name, $"{key} {urls} (replaced by the port of the service)");
+        return service.WithMain(main => main.WithDefault(DotnetProgram.VariableOf(key), Url));
+    }
+
+    private AppService WithHttp2(AppService changed)
+    {
+        report.AddFound(service.Name, "HTTP/2 only");
+        if (_port.Checks.Any(check => check.Type == "http"))
+            report.AddNote($"{service.Name} speaks only HTTP/2, and the check of its health path uses HTTP/1.1. "
+                + "Remove the path, so that its port is checked.");
+
+        // Behind a TCP address, the bytes pass as they are.
+        var address = service.Settings.Address.Length > 0 ? service.Settings.Address : _port.Address;
+        var isTcp = address.Contains("tcp://", StringComparison.Ordinal) || address.Contains("tls://", StringComparison.Ordinal);
+        return isTcp ? changed : changed.WithMainPort(port => port with { Protocol = "h2c" });
+    }
+
+    private bool IsReachable(string url) => ListenUrl().Match(url.Trim()) is { Success: true } match
+        && match.Groups["host"].Value.ToLowerInvariant() is not ("localhost" or "127.0.0.1" or "[::1]")
+        && service.Ports.Any(port => port.Number == NumberOf(match));
+
+    private static int NumberOf(Match url) => url.Groups["port"].Success
+        ? int.Parse(url.Groups["port"].Value, CultureInfo.InvariantCulture)
+        : url.Groups["secure"].Success ? 443 : 80;
+
+    private bool LacksCertificate(string key) => _values[key].StartsWith("https://", StringComparison.OrdinalIgnoreCase)
+        && !_values.Keys.Any(other => other.StartsWith(Sibling(key, "Certificate"), StringComparison.OrdinalIgnoreCase)
+            || other.Contains("Kestrel:Certificates:Default", StringComparison.OrdinalIgnoreCase));
+
+    private static string Sibling(string key, string name) => key[..^"Url".Length] + name;
+
+    [GeneratedRegex($"^{Endpoints}[^:]+:Url$", RegexOptions.IgnoreCase)]
+    private static partial Regex EndpointUrl();
+
+    [GeneratedRegex(@"^http(?<secure>s)?://(?<host>\[[^\]]*\]|[^:/]+)(:(?<port>[0-9]{1,5}))?/?$", RegexOptions.IgnoreCase)]
+    private static partial Regex ListenUrl();
+}

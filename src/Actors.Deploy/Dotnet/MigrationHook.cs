@@ -1,0 +1,40 @@
+using Actors.Deploy.Building;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>Compiles <see cref="StartupHook"/>. With it, a program's own image applies its migrations without dotnet-ef.</summary>
+public static class MigrationHook
+{
+    public const string FileName = "Actors.Migrations.dll";
+
+    /// <param name="framework">The oldest one of the programs, such as <c>net8.0</c>.</param>
+    /// <param name="folder">An existing folder for the result.</param>
+    /// <returns>The path of the assembly. The same SDK always writes the same bytes.</returns>
+    /// <exception cref="DeployException">This machine has no SDK for the framework.</exception>
+    public static async Task<string> BuildAsync(string framework, string folder, CancellationToken cancellation)
+    {
+        var home = Directory.CreateDirectory(Path.Combine(folder, "migrations")).FullName;
+        await using (var source = typeof(MigrationHook).Assembly.GetManifestResourceStream("StartupHook.cs")!)
+        await using (var file = File.Create(Path.Combine(home, "StartupHook.cs")))
+            await source.CopyToAsync(file, cancellation).ConfigureAwait(false);
+        var project = $"""
+            <Project Sdk="Microsoft.NET.Sdk">
+              <PropertyGroup>
+                <TargetFramework>{framework}</TargetFramework>
+                <ImplicitUsings>enable</ImplicitUsings>
+                <Nullable>enable</Nullable>
+                <DebugType>none</DebugType>
+                <NuGetAudit>false</NuGetAudit>
+              </PropertyGroup>
+            </Project>
+            """;
+        await File.WriteAllTextAsync(Path.Combine(home, Path.ChangeExtension(FileName, "csproj")), project, cancellation).ConfigureAwait(false);
+
+        string[] arguments =
+            ["build", "-c", "Release", "-o", "out", "-p:ImportDirectoryBuildProps=false", "-p:ImportDirectoryBuildTargets=false", "-noAutoResponse"];
+        var (code, log) = await BuildProcess.RunAsync("dotnet", arguments, home, null, cancellation).ConfigureAwait(false);
+        return code == 0
+            ? Path.Combine(home, "out", FileName)
+            : throw new DeployException($"Migrations need the .NET SDK for {framework}. To go without them, set migrate = false in deploy.hcl.\n{log.Trim()}");
+    }
+}

@@ -1,0 +1,76 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
+
+namespace Actors.Deploy.Dotnet;
+
+/// <summary>Applies the migrations of EF Core before a new version starts: a copy of the service's task runs once with <see cref="StartupHook"/>.</summary>
+internal static class Migrations
+{
+    public const string Folder = "local/migrations";
+
+    /// <summary>The task that fills a volume writes this file into the allocation's folder when it is done.</summary>
+    public const string FilledFile = "data/filled";
+
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
+
+    /// <exception cref="DeployException">A service has the name that a migration needs.</exception>
+    public static List<AppService> Add(IReadOnlyList<AppService> services, StoredImage? hook, AppReport report)
+    {
+        if (hook is null)
+            return [.. services];
+        foreach (var service in services.Where(service => service.Migrates))
+        {
+            if (services.Any(other => other.Name == NameOf(service)))
+                throw new DeployException($"The migrations of {service.Name} need the name {NameOf(service)}. Set migrate = false for it.");
+            report.AddFound(service.Name, "EF Core (migrations run before a new version starts)");
+        }
+
+        // One after the other, because two programs may have the same migrations.
+        var runs = new List<AppService>();
+        foreach (var service in services.Where(service => service is { Migrates: true, Volumes.Count: 0 }))
+        {
+            var databases = service.After.Where(name => !services.Any(other => other.Name == name && other.RunsOnce));
+            runs.Add(new AppService(NameOf(service), [Copy(service, hook)], Patient(new AppUpdates(service.Updates.Limits)))
+            {
+                RunsOnce = true,
+                After = [.. databases, .. runs.Select(run => run.Name)],
+                Network = service.Network,
+                Constraints = service.Constraints,
+            });
+        }
+
+        AppService Wait(AppService service) => service.Main.Build is null
+            ? service
+            : service with { After = [.. service.After, .. runs.Select(run => run.Name)] };
+        return [.. runs, .. services.Select(service => service is { Migrates: true, Volumes.Count: > 0 } ? InOwnGroup(service, hook) : service).Select(Wait)];
+    }
+
+    // Its database may be a file, which the old version must have closed.
+    private static AppService InOwnGroup(AppService service, StoredImage hook)
+    {
+        var copy = Copy(service, hook);
+        if (service.Programs.Any(program => !program.IsMain))
+            copy = copy.WithDefault(StartupHook.AfterVariable, $"${{NOMAD_ALLOC_DIR}}/{FilledFile}");
+        var first = copy with { Task = copy.Task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } } };
+        return service with { Programs = [.. service.Programs, first], Updates = Patient(service.Updates) };
+    }
+
+    private static AppProgram Copy(AppService service, StoredImage hook)
+    {
+        var main = service.Main;
+        var task = KeyRing.RemoveFrom(main.Task) with
+        {
+            Name = NameOf(service),
+            Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = StoreAddress.OfLayer(hook.Repository, hook.Layers[0]), Destination = Folder }],
+            Env = main.Task.Env.SetItem("DOTNET_STARTUP_HOOKS", $"${{NOMAD_TASK_DIR}}/migrations/{MigrationHook.FileName}"),
+        };
+        return main with { Task = task, Dotnet = null };
+    }
+
+    private static AppUpdates Patient(AppUpdates updates) =>
+        updates with { Limits = updates.Limits with { HealthyDeadline = Deadline, ProgressDeadline = Deadline + TimeSpan.FromMinutes(1) } };
+
+    private static string NameOf(AppService service) => $"{service.Name}-migrate";
+}

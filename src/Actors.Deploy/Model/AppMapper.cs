@@ -1,0 +1,128 @@
+using System.Globalization;
+using Actors.Contracts;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Jobs;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Model;
+
+/// <summary>Writes the job of an application: a group for each service.</summary>
+public static class AppMapper
+{
+    private const int HelperMemoryMb = 32;
+    private const int HelperCpuMhz = 10;
+
+    public static Job ToJob(AppModel app, AppReport report)
+    {
+        var dotnet = new DotnetRules(app, report);
+        var services = Migrations.Add([.. app.Services.Select(dotnet.Apply)], app.MigrationHook, report);
+        return new Job
+        {
+            Id = app.Id,
+            Namespace = app.Namespace == JobId.DefaultNamespace ? "" : app.Namespace,
+            Constraints = app.Constraints,
+            TaskGroups = [.. services.Select(service => service.Customize(Group(app, service, report)))],
+        };
+    }
+
+    /// <summary>A small task that runs another program of a task's image, or of the node if the task has no image.</summary>
+    public static JobTask Helper(JobTask main, string suffix, string program, params IEnumerable<string> arguments)
+    {
+        var config = main.Config.TryGetValue("image", out var image)
+            ? EquatableMap.Of(("image", image), ("entrypoint", ListOf([program])))
+            : EquatableMap.Of(("command", ConfigValue.Of($"/bin/{program}")));
+        return new JobTask
+        {
+            Name = $"{main.Name}-{suffix}",
+            Driver = main.Driver,
+            Config = config.SetItem("args", ListOf(arguments)),
+            Resources = new Resources { CpuMhz = HelperCpuMhz, MemoryMb = HelperMemoryMb },
+        };
+    }
+
+    public static ConfigValue ListOf(IEnumerable<string> texts) => ConfigValue.Of(texts.Select(ConfigValue.Of));
+
+    private static TaskGroup Group(AppModel app, AppService service, AppReport report) => new ClusterRules(app, service, report).Apply(new TaskGroup
+    {
+        Name = service.Name,
+        Count = service.Count,
+        Meta = service.After.Count == 0 ? EquatableMap<string>.Empty : EquatableMap.Of((GroupOrder.MetaKey, string.Join(',', service.After))),
+        Constraints = service.Constraints,
+        Update = Update(service),
+        ReschedulePolicy = service.StaysFailed ? new ReschedulePolicy { Attempts = 0, Unlimited = false } : null,
+        Networks = Networks(service),
+        Volumes = service.Volumes.Select(volume => KeyValuePair.Create(volume.Name, volume)).ToEquatableMap(),
+        Services = [.. Services(service)],
+        Tasks = [.. service.Programs.SelectMany(program => Tasks(app, service, program))],
+    });
+
+    // New instances start beside the old ones, which serve until all new ones are healthy. But two versions of a database must never have its files open.
+    private static UpdateStrategy Update(AppService service)
+    {
+        var overlaps = service.Updates.Overlaps ?? (service.Ports.Count > 0 && service.Volumes.Count == 0);
+        var all = Math.Max(1, service.Count);
+        var parallel = service.Updates.Parallel ?? (overlaps ? all : 1);
+        var update = service.Updates.Limits with { MaxParallel = parallel };
+        return overlaps ? update with { Canary = Math.Min(parallel, all), AutoPromote = true } : update;
+    }
+
+    private static EquatableList<NetworkResource> Networks(AppService service)
+    {
+        if (service is { Network: null, Ports.Count: 0 })
+            return [];
+        var ports = service.Ports.Select(port => new Port { Label = port.Label, To = port.Number });
+        return [(service.Network ?? new NetworkResource()) with { DynamicPorts = [.. ports] }];
+    }
+
+    private static IEnumerable<Service> Services(AppService service)
+    {
+        var services = service.Ports
+            .Select(port => new Service { Name = port.Service, PortLabel = port.Label, Meta = Meta(service, port), Checks = port.Checks })
+            .ToList();
+        if (service.Check is var (name, check))
+            services.Add(new Service { Name = name, Checks = [check] });
+
+        // Only this provider lets a script fail several times before an instance gets no requests. It needs no Consul.
+        var provider = services.SelectMany(registered => registered.Checks).Any(found => found.Type == "script") ? "consul" : "nomad";
+        return services.Select(registered => registered with { Provider = provider });
+    }
+
+    private static EquatableMap<string> Meta(AppService service, AppPort port)
+    {
+        var settings = port.IsMain ? service.Settings : new ServiceSettings { Drain = service.Settings.Drain };
+        var meta = EquatableMap<string>.Empty;
+        if (service.Hostnames is { } names && !port.IsUdp)
+            meta = meta.SetItem("hostnames", string.Join(',', names));
+        meta = settings.AddIngress(port.Address.Length > 0 ? meta.SetItem("ingress", port.Address) : meta);
+
+        var sticky = settings.Sticky.Length > 0 ? settings.Sticky : port.Sticky;
+        if (meta.ContainsKey("ingress") && sticky is not ("" or ServiceSettings.NotSticky))
+            meta = meta.SetItem("ingress_sticky", sticky);
+
+        var protocol = port.IsUdp ? "udp" : settings.Protocol.Length > 0 ? settings.Protocol : port.Protocol;
+        if (protocol.Length > 0 && (meta.ContainsKey("ingress") || port is { IsUdp: true, LocalPort: not null }))
+            meta = meta.SetItem("ingress_protocol", protocol);
+        return port.LocalPort is { } local ? meta.SetItem("ingress_port", local.ToString(CultureInfo.InvariantCulture)) : meta;
+    }
+
+    private static IEnumerable<JobTask> Tasks(AppModel app, AppService service, AppProgram program)
+    {
+        if (program.Secrets.Count > 0)
+            program = program.WithTemplates(JobSecrets.ToTemplate(app.Id, program.Secrets));
+
+        // In a network of the group, its ports are published already.
+        if (program.IsMain && service is { Network: null, Ports.Count: > 0 } && NodeSummary.IsContainerDriver(program.Task.Driver))
+            program = program.WithConfig("ports", ListOf(service.Ports.Select(port => port.Label)));
+        var task = program.Task with { KillTimeout = program.Task.KillTimeout ?? app.StopTimeout };
+        if (program.Build is { } build)
+            task = ServiceJob.WithImage(task, build, program.Executable);
+        if (!service.RunsOnce || !program.IsMain)
+            return [task];
+
+        // A group of a service job cannot complete. This one is healthy as soon as its work has succeeded, which the start order can wait for.
+        var done = Helper(task, "done", "sleep", $"{int.MaxValue}") with { KillSignal = "SIGKILL" };
+        return [task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } }, done];
+    }
+}

@@ -1,0 +1,152 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Images;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Model;
+
+/// <summary>An application, whether it was read from a solution, a Dockerfile, a compose file or an AppHost. <see cref="AppMapper"/> writes its job.</summary>
+/// <param name="Id">The ID of its job.</param>
+public sealed record AppModel(string Id, string Namespace, IReadOnlyList<AppService> Services)
+{
+    public EquatableList<Constraint> Constraints { get; init; } = [];
+
+    /// <summary>The environment that the user named, such as <c>staging</c>, or null.</summary>
+    public string? Environment { get; init; }
+
+    /// <summary>The job that the region has, or null. A new default must not break what runs.</summary>
+    public Job? Running { get; init; }
+
+    /// <summary>The time to stop for programs that are not .NET and name none; null: the default of jobs.</summary>
+    public TimeSpan? StopTimeout { get; init; }
+
+    /// <summary>The stored <see cref="Dotnet.MigrationHook"/>, if a service migrates.</summary>
+    public StoredImage? MigrationHook { get; init; }
+
+    /// <summary>Says how this kind of input gives a folder a volume.</summary>
+    public Func<string, string> VolumeAdvice { get; init; } = _ => "Mount a volume at its folder.";
+
+    public TaskGroup? FindRunning(string service) => Running?.TaskGroups.FirstOrDefault(group => group.Name == service);
+}
+
+/// <summary>A part of an application. It becomes a task group.</summary>
+/// <param name="Programs">Its main program, and those that have a lifecycle hook.</param>
+public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs, AppUpdates Updates)
+{
+    public AppProgram Main => Programs.First(program => program.IsMain);
+
+    public AppPort? MainPort => Ports.FirstOrDefault(port => port.IsMain);
+
+    public int Count { get; init; } = 1;
+
+    /// <summary>The services that must be healthy, or have run once, before it starts.</summary>
+    public IReadOnlyList<string> After { get; init; } = [];
+
+    /// <summary>Its main program runs to completion once for each version.</summary>
+    public bool RunsOnce { get; init; }
+
+    /// <summary>Its migrations of EF Core are applied before a new version starts.</summary>
+    public bool Migrates { get; init; }
+
+    /// <summary>An instance that has failed is not replaced.</summary>
+    public bool StaysFailed { get; init; }
+
+    public EquatableList<Constraint> Constraints { get; init; } = [];
+
+    /// <summary>Its own network, without ports; null: it uses that of its node or container engine.</summary>
+    public NetworkResource? Network { get; init; }
+
+    public IReadOnlyList<AppPort> Ports { get; init; } = [];
+
+    /// <summary>The names by which the other services reach its TCP ports; null: it has none.</summary>
+    public IReadOnlyList<string>? Hostnames { get; init; }
+
+    /// <summary>The check of a service without ports, with the name under which it is registered.</summary>
+    public (string Service, ServiceCheck Check)? Check { get; init; }
+
+    public IReadOnlyList<VolumeRequest> Volumes { get; init; } = [];
+
+    /// <summary>What <c>deploy.hcl</c> says about it. That wins over what is detected.</summary>
+    public ServiceSettings Settings { get; init; } = new();
+
+    /// <summary>The user's own change of the finished group.</summary>
+    public Func<TaskGroup, TaskGroup> Customize { get; init; } = group => group;
+
+    public AppService WithMain(Func<AppProgram, AppProgram> change) => this with
+    {
+        Programs = [.. Programs.Select(program => program.IsMain ? change(program) : program)],
+    };
+
+    public AppService WithMainPort(Func<AppPort, AppPort> change) => this with { Ports = [.. Ports.Select(port => port.IsMain ? change(port) : port)] };
+}
+
+/// <param name="Task">What the input says about the process: its image or command, variables, files, mounts and limits.</param>
+public sealed record AppProgram(JobTask Task)
+{
+    public bool IsMain => Task.Lifecycle is null;
+
+    /// <summary>What was built for it; null: the task names an image, or nothing is built yet.</summary>
+    public StoredImage? Build { get; init; }
+
+    /// <summary>The file to run if <see cref="Build"/> is no container image.</summary>
+    public string? Executable { get; init; }
+
+    /// <summary>Environment variables whose values are items of the job's variable.</summary>
+    public IReadOnlyList<string> Secrets { get; init; } = [];
+
+    /// <summary>Null: it is not known to be a .NET program.</summary>
+    public DotnetProgram? Dotnet { get; init; }
+
+    /// <summary>Whether the input gives a variable a value. Names are compared as .NET's configuration compares them.</summary>
+    public bool Sets(string name)
+    {
+        var rendered = Task.Templates.Where(template => template.Env == true)
+            .SelectMany(template => template.Data.Split('\n')).Select(line => line.Split('=')[0]);
+        var keys = Task.Env.Keys.Concat(Secrets).Concat(rendered).Select(DotnetProgram.KeyOf);
+        return keys.Contains(DotnetProgram.KeyOf(name), StringComparer.OrdinalIgnoreCase);
+    }
+
+    /// <summary>The program with a variable, unless the input sets it.</summary>
+    public AppProgram WithDefault(string name, string value) => Sets(name) ? this : this with { Task = Task with { Env = Task.Env.SetItem(name, value) } };
+
+    public AppProgram WithTemplates(params IEnumerable<Template> templates) =>
+        this with { Task = Task with { Templates = [.. Task.Templates, .. templates] } };
+
+    public AppProgram WithConfig(string key, ConfigValue value) => this with { Task = Task with { Config = Task.Config.SetItem(key, value) } };
+}
+
+/// <summary>A port on which a service listens.</summary>
+/// <param name="Service">The name under which it is registered. Released jobs fix it, and each kind of input has its own rule.</param>
+/// <param name="Number">0: the node chooses it, and the program reads it from a variable.</param>
+public sealed record AppPort(string Service, string Label, int Number)
+{
+    /// <summary>The address and the protocol of the service's settings are meant for this port.</summary>
+    public bool IsMain { get; init; }
+
+    public bool IsUdp { get; init; }
+
+    /// <summary>Public addresses, as in <c>meta.ingress</c>.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>As in <c>meta.ingress_protocol</c>; "": the default.</summary>
+    public string Protocol { get; init; } = "";
+
+    /// <summary>As in <c>meta.ingress_sticky</c>; "": none.</summary>
+    public string Sticky { get; init; } = "";
+
+    /// <summary>Its port on the localhost of every node, or null.</summary>
+    public int? LocalPort { get; init; }
+
+    public EquatableList<ServiceCheck> Checks { get; init; } = [];
+}
+
+/// <param name="Limits">Deadlines, pauses and rollback.</param>
+public sealed record AppUpdates(UpdateStrategy Limits)
+{
+    /// <summary>Whether new instances start beside the old ones; null: if the service has a port and no volume.</summary>
+    public bool? Overlaps { get; init; }
+
+    /// <summary>How many instances are replaced at once; null: all if they overlap, or else one.</summary>
+    public int? Parallel { get; init; }
+}

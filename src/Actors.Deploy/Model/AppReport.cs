@@ -1,0 +1,19 @@
+namespace Actors.Deploy.Model;
+
+/// <summary>What the user is told about an application before its job runs.</summary>
+public sealed class AppReport
+{
+    private readonly List<(string Service, string Text)> _found = [];
+    private readonly List<string> _notes = [];
+
+    /// <summary>A line for each service: what was detected, and what follows from it.</summary>
+    public IEnumerable<string> Found => _found.Distinct().GroupBy(found => found.Service, found => found.Text)
+        .Select(texts => $"{texts.Key}: {string.Join(", ", texts)}");
+
+    /// <summary>Sentences about what may not work.</summary>
+    public IEnumerable<string> Notes => _notes.Distinct();
+
+    internal void AddFound(string service, string text) => _found.Add((service, text));
+
+    internal void AddNote(string text) => _notes.Add(text);
+}

@@ -1,0 +1,90 @@
+using System.Security.Cryptography;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Source;
+
+/// <summary>The services of <c>deploy.hcl</c> that name an image, such as a database.</summary>
+public static class ImageServices
+{
+    private const int MemoryMb = 512;
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
+
+    /// <summary>The items of the job's variable that hold the passwords of databases, with the volume that each password belongs to.</summary>
+    public static IReadOnlyList<(string Item, string Volume)> PasswordsOf(AppModel app) =>
+    [
+        .. app.Services.Where(service => KnownDatabase.Find(service.Settings.Image) is not null)
+            .Select(service => (PasswordItem(service.Name), service.Volumes[0].Source)),
+    ];
+
+    /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
+    public static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
+
+    internal static string PasswordItem(string service) => $"{service.Replace('-', '_')}_password";
+
+    internal static string DatabaseName(AppService service, SourceTarget target) =>
+        (KnownDatabase.Find(service.Settings.Image)?.NameVariable is { } variable ? service.Settings.Env.GetValueOrDefault(variable) : null)
+        ?? App.NameOf(target.JobId).Replace('-', '_');
+
+    /// <exception cref="DeployException">The settings cannot be met.</exception>
+    internal static List<AppService> Read(SourceTarget target, AppReport report) =>
+        [.. target.Settings.Services.Where(service => service.Value.Image.Length > 0).Select(service => Read(service.Key, service.Value, target, report))];
+
+    private static AppService Read(string name, ServiceSettings settings, SourceTarget target, AppReport report)
+    {
+        var database = KnownDatabase.Find(settings.Image);
+        Check(name, settings, database);
+        var task = new JobTask
+        {
+            Name = name,
+            Driver = target.ContainerDriver
+                ?? throw new DeployException($"The image of {name} needs nodes with Docker or Podman, and no node that is ready has one."),
+            Config = EquatableMap.Of(("image", ConfigValue.Of(settings.Image))),
+            Env = settings.Env,
+            Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? database?.MemoryMb ?? MemoryMb },
+            KillTimeout = settings.StopTimeout ?? (database is null ? null : StopTimeout),
+        };
+        var port = settings.Port ?? database?.Port ?? PortSearch.OfImage(settings.Image).FirstOrDefault();
+        var service = new AppService(name, [new AppProgram(task) { Secrets = settings.Secrets }], new AppUpdates(SourceApp.Slow) { Overlaps = false })
+        {
+            Count = settings.Count ?? 1,
+            Ports = port == 0 ? [] : [new AppPort(target.ServiceName(name), "tcp", port) { IsMain = true, Checks = [SourceApp.CheckOf(settings)] }],
+            Settings = settings,
+        };
+        if (port == 0)
+            report.AddNote($"The port of {name} is unknown, so nothing can reach it. Add \"port\" to its service in {DeployFile.Name}.");
+        if (database is null)
+            return SourceVolume.Add(service, target);
+        return SourceVolume.Mount(WithAccount(service, database, target), settings.Volume.Length > 0 ? settings.Volume : database.Folder, target);
+    }
+
+    private static void Check(string name, ServiceSettings settings, KnownDatabase? database)
+    {
+        var ownPassword = database is not null && settings.Env.Keys.Concat(settings.Secrets).Contains(database.PasswordVariable);
+        var problem = settings switch
+        {
+            _ when App.NameOf(name) != name => $"needs a name of small letters, digits and dashes, such as \"{App.NameOf(name)}\"",
+            { Run: ServiceSettings.Once } => "names an image, and only projects can run once",
+            { Count: > 1 } when database is not null => "is a database, whose files only one instance may open. Remove \"count\"",
+            { Volume: [not '/', ..] } => "needs an absolute path as its volume",
+            _ when ownPassword => $"gets a generated password. Remove {database!.PasswordVariable}. "
+                + $"For one of your own, set the item {PasswordItem(name)} of the job's variable",
+            _ => null,
+        };
+        if (problem is not null)
+            throw new DeployException($"{DeployFile.Name}: the service \"{name}\" {problem}.");
+    }
+
+    private static AppService WithAccount(AppService service, KnownDatabase database, SourceTarget target)
+    {
+        var password = JobSecrets.ToTemplate(target.JobId, "secrets/password.env", [(database.PasswordVariable, JobSecrets.Item(PasswordItem(service.Name)))]);
+        var main = service.Main.WithTemplates(password);
+        foreach (var (name, value) in database.Variables)
+            main = main.WithDefault(name, value);
+        return service.WithMain(_ => database.NameVariable is { } variable ? main.WithDefault(variable, DatabaseName(service, target)) : main);
+    }
+}

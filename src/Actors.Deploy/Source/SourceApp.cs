@@ -1,0 +1,162 @@
+using System.Globalization;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Source;
+
+/// <summary>Where a solution or a Dockerfile will run.</summary>
+/// <param name="Driver">The driver of what is built, such as <c>docker</c> or <c>exec</c>.</param>
+public sealed record SourceTarget(string JobId, string Namespace, string Driver, DeploySettings Settings)
+{
+    /// <summary>The architecture for which it was built, or null.</summary>
+    public string? Architecture { get; init; }
+
+    public string? Environment { get; init; }
+
+    /// <summary>The job that the region has, or null.</summary>
+    public Job? Running { get; init; }
+
+    /// <summary>The counts of the job that runs, by group.</summary>
+    public IReadOnlyDictionary<string, int> Counts { get; init; } = new Dictionary<string, int>();
+
+    public bool HasSeveralNodes { get; init; }
+
+    /// <summary>The driver for services that name an image; null: no node has a container engine.</summary>
+    public string? ContainerDriver { get; init; }
+
+    /// <summary>All nodes with the driver can give a group a network of its own.</summary>
+    public bool HasBridge { get; init; }
+
+    internal ServiceSettings SettingsOf(string service) => Settings.Services.GetValueOrDefault(service) ?? new ServiceSettings();
+
+    internal TaskGroup? FindRunning(string service) => Running?.TaskGroups.FirstOrDefault(group => group.Name == service);
+
+    internal string ServiceName(string service) => service == JobId ? JobId : $"{JobId}-{service}";
+}
+
+/// <summary>Reads the programs of a solution or a Dockerfile, and the images that <c>deploy.hcl</c> adds, into the model of an application.</summary>
+public static class SourceApp
+{
+    private const string PortLabel = "http";
+    private const int MemoryMb = 300;
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(2);
+
+    // A service whose check passes has started. Others may still end with an error.
+    private static readonly TimeSpan CheckedTime = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan HealthyTime = TimeSpan.FromSeconds(2);
+
+    // Somebody waits for the answer.
+    private static readonly UpdateStrategy Quick = Within(TimeSpan.FromMinutes(2));
+
+    /// <summary>Includes the time to pull an image, or to do the work of a program that runs once.</summary>
+    internal static UpdateStrategy Slow { get; } = Within(TimeSpan.FromMinutes(10));
+
+    /// <summary>The variables that the user must have set.</summary>
+    public static IReadOnlyList<RequiredVariable> VariablesOf(string id, DeploySettings settings)
+    {
+        var keys = settings.Services.Values.SelectMany(service => service.Secrets).Distinct().Order(StringComparer.Ordinal).ToList();
+        return keys.Count > 0 ? [new RequiredVariable(JobSecrets.PathOf(id), null, keys)] : [];
+    }
+
+    /// <exception cref="DeployException">The settings cannot be met.</exception>
+    public static AppModel Read(IEnumerable<BuiltService> built, SourceTarget target, AppReport report)
+    {
+        var own = built.Select(service => SourceVolume.Add(Service(service, target), target)).ToList();
+        var added = ImageServices.Read(target, report);
+        if (added.Find(image => own.Exists(service => service.Name == image.Name)) is { } twice)
+            throw new DeployException($"{DeployFile.Name} names an image for \"{twice.Name}\", which is built from source. Give one of them another name.");
+        var services = new SourceLinks(target, report).Connect(Ordered(own, added), added);
+        services = [.. services.Select(service => service with { Migrates = Migrates(service, services) })];
+        return new AppModel(target.JobId, target.Namespace, services)
+        {
+            Constraints = target.Architecture is { } architecture ? [ServiceJob.OnArchitecture(architecture)] : [],
+            Environment = target.Environment,
+            Running = target.Running,
+            VolumeAdvice = folder => $"Add to its service in {DeployFile.Name}: volume = \"{folder}\"",
+        };
+    }
+
+    internal static ServiceCheck CheckOf(ServiceSettings settings) => new()
+    {
+        Type = settings.Health.Length == 0 ? "tcp" : "http",
+        Path = settings.Health,
+        Interval = CheckInterval,
+        Timeout = CheckInterval,
+    };
+
+    // Without being asked, only a database that this job has is changed, and only if no program does that itself.
+    private static bool Migrates(AppService service, List<AppService> all)
+    {
+        var dotnet = service.Main.Dotnet;
+        var canMigrate = dotnet is { IsHost: true, HasMigrations: true, Version: > 0 } && !service.RunsOnce;
+        if (service.Settings.Migrate == true && !canMigrate)
+            throw new DeployException($"{DeployFile.Name}: {service.Name} cannot migrate. That needs a .NET service with a host and migrations of EF Core.");
+        if (!canMigrate || service.Settings.Migrate is not null || all.Exists(other => other.Main.Dotnet?.MigratesItself == true))
+            return service.Settings.Migrate == true;
+        var hasFile = service.Volumes.Count > 0 && ConnectionStrings.FilesOf(service.Main).Any();
+        return (hasFile || SourceLinks.HasDatabase(service.Main)) && !ConnectionStrings.MayLeadElsewhere(service.Main);
+    }
+
+    // Databases, then the programs that run once, then all others.
+    private static List<AppService> Ordered(List<AppService> own, List<AppService> added)
+    {
+        var images = added.Where(service => KnownDatabase.Find(service.Settings.Image) is not null).Select(service => service.Name).ToList();
+        var once = own.Where(service => service.RunsOnce).Select(service => service.Name);
+        return [.. own.Select(service => service with { After = service.RunsOnce ? images : [.. images, .. once] })];
+    }
+
+    private static AppService Service(BuiltService built, SourceTarget target)
+    {
+        var settings = target.SettingsOf(built.Name);
+        var runsOnce = settings.Run == ServiceSettings.Once;
+        var port = runsOnce ? null : settings.Port ?? built.Port;
+        var isSingle = runsOnce || settings.Volume.Length > 0;
+        var firstCount = built.Port is not null && target.HasSeveralNodes ? 2 : 1;
+        var limits = runsOnce ? Slow : port is null ? Quick : Quick with { MinHealthyTime = CheckedTime };
+        var listener = new AppPort(target.ServiceName(built.Name), PortLabel, built.Program is null ? port ?? 0 : 0)
+        {
+            IsMain = true,
+            Checks = [CheckOf(settings)],
+        };
+        return new AppService(built.Name, [Program(built, settings, target.Driver, port)], new AppUpdates(limits))
+        {
+            Count = settings.Count ?? (isSingle ? 1 : target.Counts.GetValueOrDefault(built.Name, firstCount)),
+            RunsOnce = runsOnce,
+            Ports = port is null ? [] : [listener],
+            Settings = settings,
+        };
+    }
+
+    private static AppProgram Program(BuiltService built, ServiceSettings settings, string driver, int? port)
+    {
+        var task = new JobTask
+        {
+            Name = built.Name,
+            Driver = driver,
+            Meta = EquatableMap.Of((ServiceJob.SourceKey, built.Source)),
+            Env = settings.Env,
+            Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? MemoryMb },
+            KillTimeout = settings.StopTimeout,
+        };
+        var program = new AppProgram(task) { Build = built.Image, Executable = built.Program, Secrets = settings.Secrets, Dotnet = built.Dotnet };
+        if (!built.IsAspNet || port is not { } number)
+            return program;
+        var listens = built.Program is null ? number.ToString(CultureInfo.InvariantCulture) : $"${{NOMAD_PORT_{PortLabel}}}";
+        program = program.WithDefault("ASPNETCORE_HTTP_PORTS", listens);
+
+        // TLS ends at the ingress: without this, applications redirect to https forever.
+        return settings.Address.Length > 0 ? program.WithDefault("ASPNETCORE_FORWARDEDHEADERS_ENABLED", "true") : program;
+    }
+
+    private static UpdateStrategy Within(TimeSpan deadline) => new()
+    {
+        AutoRevert = true,
+        MinHealthyTime = HealthyTime,
+        HealthyDeadline = deadline,
+        ProgressDeadline = deadline + TimeSpan.FromMinutes(1),
+    };
+}

@@ -1,0 +1,53 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
+using Actors.JobSpec;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>An unchanged application gets the job that release 7e0c7016 wrote into <c>ReleasedJobs</c>, with its names and volumes.</summary>
+public sealed class ReleasedJobSpecs : TestSource
+{
+    private static readonly string Folder = Path.Combine(AppContext.BaseDirectory, "Deploy");
+
+    [Theory]
+    [InlineData("files")]
+    [InlineData("limits")]
+    [InlineData("migration")]
+    [InlineData("ports")]
+    [InlineData("shop")]
+    public void A_compose_file_gets_the_job_of_the_release(string name)
+    {
+        var file = ComposeFile.Read(Directory.GetFiles(Path.Combine(Folder, "ComposeFiles", name), "*compose.y*ml").Single(), File.ReadAllText, _ => null);
+
+        AssertIsReleased(name, ComposeJob.Create(file, new ComposeTarget("shop", "default", "docker") { Volumes = [] }).Job);
+    }
+
+    [Theory]
+    [InlineData("docker")]
+    [InlineData("exec")]
+    public void A_solution_gets_the_job_of_the_release_with_keys_and_more_time_to_stop(string driver)
+    {
+        var target = Target(File.ReadAllText(Path.Combine(Folder, "ReleasedJobs", "deploy.hcl")), driver) with { Architecture = "amd64" };
+
+        var job = Map(target, Web("shop"), Web(), Worker());
+
+        static JobTask WithoutAdditions(JobTask task) => task with
+        {
+            KillTimeout = null,
+            Templates = [.. task.Templates.Where(template => !template.Destination.StartsWith("secrets/data-protection", StringComparison.Ordinal))],
+        };
+        var groups = job.TaskGroups.Map(group => group with { Tasks = group.Tasks.Map(WithoutAdditions) });
+        AssertIsReleased($"solution-{driver}", job with { TaskGroups = groups });
+    }
+
+    private static void AssertIsReleased(string name, Job job) =>
+        Assert.Equal(Normalize(File.ReadAllText(Path.Combine(Folder, "ReleasedJobs", $"{name}.nomad.hcl"))), Normalize(JobHcl.Write(job)));
+
+    // The order of services means nothing.
+    private static string Normalize(string text)
+    {
+        var job = JobCanonicalizer.Canonicalize(JobFile.Parse(text).Job!);
+        var groups = job.TaskGroups.Map(group => group with { Services = [.. group.Services.OrderBy(service => service.Name)] });
+        return JobHcl.Write(job with { TaskGroups = groups });
+    }
+}

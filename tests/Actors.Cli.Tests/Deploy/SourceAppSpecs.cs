@@ -1,0 +1,158 @@
+using System.Text.Json.Nodes;
+using Actors.Deploy;
+using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
+using Actors.Deploy.Source;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>How the projects of a solution, their volumes and their databases fit together.</summary>
+public sealed class SourceAppSpecs : TestSource
+{
+    private const string Database = "service \"db\" { image = \"postgres:17\" }";
+
+    private readonly MemoryVariables _region = new();
+
+    [Fact]
+    public void A_container_with_an_HTTP_client_reaches_the_others_by_name()
+    {
+        var groups = Map(Target(), Web("api"), Web(dotnet: new() { HasHttpClient = true }), Worker()).TaskGroups;
+
+        Assert.Equal("api", groups[0].Services[0].Meta["hostnames"]);
+        Assert.Equal(("bridge", "http://api:8080"), (groups[1].Networks[0].Mode, groups[1].Tasks[0].Env["services__api__http__0"]));
+        Assert.Empty(groups[2].Networks);
+    }
+
+    [Fact]
+    public void A_program_reaches_the_others_on_a_port_of_localhost_that_stays()
+    {
+        BuiltService[] services = [Web("api"), Worker(dotnet: new() { HasHttpClient = true })];
+        var running = Map(Target("service \"api\" { local_port = 12345 }", "raw_exec"), services);
+
+        var groups = Map(Target(driver: "raw_exec") with { Running = running }, services).TaskGroups;
+
+        Assert.Equal(("12345", "http://127.0.0.1:12345"), (groups[0].Services[0].Meta["ingress_port"], groups[1].Tasks[0].Env["services__api__http__0"]));
+    }
+
+    [Fact]
+    public void Without_CNI_plugins_a_solution_runs_as_before_and_a_database_is_refused()
+    {
+        var job = Map(Target() with { HasBridge = false }, Web("api"), Web(dotnet: new() { HasHttpClient = true }));
+
+        Assert.Equal("", job.TaskGroups[1].Networks[0].Mode);
+        Assert.Contains("CNI plugins", Assert.Single(Report.Notes), StringComparison.Ordinal);
+        Assert.Throws<DeployException>(() => Map(Target(Database) with { HasBridge = false }, Web()));
+    }
+
+    [Fact]
+    public void A_secret_may_have_any_name()
+    {
+        string[] names = ["ConnectionStrings:Shop", "Api-Key", "Api.Url", "1st", "a\\b"];
+        _region.Stored["nomad/jobs/shop"] = new StoredItems(names.ToDictionary(name => name, name => $"value of {name}"), 1);
+
+        var job = Map(Target($"service \"worker\" {{ secrets = [{string.Join(", ", names.Select(JobSecrets.Quote))}] }}"), Worker());
+
+        Assert.Equal(_region.Stored["nomad/jobs/shop"].Items, _region.EnvironmentOf(job.TaskGroups[0].Tasks[0]));
+    }
+
+    [Fact]
+    public void Console_programs_run_only_if_they_are_alone_or_asked_for_or_run_already()
+    {
+        LocalService[] programs = [Local("web", isHost: true), Local("import"), Local("seed"), Local("old")];
+        var running = Map(Target("service \"import\" { run = \"once\" }"), Worker("old"), Worker("import"));
+        var target = Target("service \"seed\" { run = \"once\" }") with { Running = running };
+
+        Assert.Equal(["web", "seed", "old"], SourceChoice.Services(programs, target, Report).Select(service => service.Name));
+        Assert.StartsWith("import is a console program", Assert.Single(Report.Notes), StringComparison.Ordinal);
+        Assert.Single(SourceChoice.Services(programs[1..2], Target(), Report));
+        Assert.Throws<DeployException>(() => SourceChoice.Services(programs[1..], Target(), Report));
+    }
+
+    [Fact]
+    public void A_program_that_runs_once_does_so_after_the_database_and_before_the_others()
+    {
+        var groups = Map(Target($"{Database}\nservice \"seed\" {{ run = \"once\" }}"), Web(), Worker("seed")).TaskGroups;
+
+        Assert.Equal(["db,seed", "db", null], groups.Select(group => group.Meta.GetValueOrDefault("after")));
+        Assert.Equal(["prestart", null], groups[1].Tasks.Select(task => task.Lifecycle?.Hook));
+    }
+
+    [Theory]
+    [InlineData("FROM busybox\nEXPOSE 8080\nEXPOSE 2222", 8080)]
+    [InlineData("FROM a AS base\nexpose 9000/tcp \\\n 8080\nFROM b AS build\nEXPOSE 2222\nFROM --platform=x base AS final", 9000)]
+    [InlineData("FROM busybox\nEXPOSE $PORT", 2222)]
+    [InlineData(null, 8080)]
+    public void The_web_port_is_the_first_one_of_the_Dockerfile_unless_another_one_runs(string? dockerfile, int expected)
+    {
+        var running = Target() with { Running = Map(Target(), Built("web", 2222)) };
+
+        Assert.Equal(expected, SourceChoice.WithWebPort(Local("web") with { Port = 2222 }, dockerfile, Target(), Report).Port);
+        Assert.Equal(2222, SourceChoice.WithWebPort(Local("web") with { Port = 2222 }, dockerfile, running, Report).Port);
+    }
+
+    [Fact]
+    public void A_service_with_a_volume_has_one_instance_and_no_canary_and_gets_the_files_of_its_build()
+    {
+        var target = Target("service \"web\" { volume = \"Data\" }") with { Counts = new Dictionary<string, int> { ["web"] = 2 } };
+
+        var group = Map(target, Web(dotnet: new() { Files = new HashSet<string> { "Data/app.db" } })).TaskGroups[0];
+
+        Assert.Equal((1, null, "shop--web"), (group.Count, group.Update!.Canary, group.Volumes.Values.Single().Source));
+        Assert.Equal("/app/Data", group.Tasks[0].VolumeMounts.Single().Destination);
+        Assert.Equal("/app/Data/.", group.Tasks.Single(task => task.Lifecycle?.Hook == "prestart").Config["args"].AsList()[^1].AsString());
+    }
+
+    [Fact]
+    public async Task A_database_gets_a_password_once_and_the_programs_get_its_connection_string()
+    {
+        var web = Web(dotnet: Configured("ConnectionStrings:Default=Host=localhost;Database=dev", "ConnectionStrings:Reports=Host=reports.example.com"));
+        var job = Map(Target(Database), web);
+        var volumes = VolumePlan.Of(job, [], (_, problem) => Assert.Fail(problem));
+        await Assert.ThrowsAsync<DeployException>(() => StoreAsync([]));
+
+        Assert.Equal(["db_password"], await StoreAsync(volumes));
+        Assert.Empty(await StoreAsync([]));
+
+        var password = _region.EnvironmentOf(job.TaskGroups[1].Tasks[0])["POSTGRES_PASSWORD"];
+        var connection = $"Host=db;Port=5432;Database=shop;Username=postgres;Password={password}";
+        var expected = new Dictionary<string, string> { ["ConnectionStrings__db"] = connection, ["ConnectionStrings__Default"] = connection };
+        Assert.Equal(expected, _region.EnvironmentOf(job.TaskGroups[0].Tasks[0]));
+        Assert.Equal("shop--db", volumes.Single().Missing.Single().Name);
+
+        async Task<IReadOnlyList<string>> StoreAsync(IReadOnlyList<VolumeSet> newVolumes)
+        {
+            var passwords = new DatabasePasswords(_region, Read(Target(Database), web));
+            var items = await passwords.PlanAsync(newVolumes);
+            await passwords.StoreAsync();
+            return items;
+        }
+    }
+
+    [Theory]
+    [InlineData(Database, "Host=localhost", false, "web-migrate web db")]
+    [InlineData(Database, "Host=localhost", true, "web db")]
+    [InlineData(Database, "Host=sql.example.com", false, "web db")]
+    [InlineData("", "Host=sql.example.com", false, "web")]
+    [InlineData("service \"web\" { migrate = true }", "Host=sql.example.com", false, "web-migrate web")]
+    [InlineData("service \"web\" { volume = \"Data\" }", "Data Source=Data/app.db", false, "web+web-migrate")]
+    public void Migrations_run_unasked_only_for_a_database_of_the_job(string settings, string connection, bool migratesItself, string tasks)
+    {
+        var dotnet = Configured($"ConnectionStrings:Default={connection}") with { HasMigrations = true, MigratesItself = migratesItself, Version = 10 };
+
+        var groups = Map(Target(settings), Web(dotnet: dotnet)).TaskGroups;
+
+        var names = groups.Select(group => group.Tasks.Select(task => task.Name).Where(name => name != "web-migrate-done"));
+        Assert.Equal(tasks, string.Join(' ', names.Select(ofGroup => string.Join('+', ofGroup))));
+        var waits = groups.Single(group => group.Name == "web").Meta.GetValueOrDefault("after", "").Contains("web-migrate", StringComparison.Ordinal);
+        Assert.Equal(groups[0].Name == "web-migrate", waits);
+    }
+
+    private static LocalService Local(string name, bool isHost = false)
+    {
+        var configuration = JsonNode.Parse("""{ "config": { "ExposedPorts": { "2222/tcp": {}, "8080/tcp": {}, "9000/tcp": {} } } }""")!.AsObject();
+        return new LocalService(name, name, new LocalImage(configuration, []), null, null, false) { Dotnet = new() { IsHost = isHost } };
+    }
+}
