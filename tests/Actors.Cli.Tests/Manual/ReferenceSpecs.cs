@@ -1,0 +1,90 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Actors.Agent.Configuration;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands;
+
+namespace Actors.Cli.Tests.Manual;
+
+/// <summary>The references are made from the declarations in the code. With <c>MANUAL_WRITE=1</c>, these tests write them anew.</summary>
+public sealed class ReferenceSpecs
+{
+    [Fact]
+    public void The_reference_of_commands_is_current()
+    {
+        var page = new StringBuilder("# Commands\n\n`pbm <command> -help` prints the same.\n\n");
+        foreach (var (title, commands) in HelpTopics.All)
+            page.Append($"- {title}: {string.Join(", ", commands.Select(command => $"[{command.Name}](#pbm-{command.Name})"))}\n");
+
+        var general = Catalogue.Find(["status"]).Entry!.Make().GeneralFlags.Where(flag => flag.Name != "h");
+        page.Append("\n## General options\n\nAll commands that talk to an agent have these.\n").Append(Table(general));
+        foreach (var (name, summary) in HelpTopics.All.SelectMany(topic => topic.Commands))
+        {
+            var own = Catalogue.All.FirstOrDefault(entry => entry.Name == name);
+            page.Append($"\n## pbm {name}\n").Append(own is null ? $"\n{summary}.\n" : Describe(own.Make(), name));
+            foreach (var entry in Catalogue.All.Where(entry => entry.Name.StartsWith($"{name} ", StringComparison.Ordinal)))
+                page.Append($"\n### pbm {entry.Name}\n").Append(Describe(entry.Make(), entry.Name));
+        }
+
+        AssertCurrent("commands.md", page.ToString());
+    }
+
+    [Fact]
+    public void The_reference_of_settings_is_current_and_a_sample_file_has_each_of_them()
+    {
+        var page = new StringBuilder("""
+            # Configuration
+
+            An agent reads HOCON files (`pbm agent -config <file or folder>`), with all keys inside `actors { … }`. `*` stands for a name that you choose.
+            The linked files explain each key and name its default. Of several files the later one wins, and flags win over files.
+
+            | key | value | explained in |
+            |---|---|---|
+
+            """);
+        var samples = Directory.GetFiles(Repository.At("hocon"), "*.hocon").Order(StringComparer.Ordinal).ToDictionary(file => file, File.ReadAllText);
+        var unexplained = new List<string>();
+        foreach (var key in SettingsSchema.Keys.OrderBy(key => key.Path, StringComparer.Ordinal))
+        {
+            var files = samples.Where(sample => Mentions(sample.Value, key.Path)).Select(sample => Path.GetFileName(sample.Key)).ToList();
+            if (files.Count == 0) unexplained.Add(key.Path);
+            page.Append($"| `{key.Path}` | {Escape(key.Expected)} | {string.Join(", ", files.Select(file => $"[{file}](../../hocon/{file})"))} |\n");
+        }
+
+        AssertCurrent("configuration.md", page.ToString());
+        Assert.Empty(unexplained);
+    }
+
+    // The parts of the key follow each other in the text, as blocks or with dots. A key may be commented out.
+    private static bool Mentions(string sample, string key)
+    {
+        var parts = key.Split('.').Where(part => part != "*").Select(part => $@"(?<![\w-]){Regex.Escape(part)}(?:\.|\s*[={{])");
+        return Regex.IsMatch(sample, string.Join(".*?", parts), RegexOptions.Singleline);
+    }
+
+    private static string Describe(Command command, string name)
+    {
+        // An indented line is an example.
+        var help = command.Help.Split('\n').Select(line => line.StartsWith(' ') ? $"    {line.Trim()}" : Escape(line));
+        return $"\n`{$"pbm {name} [options] {command.ArgumentNames}".TrimEnd()}`\n\n{string.Join('\n', help)}\n{Table(command.Flags)}";
+    }
+
+    private static string Table(IEnumerable<Flag> flags)
+    {
+        var rows = flags.Select(flag =>
+        {
+            var value = flag.ValueName.Length > 0 ? $"=<{flag.ValueName.Replace("|", "\\|", StringComparison.Ordinal)}>" : "";
+            return $"| `-{flag.Name}{value}`{(flag.Variable is null ? "" : $", `{flag.Variable}`")} | {Escape(flag.Help).ReplaceLineEndings(" ")} |\n";
+        });
+        return string.Concat(rows) is { Length: > 0 } text ? $"\n| option | meaning |\n|---|---|\n{text}" : "";
+    }
+
+    private static string Escape(string text) => Regex.Replace(text, "[<*|]", @"\$0");
+
+    private static void AssertCurrent(string name, string expected)
+    {
+        var file = Repository.At($"src/docs/{name}");
+        if (Environment.GetEnvironmentVariable("MANUAL_WRITE") == "1") File.WriteAllText(file, expected);
+        Assert.True(File.ReadAllText(file) == expected, $"{name} is outdated. Run: MANUAL_WRITE=1 tests/run -edit Cli ReferenceSpecs");
+    }
+}
