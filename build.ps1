@@ -43,5 +43,5 @@ switch ($Target) {
     'publish' { Invoke-Step 'dotnet' @('publish', $cli, '-c', $Configuration, '-r', $Runtime, '--self-contained', 'false', '-p:PublishReadyToRun=true', '-o', "$Output/pbm-$Runtime") }
     'deb' { Invoke-Step 'bash' @("$root/src/packaging/build", 'deb', $Output) }
     'image' { Invoke-Step 'bash' @("$root/src/packaging/build", 'image', $Output) }
-    'quickstart' { Invoke-Step 'dotnet' @('run', '-c', $Configuration, '--project', $cli, '--', 'quickstart') }
+    'quickstart' { Invoke-Step 'dotnet' @('run', '-c', $Configuration, '-p:RunAnalyzers=false', '--project', $cli, '--', 'quickstart') }
 }

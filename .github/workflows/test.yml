@@ -18,8 +18,15 @@ jobs:
       options: --privileged
     steps:
       - name: Install git
-        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76
+        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76 bzip2
+      # tests/run gets Nomad, actionlint and SeaweedFS from conda-forge. With CI=true, a test that lacks its program fails.
+      - uses: mamba-org/setup-micromamba@v2
       - uses: actions/checkout@v5
+        with:
+          # The test of upgrades builds the last release.
+          fetch-depth: 0
+      - name: Trust the checkout, which belongs to another user than the container's
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x

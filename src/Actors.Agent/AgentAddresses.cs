@@ -1,32 +1,47 @@
 using System.Net;
 using System.Net.NetworkInformation;
 using System.Net.Sockets;
+using Actors.Machine;
 
 namespace Actors.Agent;
 
 /// <summary>The addresses and ports an agent listens on and tells others.</summary>
 internal static class AgentAddresses
 {
+    private static readonly string[] ContainerInterfaces = ["docker", "veth", "br-", "nomad", "podman", "cni-", "virbr"];
+
     /// <summary>The bind address as an address.</summary>
     /// <exception cref="AgentException">It isn't one.</exception>
     public static IPAddress Bind(string address) => IPAddress.TryParse(address, out var ip)
         ? ip
         : address == "localhost" ? IPAddress.Loopback : throw new AgentException($"found bind address \"{address}\", expected an IP address of this machine, or 0.0.0.0 for all of them");
 
-    /// <summary>What others are told: as given; else the bind address, or when that means all, the first address that is no loopback.</summary>
+    /// <summary>What others are told, without brackets: as given; else the bind address, or when that means all, the machine's first IPv4 address, or else its IPv6 address.</summary>
     public static string Advertise(string? given, IPAddress bind)
     {
         if (given is not null)
-            return given;
+            return IsIpv6(given) ? IPAddress.Parse(given).ToString() : given;
         if (!bind.Equals(IPAddress.Any) && !bind.Equals(IPAddress.IPv6Any))
             return bind.ToString();
-        var own = NetworkInterface.GetAllNetworkInterfaces()
-            .Where(card => card.OperationalStatus == OperationalStatus.Up && card.NetworkInterfaceType != NetworkInterfaceType.Loopback && !card.Name.StartsWith("docker", StringComparison.Ordinal) && !card.Name.StartsWith("veth", StringComparison.Ordinal) && !card.Name.StartsWith("br-", StringComparison.Ordinal))
+        var own = HostInterfaces.List()
+            .Where(card => card.OperationalStatus == OperationalStatus.Up && card.NetworkInterfaceType != NetworkInterfaceType.Loopback && !IsForContainers(card.Name))
             .SelectMany(card => card.GetIPProperties().UnicastAddresses)
             .Select(address => address.Address)
             .FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork);
-        return (own ?? IPAddress.Loopback).ToString();
+        return (own ?? Ipv6Addresses.Find().FirstOrDefault(address => !IsForContainers(address.Interface))?.Address ?? IPAddress.Loopback).ToString();
     }
+
+    /// <summary>The address to listen on. "All addresses" include those of IPv6 when others are told one of them.</summary>
+    public static string Listen(string bind, string advertised) => Bind(bind) switch
+    {
+        var all when all.Equals(IPAddress.Any) && IsIpv6(advertised) => IPAddress.IPv6Any.ToString(),
+        { AddressFamily: AddressFamily.InterNetworkV6 } own => own.ToString(),
+        _ => bind,
+    };
+
+    private static bool IsIpv6(string host) => IPAddress.TryParse(host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6;
+
+    private static bool IsForContainers(string card) => Array.Exists(ContainerInterfaces, prefix => card.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>The port itself, or for 0 one that is free now.</summary>
     public static int Port(int wanted, IPAddress bind)

@@ -10,6 +10,7 @@ using Actors.Api.Hosting;
 using Actors.Api.Telemetry;
 using Actors.Client.Hosting;
 using Actors.Client.TaskApi;
+using Actors.Contracts.Text;
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Hosting;
@@ -52,7 +53,7 @@ internal sealed class AgentHost : IAsyncDisposable
     public string Advertised { get; }
 
     /// <summary>Its HTTP API as this machine reaches it.</summary>
-    public string LocalUrl => $"{(Settings.Tls is { Http: true, AllowsLocalHttp: false } ? "https" : "http")}://{(Settings.BindAddress is "0.0.0.0" or "::" ? "127.0.0.1" : Bracketed(Settings.BindAddress))}:{Settings.HttpPort}";
+    public string LocalUrl => $"{(Settings.Tls is { Http: true, AllowsLocalHttp: false } ? "https" : "http")}://{(Settings.BindAddress is "0.0.0.0" or "::" ? "127.0.0.1" : HostText.Bracket(Settings.BindAddress))}:{Settings.HttpPort}";
 
     private bool NeedsFirstToken => Settings is { ServerEnabled: true, Server.Access.Enabled: true } && _app.Services.GetRequiredService<IRegion>().State.Operator.Access.Tokens.IsEmpty;
 
@@ -102,6 +103,8 @@ internal sealed class AgentHost : IAsyncDisposable
     /// <exception cref="AgentException">It can't be; the message says why.</exception>
     public static AgentHost Create(AgentSettings settings, ILoggerProvider logs, TimeProvider time)
     {
+        var advertised = AgentAddresses.Advertise(settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress));
+        settings = settings with { BindAddress = AgentAddresses.Listen(settings.BindAddress, advertised) };
         var bind = AgentAddresses.Bind(settings.BindAddress);
         settings = settings with
         {
@@ -132,10 +135,9 @@ internal sealed class AgentHost : IAsyncDisposable
                     throw new AgentException(problem);
             }
 
-            var advertised = AgentAddresses.Advertise(settings.AdvertiseAddress, bind);
             settings = settings with { DataDir = folder.Path };
             if (settings.Certificates is { CanSign: true } certificates)
-                certificates.SaveAddress($"{advertised}:{settings.HttpPort}");
+                certificates.SaveAddress(HostText.WithPort(advertised, settings.HttpPort));
             var tls = settings.Tls.IsEnabled ? new TlsCredentials(settings.Tls, settings.Region, time) : null;
             return new AgentHost(Build(settings, bind, advertised, logs, time, folder.IsTemporary, tls), folder, settings, advertised);
         }
@@ -234,8 +236,8 @@ internal sealed class AgentHost : IAsyncDisposable
     {
         List<(string Name, string Value)> lines =
         [
-            ("Advertise Addrs", $"HTTP: {Advertised}:{Settings.HttpPort}" + (Settings.ServerEnabled ? $"; RPC: {Advertised}:{Settings.RpcPort}; Cluster: {Advertised}:{Settings.ClusterPort}" : "")),
-            ("Bind Addrs", $"HTTP: {Bracketed(Settings.BindAddress)}:{Settings.HttpPort}" + (Settings.ServerEnabled ? $"; RPC: {Bracketed(Settings.BindAddress)}:{Settings.RpcPort}; Cluster: {Bracketed(Settings.BindAddress)}:{Settings.ClusterPort}" : "")),
+            ("Advertise Addrs", DescribePorts(Advertised)),
+            ("Bind Addrs", DescribePorts(Settings.BindAddress)),
             ("Client", Settings.ClientEnabled ? "true" : "false"),
             ("Data Dir", Settings.DataDir! + (_folder.IsTemporary ? " (deleted on exit)" : "")),
             ("Log Level", SettingsSchema.LogLevels.First(level => level.Value == Settings.LogLevel).Key),
@@ -258,6 +260,9 @@ internal sealed class AgentHost : IAsyncDisposable
         var width = lines.Max(line => line.Name.Length) + 4;
         return string.Join('\n', lines.Select(line => $"{line.Name.PadLeft(width)}: {line.Value}"));
     }
+
+    private string DescribePorts(string host) => $"HTTP: {HostText.WithPort(host, Settings.HttpPort)}"
+        + (Settings.ServerEnabled ? $"; RPC: {HostText.WithPort(host, Settings.RpcPort)}; Cluster: {HostText.WithPort(host, Settings.ClusterPort)}" : "");
 
     private ILogger Log => _app.Services.GetRequiredService<ILoggerFactory>().CreateLogger<AgentHost>();
 
@@ -368,6 +373,4 @@ internal sealed class AgentHost : IAsyncDisposable
         app.MapActorsWeb();
         return app;
     }
-
-    private static string Bracketed(string address) => address.Contains(':') ? $"[{address}]" : address;
 }

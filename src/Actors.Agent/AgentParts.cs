@@ -5,6 +5,7 @@ using Actors.Api.Monitoring;
 using Actors.Client.Hosting;
 using Actors.Client.Ingress;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Text;
 using Actors.Drivers.Config;
 using Actors.Server.Admission;
 using Actors.Server.Hosting;
@@ -57,10 +58,10 @@ internal static class AgentParts
         NodeName = settings.Name,
         Datacenter = settings.Datacenter,
         DataDir = settings.DataDir!,
-        Servers = settings.ServerEnabled ? [$"{LocalHost(settings)}:{settings.RpcPort}", .. settings.Client.Servers] : settings.Client.Servers,
+        Servers = settings.ServerEnabled ? [HostText.WithPort(LocalHost(settings), settings.RpcPort), .. settings.Client.Servers] : settings.Client.Servers,
         ServerSource = () => services()?.GetRequiredService<ClientStatus>().AddedServers ?? [],
         FollowLog = (arguments, cancellation) => services()!.GetRequiredService<IAgentLog>().FollowAsync(arguments, cancellation),
-        HttpAddress = $"{advertised}:{settings.HttpPort}",
+        HttpAddress = HostText.WithPort(advertised, settings.HttpPort),
         StopTasksOnShutdown = settings.Client.StopTasksOnShutdown || isTemporary,
         Services = settings.Client.Services with { Ingress = Ingress(settings) },
     };
@@ -94,7 +95,7 @@ internal static class AgentParts
             Datacenter = settings.Datacenter,
             Version = version[0],
             Revision = version.Length > 1 ? version[1] : "",
-            HttpAddress = $"{advertised}:{settings.HttpPort}",
+            HttpAddress = HostText.WithPort(advertised, settings.HttpPort),
             DataDir = settings.DataDir!,
             AccessControl = settings.Server.Access.Enabled,
             ServerEnabled = settings.ServerEnabled,

@@ -1,5 +1,6 @@
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
+using Actors.Client.Firewall;
 using Actors.Client.Hosting;
 using Actors.Client.Identity;
 using Actors.Client.Images;
@@ -43,6 +44,8 @@ internal sealed record ClientContext
 
     /// <summary>The allocations' networks.</summary>
     public required NetworkManager Networks { get; init; }
+
+    public required NodeFirewall Firewall { get; init; }
 
     /// <summary>The region's services.</summary>
     public required ServiceTable Services { get; init; }

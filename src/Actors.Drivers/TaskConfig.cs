@@ -36,6 +36,9 @@ public sealed record TaskConfig
     /// <summary>The region as the registry of the image in <see cref="Config"/>; null: the image comes from elsewhere.</summary>
     public ImageRegistry? ImageRegistry { get; init; }
 
+    /// <summary>Which of the region's images the task may run; null: there is no region.</summary>
+    internal RegionImageAccess? RegionImages { get; init; }
+
     /// <summary>The environment.</summary>
     public IReadOnlyDictionary<string, string> Env { get; init; } = new Dictionary<string, string>();
 

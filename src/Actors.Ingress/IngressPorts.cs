@@ -15,7 +15,11 @@ public static class IngressPorts
         if (settings.HttpsPort != PublicAddress.HttpsPort) yield return (Https, settings.HttpsPort.ToString(CultureInfo.InvariantCulture));
     }
 
-    public static ProxySettings Of(Node? node) => new() { HttpPort = Read(node, Http) ?? PublicAddress.HttpPort, HttpsPort = Read(node, Https) ?? PublicAddress.HttpsPort };
+    public static ProxySettings Of(Node? node) => FromAttributes(name => node?.Attributes.GetValueOrDefault(name));
+
+    /// <param name="attribute">Returns an attribute of a node, or null.</param>
+    public static ProxySettings FromAttributes(Func<string, string?> attribute) =>
+        new() { HttpPort = Read(attribute(Http)) ?? PublicAddress.HttpPort, HttpsPort = Read(attribute(Https)) ?? PublicAddress.HttpsPort };
 
     /// <summary>The ports of a node that answers on a port, or else those of any node.</summary>
     public static ProxySettings Of(IEnumerable<Node> nodes, int port)
@@ -24,5 +28,5 @@ public static class IngressPorts
         return all.Find(ports => ports.HttpPort == port || ports.HttpsPort == port) ?? all.FirstOrDefault() ?? new ProxySettings();
     }
 
-    private static int? Read(Node? node, string name) => int.TryParse(node?.Attributes.GetValueOrDefault(name), CultureInfo.InvariantCulture, out var port) ? port : null;
+    private static int? Read(string? text) => int.TryParse(text, CultureInfo.InvariantCulture, out var port) ? port : null;
 }

@@ -28,12 +28,20 @@ public enum InstanceProtocol
     Udp,
 }
 
+/// <summary>An address whose callers are sent to the same path of another host.</summary>
+public sealed record Redirect(PublicAddress From, string Host);
+
 /// <summary>What a service wants of the ingress.</summary>
 public sealed record IngressRule
 {
     private static readonly IReadOnlyDictionary<string, string> NoUsers = new Dictionary<string, string>();
 
     public IReadOnlyList<PublicAddress> Addresses { get; init; } = [];
+
+    public IReadOnlyList<Redirect> Redirects { get; init; } = [];
+
+    /// <summary>The addresses that no other service can have.</summary>
+    public IEnumerable<PublicAddress> ClaimedAddresses => Addresses.Concat(Redirects.Select(redirect => redirect.From)).Distinct();
 
     /// <summary>The port on every node's localhost that leads to the service; 0: none.</summary>
     public int StablePort { get; init; }
@@ -53,6 +61,9 @@ public sealed record IngressRule
 
     /// <summary>A request without any traffic ends after this time.</summary>
     public TimeSpan IdleTimeout { get; init; } = TimeSpan.FromSeconds(100);
+
+    /// <summary>How long an instance that is to stop may take for the requests that it has; null: the default.</summary>
+    public TimeSpan? Drain { get; init; }
 
     /// <summary>Callers that may use the service; empty: all.</summary>
     public IReadOnlyList<IPNetwork> Allowed { get; init; } = [];

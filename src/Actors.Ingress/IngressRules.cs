@@ -19,8 +19,7 @@ public static class IngressRules
     }
 
     /// <summary>The routes of all services.</summary>
-    public static RouteTable Routes(IEnumerable<ServiceRegistration> registrations, bool withTags) => RouteTable.Build(registrations
-        .GroupBy(i => new ServiceId(i.JobId.Namespace, i.Service.Name))
-        .Where(service => service.Any(i => RuleReader.Asks(i.Service, withTags)))
-        .Select(service => (service.Key, Of([.. service], withTags))));
+    /// <param name="claims">What their jobs ask for; null: only instances count.</param>
+    public static RouteTable Routes(IEnumerable<ServiceRegistration> registrations, bool withTags, IEnumerable<JobClaim>? claims = null) =>
+        RouteTable.Of(ServiceOffer.Of(registrations, withTags).Concat((claims ?? []).SelectMany(claim => ServiceOffer.Of(claim, withTags))));
 }

@@ -88,13 +88,20 @@ public static partial class JobNames
 
     private static string[] Listed(Service service) => service.Meta.GetValueOrDefault(Key, "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
-    // Only these references have the same value in all allocations of a group.
-    private static string Resolve(string text, Job job, Offer offer) => text
+    /// <summary>Replaces the references that have the same value in all allocations of a group.</summary>
+    public static string Resolve(string text, Job job, Offer offer) => MetaReference()
+        .Replace(text, found => MetaOf(found.Groups[1].Value, job, offer) ?? found.Value)
         .Replace("${NOMAD_JOB_NAME}", job.Name.Length > 0 ? job.Name : job.Id, StringComparison.Ordinal)
         .Replace("${NOMAD_JOB_ID}", job.Id, StringComparison.Ordinal)
         .Replace("${NOMAD_NAMESPACE}", job.Namespace, StringComparison.Ordinal)
         .Replace("${NOMAD_GROUP_NAME}", offer.Group.Name, StringComparison.Ordinal)
         .Replace("${NOMAD_TASK_NAME}", offer.Task?.Name ?? "", StringComparison.Ordinal);
+
+    private static string? MetaOf(string key, Job job, Offer offer) =>
+        offer.Task?.Meta.GetValueOrDefault(key) ?? offer.Group.Meta.GetValueOrDefault(key) ?? job.Meta.GetValueOrDefault(key);
+
+    [GeneratedRegex(@"\$\{NOMAD_META_(\w+)\}")]
+    private static partial Regex MetaReference();
 
     private static int PortOf(Offer offer)
     {

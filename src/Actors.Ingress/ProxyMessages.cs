@@ -25,6 +25,9 @@ public sealed record ProxyUpdate(bool IsWhole, IReadOnlyList<OfferedService> Ser
 {
     /// <summary>Ports that groups with a network of their own asked for with <c>connect</c>, and the host names of their jobs.</summary>
     public IReadOnlyList<UpstreamPort> Upstreams { get; init => field = value ?? []; } = [];
+
+    /// <summary>What all jobs ask for; null: as before, or nothing if <see cref="IsWhole"/>.</summary>
+    public IReadOnlyList<JobClaim>? Claims { get; init; }
 }
 
 /// <summary>A port inside of one network that leads to a service.</summary>
@@ -120,11 +123,16 @@ public sealed record PortStatus(ListenAddress Address, string Problem);
 /// <param name="Seconds">How long they took together.</param>
 /// <param name="Buckets">How many took at most 1, 5, 10, 50, 100, 500 ms, 1, 5 s, and more.</param>
 /// <param name="Open">Those that are open now.</param>
-public sealed record ServiceStatistics(string Namespace, string Name, long Requests, long Errors, double Seconds, IReadOnlyList<long> Buckets, int Open);
+public sealed record ServiceStatistics(string Namespace, string Name, long Requests, long Errors, double Seconds, IReadOnlyList<long> Buckets, int Open)
+{
+    /// <summary>Jobs may have services of the same name. Proxies of earlier releases count them together, and say "".</summary>
+    public string Job { get; init => field = value ?? ""; } = "";
+}
 
 /// <summary>The JSON of the messages, made at compile time.</summary>
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]
 [JsonSerializable(typeof(ProxyRequest))]
 [JsonSerializable(typeof(ProxyReply))]
 [JsonSerializable(typeof(ProxyStatus))]
+[JsonSerializable(typeof(IReadOnlyList<JobClaim>))]
 public sealed partial class ProxyJson : JsonSerializerContext;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Contracts.Text;
 
 namespace Actors.Ingress;
 
@@ -16,7 +17,7 @@ public enum IngressProtocol
 }
 
 /// <summary>An address under which users reach a service, such as <c>https://shop.example.com/api</c>.</summary>
-/// <param name="Host">In lower case; "": any; <c>*.example.com</c>: any below.</param>
+/// <param name="Host">In lower case and in Punycode; "": any; <c>*.example.com</c>: any below.</param>
 /// <param name="Path">The beginning of the paths, whole segments, without a slash at the end; "": all.</param>
 public sealed record PublicAddress(IngressProtocol Protocol, string Host, int Port, string Path)
 {
@@ -46,7 +47,7 @@ public sealed record PublicAddress(IngressProtocol Protocol, string Host, int Po
         var slash = rest.IndexOf('/', StringComparison.Ordinal);
         var (authority, path) = slash < 0 ? (rest, "") : (rest[..slash], rest[slash..].TrimEnd('/'));
         var colon = authority.LastIndexOf(':');
-        var host = (colon < 0 ? authority : authority[..colon]).ToLowerInvariant();
+        var host = HostNames.Normalize(colon < 0 ? authority : authority[..colon]);
         var port = protocol switch { IngressProtocol.Http => HttpPort, IngressProtocol.Https or IngressProtocol.Tls => HttpsPort, _ => 0 };
         if (colon >= 0 && (!int.TryParse(authority[(colon + 1)..], NumberStyles.None, CultureInfo.InvariantCulture, out port) || port is 0 or > MaxPort))
             throw new FormatException($"\"{text}\" has no valid port after the colon. Use a number from 1 to {MaxPort}.");
@@ -72,7 +73,7 @@ public sealed record PublicAddress(IngressProtocol Protocol, string Host, int Po
     public string? ToUrl(ProxySettings settings, string anyHost)
     {
         ArgumentNullException.ThrowIfNull(settings);
-        return Host.StartsWith('*') ? null : (On(settings) with { Host = Host.Length > 0 ? Host : anyHost }).ToString();
+        return Host.StartsWith('*') ? null : (On(settings) with { Host = Host.Length > 0 ? Host : HostText.Bracket(anyHost) }).ToString();
     }
 
     /// <summary>The address with the port that a node really has.</summary>
@@ -89,6 +90,6 @@ public sealed record PublicAddress(IngressProtocol Protocol, string Host, int Po
         return $"{Protocol.ToString().ToLowerInvariant()}://{Host}{port}{(Protocol is not (IngressProtocol.Http or IngressProtocol.Https) ? "" : Path.Length == 0 ? "/" : Path)}";
     }
 
-    private static bool IsHost(string host) =>
+    internal static bool IsHost(string host) =>
         Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) is UriHostNameType.Dns or UriHostNameType.IPv4;
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Services;
 
 namespace Actors.Ingress;
@@ -18,6 +19,9 @@ public static partial class RuleReader
     /// <summary>Users and the hashes of their passwords. Not for everybody who may see the service.</summary>
     public const string UsersKey = "ingress_auth";
 
+    public const string RedirectKey = "ingress_redirect";
+    public const string DrainKey = "ingress_drain";
+
     private const string AllowedKey = "ingress_allow";
 
     /// <summary>Users of whom none can sign in.</summary>
@@ -33,22 +37,35 @@ public static partial class RuleReader
         return meta.ContainsKey(UsersKey) ? meta.Where(pair => pair.Key != UsersKey).ToEquatableMap() : meta;
     }
 
-    private const string Keys = "ingress, ingress_port, ingress_strip, ingress_host, ingress_sticky, ingress_weight, ingress_protocol, ingress_timeout, ingress_allow and ingress_auth";
+    private const string Keys = "ingress, ingress_redirect, ingress_port, ingress_strip, ingress_host, ingress_sticky, ingress_weight, ingress_protocol, "
+        + "ingress_timeout, ingress_drain, ingress_allow and ingress_auth";
+
+    private static readonly TimeSpan LongestDrain = TimeSpan.FromHours(1);
 
     /// <summary>Whether the instance asks for an address or a stable port.</summary>
     /// <param name="withTags">Tags for Traefik and Fabio count.</param>
     public static bool Asks(ServiceInstance instance, bool withTags)
     {
         ArgumentNullException.ThrowIfNull(instance);
-        return instance.Meta.ContainsKey(AddressKey) || instance.Meta.ContainsKey(PortKey) || (withTags && ForeignTags.Ask(instance.Tags));
+        return Asks(instance.Meta, instance.Tags, withTags);
     }
+
+    /// <summary>Whether a service with such metadata and tags asks for an address or a stable port.</summary>
+    public static bool Asks(IReadOnlyDictionary<string, string> meta, IEnumerable<string> tags, bool withTags) =>
+        meta.ContainsKey(AddressKey) || meta.ContainsKey(PortKey) || (withTags && ForeignTags.Ask(tags));
 
     /// <summary>The rule of a service's instance. What can't be understood is left out, and listed in its problems.</summary>
     public static IngressRule Read(ServiceInstance instance, bool withTags)
     {
         ArgumentNullException.ThrowIfNull(instance);
-        var rule = Read(instance.Meta);
-        return withTags && ForeignTags.Ask(instance.Tags) ? ForeignTags.AddTo(rule, instance.Tags) : rule;
+        return Read(instance.Meta, instance.Tags, withTags);
+    }
+
+    /// <summary>The rule that the metadata and tags of a service describe.</summary>
+    public static IngressRule Read(IReadOnlyDictionary<string, string> meta, IReadOnlyCollection<string> tags, bool withTags)
+    {
+        var rule = Read(meta);
+        return withTags && ForeignTags.Ask(tags) ? ForeignTags.AddTo(rule, tags) : rule;
     }
 
     /// <summary>The rule that metadata describes.</summary>
@@ -89,6 +106,13 @@ public static partial class RuleReader
     private static IngressRule Add(IngressRule rule, string key, string value) => key switch
     {
         AddressKey => rule with { Addresses = [.. value.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(PublicAddress.Parse).Distinct()] },
+        RedirectKey => rule with { Redirects = Redirects(rule.Addresses, value) },
+        DrainKey => rule with
+        {
+            Drain = GoDuration.TryParse(value, out var drain) && drain >= TimeSpan.Zero && drain <= LongestDrain
+                ? drain
+                : throw new FormatException($"found \"{value}\", expected a duration of at most 1h, such as 30s"),
+        },
         PortKey => rule with { StablePort = TryNumber(value, 1, 65535, out var port) ? port : throw new FormatException($"found \"{value}\", expected a port from 1 to 65535, or auto") },
         "ingress_strip" => rule with { StripPrefix = value.StartsWith('/') ? value.TrimEnd('/') : throw new FormatException($"found \"{value}\", expected the beginning of a path such as /api") },
         "ingress_host" => rule with { RewriteHost = value switch { "pass" => false, "rewrite" => true, _ => throw new FormatException($"found \"{value}\", expected pass or rewrite") } },
@@ -119,6 +143,25 @@ public static partial class RuleReader
         _ => throw new FormatException($"there is no such setting. There are {Keys}."),
     };
 
+    /// <summary>Reads hosts that lead to the first host of the addresses, and <c>www</c>, which stands for that name in front of each host.</summary>
+    private static List<Redirect> Redirects(IReadOnlyList<PublicAddress> addresses, string text)
+    {
+        const string Www = "www";
+        var targets = addresses.Where(address => address is { Protocol: IngressProtocol.Http or IngressProtocol.Https, Host: [not '*', ..] }).ToList();
+        if (targets.Count == 0) throw new FormatException($"{AddressKey} has no HTTP address with a host to redirect to");
+
+        var redirects = new List<Redirect>();
+        foreach (var name in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries).Select(HostNames.Normalize))
+        {
+            if (!PublicAddress.IsHost(name)) throw new FormatException($"found \"{name}\", expected www, or hosts such as old.example.com");
+            var chosen = targets.FindAll(target => name == Www ? !target.Host.StartsWith($"{Www}.", StringComparison.Ordinal) : target.Host == targets[0].Host);
+            if (chosen.Count == 0) throw new FormatException($"{targets[0].Host} begins with www already. Name the host to redirect from, such as {targets[0].Host[(Www.Length + 1)..]}");
+            redirects.AddRange(chosen.Select(target => new Redirect(target with { Host = name == Www ? $"{Www}.{target.Host}" : name }, target.Host)));
+        }
+
+        return redirects.FindAll(redirect => !addresses.Contains(redirect.From));
+    }
+
     /// <summary>Reads lines of <c>htpasswd -nB</c>, separated by commas.</summary>
     /// <exception cref="FormatException">It has something else.</exception>
     internal static IReadOnlyDictionary<string, string> Users(string text)
@@ -137,7 +180,9 @@ public static partial class RuleReader
     [GeneratedRegex(@"^\$2[aby]\$(0[4-9]|1[0-4])\$[./A-Za-z0-9]{53}$")]
     private static partial Regex BcryptHash();
 
-    private static IPNetwork Network(string text) =>
+    /// <summary>Reads an address or a block of addresses.</summary>
+    /// <exception cref="FormatException">The text is neither.</exception>
+    public static IPNetwork Network(string text) =>
         IPNetwork.TryParse(text, out var network) ? network
         : IPAddress.TryParse(text, out var address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8)
         : throw new FormatException($"found \"{text}\", expected an address or a block such as 10.0.0.0/8");

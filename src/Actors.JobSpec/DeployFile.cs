@@ -1,5 +1,6 @@
 using System.Globalization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using Actors.JobSpec.Decoding;
 using Actors.JobSpec.Diagnostics;
 using Actors.JobSpec.Evaluation;
@@ -22,6 +23,9 @@ public sealed record DeploySettings
     /// <summary>Settings of single services by name.</summary>
     public EquatableMap<ServiceSettings> Services { get; init; } = EquatableMap<ServiceSettings>.Empty;
 
+    /// <summary>How Dockerfiles are built, or null.</summary>
+    public BuildSettings? Build { get; init; }
+
     /// <summary>What is different in an environment, by its name.</summary>
     public EquatableMap<DeploySettings> Environments { get; init; } = EquatableMap<DeploySettings>.Empty;
 
@@ -30,6 +34,7 @@ public sealed record DeploySettings
     {
         Name = environment.Name.Length > 0 ? environment.Name : Name,
         Namespace = environment.Namespace.Length > 0 ? environment.Namespace : Namespace,
+        Build = environment.Build ?? Build,
         Variables = environment.Variables.Aggregate(Variables, (all, variable) => all.SetItem(variable.Key, variable.Value)),
         Services = environment.Services.Aggregate(Services, (all, service) => all.SetItem(service.Key, all.TryGetValue(service.Key, out var common) ? common.With(service.Value) : service.Value)),
     };
@@ -38,11 +43,21 @@ public sealed record DeploySettings
 /// <summary>How <c>pbm up</c> runs one service.</summary>
 public sealed record ServiceSettings
 {
+    public const string NotSticky = "none";
+    public const string Always = "always";
+    public const string Once = "once";
+
     /// <summary>Number of instances.</summary>
     public int? Count { get; init; }
 
     /// <summary>Public addresses, as in <c>meta.ingress</c> of a service.</summary>
     public string Address { get; init; } = "";
+
+    /// <summary>Hosts that redirect to <see cref="Address"/>, as in <c>meta.ingress_redirect</c> of a service.</summary>
+    public string Redirect { get; init; } = "";
+
+    /// <summary>How long an instance that is replaced may take for its last requests; null: the default.</summary>
+    public TimeSpan? Drain { get; init; }
 
     /// <summary>Path that answers with 200 when an instance is healthy; "": it is healthy when it listens.</summary>
     public string Health { get; init; } = "";
@@ -62,17 +77,77 @@ public sealed record ServiceSettings
     /// <summary>Environment variables whose values are items of the region's variable <c>nomad/jobs/&lt;job&gt;</c>.</summary>
     public EquatableList<string> Secrets { get; init; } = [];
 
+    /// <summary>As <c>meta.ingress_sticky</c> of a service, or <see cref="NotSticky"/>; "": detected.</summary>
+    public string Sticky { get; init; } = "";
+
+    /// <summary>As <c>meta.ingress_protocol</c> of a service; "": detected.</summary>
+    public string Protocol { get; init; } = "";
+
+    /// <summary>The time between the signal to stop and the kill; null: the default.</summary>
+    public TimeSpan? StopTimeout { get; init; }
+
+    /// <summary>Whether the instances of ASP.NET Core get Data Protection keys from the region; null: detected.</summary>
+    public bool? KeyRing { get; init; }
+
+    /// <summary>Whether it gets the addresses of the other services; null: detected.</summary>
+    public bool? Discovery { get; init; }
+
+    /// <summary>Whether its migrations of EF Core are applied before a new version starts; null: detected.</summary>
+    public bool? Migrate { get; init; }
+
+    /// <summary>As <c>meta.ingress_port</c> of a service, or null.</summary>
+    public int? LocalPort { get; init; }
+
+    /// <summary><see cref="Always"/>, <see cref="Once"/>, or "".</summary>
+    public string Run { get; init; } = "";
+
+    /// <summary>A folder that outlives updates: absolute, or relative to the program.</summary>
+    public string Volume { get; init; } = "";
+
+    /// <summary>The image of a service that is not built, such as a database.</summary>
+    public string Image { get; init; } = "";
+
+    /// <summary>The name of the connection string that leads to <see cref="Image"/>; "": the name of the service.</summary>
+    public string Connection { get; init; } = "";
+
+    /// <summary>The metadata of a service with what these settings say about the ingress.</summary>
+    public EquatableMap<string> AddIngress(EquatableMap<string> meta)
+    {
+        ArgumentNullException.ThrowIfNull(meta);
+
+        // Hosts that redirect to the address that is replaced would be taken from the job that has it.
+        if (Address.Length > 0) meta = meta.SetItem("ingress", Address).Remove("ingress_redirect");
+        if (!meta.ContainsKey("ingress")) return meta;
+        if (Redirect.Length > 0) meta = meta.SetItem("ingress_redirect", Redirect);
+        return Drain is { } drain ? meta.SetItem("ingress_drain", GoDuration.Format(drain)) : meta;
+    }
+
     internal ServiceSettings With(ServiceSettings other) => new()
     {
         Count = other.Count ?? Count,
         Address = other.Address.Length > 0 ? other.Address : Address,
+        Redirect = other.Redirect.Length > 0 ? other.Redirect : other.Address.Length > 0 ? "" : Redirect,
+        Drain = other.Drain ?? Drain,
         Health = other.Health.Length > 0 ? other.Health : Health,
         Port = other.Port ?? Port,
         Cpu = other.Cpu ?? Cpu,
         Memory = other.Memory ?? Memory,
         Env = other.Env.Aggregate(Env, (all, variable) => all.SetItem(variable.Key, variable.Value)),
         Secrets = [.. Secrets.Concat(other.Secrets).Distinct()],
+        Sticky = Or(other.Sticky, Sticky),
+        Protocol = Or(other.Protocol, Protocol),
+        StopTimeout = other.StopTimeout ?? StopTimeout,
+        KeyRing = other.KeyRing ?? KeyRing,
+        Discovery = other.Discovery ?? Discovery,
+        Migrate = other.Migrate ?? Migrate,
+        LocalPort = other.LocalPort ?? LocalPort,
+        Run = Or(other.Run, Run),
+        Volume = Or(other.Volume, Volume),
+        Image = Or(other.Image, Image),
+        Connection = Or(other.Connection, Connection),
     };
+
+    private static string Or(string text, string otherwise) => text.Length > 0 ? text : otherwise;
 }
 
 /// <summary>What a settings file says, and what is wrong with it.</summary>

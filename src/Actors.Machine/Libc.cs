@@ -145,6 +145,13 @@ public static partial class Libc
         return Stat(WorkingDirectory, path, 0, OwnerOnly, ref MemoryMarshal.GetReference(result)) == 0 ? MemoryMarshal.Read<uint>(result[StatOwner..]) : null;
     }
 
+    /// <summary>The bytes of disk that a file takes, without its holes; 0: there is no such file.</summary>
+    public static long DiskUseOf(string path)
+    {
+        Span<byte> result = stackalloc byte[StatSize];
+        return Stat(WorkingDirectory, path, DontFollow, BlocksOnly, ref MemoryMarshal.GetReference(result)) == 0 ? MemoryMarshal.Read<long>(result[StatBlocks..]) * BlockBytes : 0;
+    }
+
     /// <summary>Whether something is mounted on a path itself; null: there is nothing, or the kernel does not tell (before Linux 5.8).</summary>
     public static bool? IsMountRoot(string path)
     {
@@ -188,10 +195,13 @@ public static partial class Libc
     private const int EmptyPath = 0x1000;
     private const uint TypeOnly = 1;
     private const uint OwnerOnly = 8;
+    private const uint BlocksOnly = 0x400;
+    private const int BlockBytes = 512;
     private const int StatSize = 256;
     private const int StatAttributes = 8;
     private const int StatOwner = 20;
     private const int StatMode = 28;
+    private const int StatBlocks = 48;
     private const int StatKnownAttributes = 56;
     private const ulong MountRoot = 0x2000;
     private const int TypeMask = 0xF000;

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Unicode;
 
 namespace Actors.Machine;
 
@@ -10,21 +11,26 @@ public static class TextFile
     /// <summary>Reads a file in UTF-8, or in UTF-16 with a byte order mark.</summary>
     /// <param name="path">The full path.</param>
     /// <param name="shown">The path as the user wrote it.</param>
+    /// <param name="hasComments">It is HCL or HOCON, whose comments may have any encoding.</param>
     /// <exception cref="IOException">It cannot be read, or has another encoding.</exception>
-    public static string Read(string path, string shown) => Decode(File.ReadAllBytes(path), shown);
+    public static string Read(string path, string shown, bool hasComments = false) => Decode(File.ReadAllBytes(path), shown, hasComments);
 
     /// <summary>The text of a file that was read already.</summary>
     /// <param name="bytes">Its content.</param>
     /// <param name="shown">Its name in an error.</param>
+    /// <param name="hasComments">It is HCL or HOCON, whose comments may have any encoding.</param>
     /// <exception cref="IOException">It has another encoding.</exception>
-    public static string Decode(byte[] bytes, string shown)
+    public static string Decode(byte[] bytes, string shown, bool hasComments = false)
     {
         if (bytes is [0xFF, 0xFE, ..]) return Encoding.Unicode.GetString(bytes, 2, bytes.Length - 2);
         if (bytes is [0xFE, 0xFF, ..]) return Encoding.BigEndianUnicode.GetString(bytes, 2, bytes.Length - 2);
         var start = bytes is [0xEF, 0xBB, 0xBF, ..] ? 3 : 0;
+        var text = bytes.AsSpan(start);
         try
         {
-            return Strict.GetString(bytes, start, bytes.Length - start);
+            if (!hasComments || Utf8.IsValid(text)) return Strict.GetString(text);
+            _ = Strict.GetCharCount(Comments.Blank(text));
+            return Encoding.UTF8.GetString(text);
         }
         catch (DecoderFallbackException e)
         {

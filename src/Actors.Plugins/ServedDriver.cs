@@ -14,7 +14,9 @@ namespace Actors.Plugins;
 internal sealed class ServedDriver(PluginDefinition definition, TimeProvider time) : IAsyncDisposable
 {
     private readonly ConcurrentDictionary<string, ServedTask> _tasks = new(StringComparer.Ordinal);
-    private readonly ConcurrentDictionary<Channel<DriverTaskEvent>, byte> _listeners = new();
+
+    // The value says whether a listener has the channel. One waits for the first listener, whose request may be served after the start of a task.
+    private readonly ConcurrentDictionary<Channel<DriverTaskEvent>, bool> _listeners = new() { [CreateChannel()] = false };
     private readonly Lock _gate = new();
     private ITaskDriver? _driver;
 
@@ -70,8 +72,13 @@ internal sealed class ServedDriver(PluginDefinition definition, TimeProvider tim
     /// <summary>Listens to all tasks' stories.</summary>
     public Channel<DriverTaskEvent> Listen()
     {
-        var channel = Channel.CreateBounded<DriverTaskEvent>(new BoundedChannelOptions(256) { FullMode = BoundedChannelFullMode.DropOldest });
-        _listeners[channel] = 0;
+        foreach (var waiting in _listeners.Keys)
+        {
+            if (_listeners.TryUpdate(waiting, newValue: true, comparisonValue: false)) return waiting;
+        }
+
+        var channel = CreateChannel();
+        _listeners[channel] = true;
         return channel;
     }
 
@@ -84,6 +91,9 @@ internal sealed class ServedDriver(PluginDefinition definition, TimeProvider tim
         foreach (var id in _tasks.Keys) await ForgetAsync(id).ConfigureAwait(false);
         if (_driver is { } driver) await driver.DisposeAsync().ConfigureAwait(false);
     }
+
+    private static Channel<DriverTaskEvent> CreateChannel() =>
+        Channel.CreateBounded<DriverTaskEvent>(new BoundedChannelOptions(256) { FullMode = BoundedChannelFullMode.DropOldest });
 
     private sealed class Teller(ServedDriver served, PluginTaskConfig task) : IProgress<DriverEvent>
     {

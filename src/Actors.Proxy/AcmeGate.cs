@@ -68,7 +68,7 @@ internal sealed class AcmeGate(AcmeFiles files)
     {
         // A file is read, and this thread serves other connections.
         await Task.Yield();
-        if (FindKeyAuthorization(context.Request.Host.Host.ToLowerInvariant()) is { } answer && context.Request.Path.Value == ChallengePath + AcmeFiles.TokenOf(answer))
+        if (FindKeyAuthorization(RequestTarget.HostOf(context.Request)) is { } answer && context.Request.Path.Value == ChallengePath + AcmeFiles.TokenOf(answer))
         {
             context.Response.ContentType = "application/octet-stream";
             await context.Response.WriteAsync(answer, context.RequestAborted).ConfigureAwait(false);

@@ -4,6 +4,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Text;
 using Actors.Contracts.Services;
+using Actors.Contracts.Text;
 using Actors.Ingress;
 
 namespace Actors.Proxy;
@@ -24,7 +25,7 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
 
     public ServiceRegistration Registration => registration;
 
-    public string Authority { get; } = $"{(registration.Service.Address.Contains(':', StringComparison.Ordinal) ? $"[{registration.Service.Address}]" : registration.Service.Address)}:{registration.Service.Port}";
+    public string Authority { get; } = HostText.WithPort(registration.Service.Address, registration.Service.Port);
 
     public EndPoint EndPoint { get; } = IPAddress.TryParse(registration.Service.Address, out var ip) ? new IPEndPoint(ip, registration.Service.Port) : new DnsEndPoint(registration.Service.Address, registration.Service.Port);
 
@@ -41,6 +42,8 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
 
     /// <summary>Sends requests to this instance only: when it leaves, its connections are closed, by which its node knows that it can be stopped.</summary>
     public HttpMessageInvoker Client => LazyInitializer.EnsureInitialized(ref _client, () => NewClient(isKept: true));
+
+    public bool HasLeft => Volatile.Read(ref _hasLeft);
 
     public void Begin() => Interlocked.Increment(ref _open);
 
@@ -75,7 +78,7 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
     // Many servers end a connection that is idle for 5 s.
     private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(4);
 
-    private static HttpMessageInvoker NewClient(bool isKept) => new(new SocketsHttpHandler
+    private static HttpMessageInvoker NewClient(bool isKept) => new(new SendOnceHandler(new SocketsHttpHandler
     {
         UseProxy = false,
         UseCookies = false,
@@ -93,48 +96,30 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
 
         // Instances are called by their addresses, which no certificate has.
         SslOptions = new SslClientAuthenticationOptions { RemoteCertificateValidationCallback = (_, _, _, _) => true },
-    });
+    }));
 
     /// <summary>The same on all nodes.</summary>
     public static ulong Hash(string text) => BinaryPrimitives.ReadUInt64LittleEndian(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 }
 
-/// <summary>A service with its instances, as the proxy uses them.</summary>
-internal sealed class Backend(ServiceId service)
+/// <summary>The ready instances behind an address or a port, and the choice among them.</summary>
+internal sealed class Backend(Target[] targets, ServiceMeter meter)
 {
     /// <summary>So many instances are tried for a request.</summary>
     public const int MaxAttempts = 3;
 
-    private volatile Target[] _targets = [];
+    public ServiceMeter Meter => meter;
 
-    public ServiceId Service => service;
+    public bool IsReady => targets.Length > 0;
 
-    public ServiceMeter Meter { get; } = new();
-
-    /// <summary>How many instances are registered, ready or not.</summary>
-    public int Registered { get; private set; }
-
-    /// <summary>The instances that are ready.</summary>
-    public IReadOnlyList<Target> Targets => _targets;
-
-    public void Update(IReadOnlyCollection<ServiceRegistration> instances, ProxySettings settings)
-    {
-        var known = _targets.ToDictionary(target => target.Id);
-        Registered = instances.Count;
-        Target[] targets = [.. instances.Where(i => i.Service is { Ready: true, Port: > 0, Address.Length: > 0 })
-            .Select(i => known.TryGetValue(i.Id, out var target) && target.Registration == i ? target : new Target(i, settings))];
-        _targets = targets;
-        foreach (var gone in known.Values.Except(targets)) gone.Leave();
-    }
-
-    public Target? FindMark(ulong mark) => Array.Find(_targets, target => target.Mark == mark);
+    public Target? FindMark(ulong mark) => Array.Find(targets, target => target.Mark == mark);
 
     /// <summary>The same instance for the same text, as long as it is there.</summary>
     public Target? ChooseFor(string text, Target? except)
     {
         var (best, highest) = ((Target?)null, 0UL);
         var (hash, now) = (Target.Hash(text), Environment.TickCount64);
-        foreach (var target in _targets)
+        foreach (var target in targets)
         {
             var score = (hash ^ target.Mark) * 0x9E3779B97F4A7C15;
             score ^= score >> 32;
@@ -146,16 +131,7 @@ internal sealed class Backend(ServiceId service)
 
     /// <summary>Of two that chance chose, the one with less to do. Canaries with a share get that share.</summary>
     /// <param name="except">Was tried already.</param>
-    public Target? Choose(Target? except) => Spread(_targets, except);
-
-    /// <summary>An instance for a port in a group's network: any of the job for a host name, else the nearest.</summary>
-    public Target? ChooseFor(UpstreamPort port, Target? except)
-    {
-        var targets = Array.FindAll(_targets, target => port.Accepts(target.Registration));
-        return port.Job.Length > 0 ? Spread(targets, except) : Nearest(targets, except);
-    }
-
-    private static Target? Spread(Target[] targets, Target? except)
+    public Target? Choose(Target? except)
     {
         var now = Environment.TickCount64;
         var share = -1;
@@ -165,36 +141,34 @@ internal sealed class Backend(ServiceId service)
         }
 
         bool? canaries = share < 0 ? null : Random.Shared.Next(100) < share;
-        return Choose(targets, target => target != except && !target.HasFailed(now) && (canaries is null || canaries == target.Share is not null))
-            ?? Choose(targets, target => target != except && !target.HasFailed(now))
-            ?? Choose(targets, target => target != except)
+        return Choose(target => target != except && !target.HasFailed(now) && (canaries is null || canaries == target.Share is not null))
+            ?? Choose(target => target != except && !target.HasFailed(now))
+            ?? Choose(target => target != except)
             ?? (targets.Length > 0 ? targets[0] : null);
     }
 
     /// <summary>An instance on the same node, else in the same datacenter, else any.</summary>
-    public Target? ChooseNearest(Target? except) => Nearest(_targets, except);
-
-    private static Target? Nearest(Target[] targets, Target? except)
+    public Target? ChooseNearest(Target? except)
     {
         var now = Environment.TickCount64;
         for (var distance = 0; distance < 2; distance++)
         {
-            if (Choose(targets, target => target.Distance == distance && target != except && !target.HasFailed(now)) is { } near) return near;
+            if (Choose(target => target.Distance == distance && target != except && !target.HasFailed(now)) is { } near) return near;
         }
 
-        return Spread(targets, except);
+        return Choose(except);
     }
 
-    private static Target? Choose(Target[] targets, Func<Target, bool> isWanted)
+    private Target? Choose(Func<Target, bool> isWanted)
     {
         if (targets.Length == 0) return null;
-        var one = From(targets, Random.Shared.Next(targets.Length), isWanted);
+        var one = From(Random.Shared.Next(targets.Length), isWanted);
         if (one is null || targets.Length == 1) return one;
-        var other = From(targets, Random.Shared.Next(targets.Length), isWanted)!;
+        var other = From(Random.Shared.Next(targets.Length), isWanted)!;
         return (long)one.Open * other.Weight <= (long)other.Open * one.Weight ? one : other;
     }
 
-    private static Target? From(Target[] targets, int start, Func<Target, bool> isWanted)
+    private Target? From(int start, Func<Target, bool> isWanted)
     {
         for (var i = 0; i < targets.Length; i++)
         {

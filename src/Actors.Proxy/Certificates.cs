@@ -67,8 +67,8 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
     private SslStreamCertificateContext? Read(string directory, string host, bool hasOrdered)
     {
         if (directory.Length == 0 || host.Contains('/', StringComparison.Ordinal)) return null;
-        var dot = host.IndexOf('.', StringComparison.Ordinal);
-        foreach (var name in (string[])[host, dot < 0 ? "_" : $"_{host[dot..]}", "default"])
+        string[] spellings = [host, HostNames.ToUnicode(host)];
+        foreach (var name in spellings.Concat(spellings.Select(PatternOf)).Append("default").Distinct())
         {
             var path = Path.Combine(directory, name + ".crt");
             if (!File.Exists(path)) continue;
@@ -76,9 +76,9 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
             {
                 using var certificate = X509Certificate2.CreateFromPemFile(path, Path.Combine(directory, name + ".key"));
                 var isValid = certificate.MatchesHostname(host);
-                if (isValid || (hasOrdered && name != host)) _problems.TryRemove(host, out _);
+                if (isValid || (hasOrdered && !spellings.Contains(name))) _problems.TryRemove(host, out _);
                 else Tell(host, $"The certificate in {path} is not valid for {host}: browsers refuse it. Put one for it into {host}.crt and {host}.key beside it.");
-                if (isValid || !hasOrdered || name == host) return WithChain(certificate, File.ReadAllText(path));
+                if (isValid || !hasOrdered || spellings.Contains(name)) return WithChain(certificate, File.ReadAllText(path));
             }
             catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
             {
@@ -88,6 +88,8 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
 
         return null;
     }
+
+    private static string PatternOf(string host) => host.IndexOf('.', StringComparison.Ordinal) is >= 0 and var dot ? $"_{host[dot..]}" : "_";
 
     private void Tell(string host, string problem)
     {

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Ingress;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using Yarp.ReverseProxy.Forwarder;
 
@@ -33,7 +32,7 @@ internal sealed class Forwarding(Route route, Target target, RequestOrigin origi
         }
 
         // As it was sent: services tell an encoded slash from a plain one.
-        proxyRequest.RequestUri = Raw(httpContext, prefix) is { } raw
+        proxyRequest.RequestUri = RequestTarget.Of(httpContext, prefix) is { } raw
             ? new Uri(destinationPrefix + raw, new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true })
             : RequestUtilities.MakeDestinationAddress(destinationPrefix, path, request.QueryString);
         AddCaller(httpContext, headers);
@@ -60,16 +59,6 @@ internal sealed class Forwarding(Route route, Target target, RequestOrigin origi
     /// <summary>The cookie that holds the instance of a user.</summary>
     public static string CookieOf(Route route) => route.Rule.StickyName.Length > 0 ? route.Rule.StickyName : $"actors-{route.Service.Name}";
 
-    /// <summary>The path and query as they were sent, without a prefix; null: they have parts such as "..", which were resolved to find the route.</summary>
-    private static string? Raw(HttpContext context, string prefix)
-    {
-        var raw = context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "";
-        var path = raw.AsSpan(0, raw.IndexOf('?', StringComparison.Ordinal) is var query and >= 0 ? query : raw.Length);
-        if (!path.StartsWith('/') || path.ContainsAny('#', '\\') || path.Contains("/.", StringComparison.Ordinal) || path.Contains("%2e", StringComparison.OrdinalIgnoreCase)) return null;
-        if (prefix.Length == 0) return raw;
-        return path.Length > prefix.Length && path.StartsWith(prefix, StringComparison.Ordinal) && path[prefix.Length] == '/' ? raw[prefix.Length..] : null;
-    }
-
     private static void RemoveCallers(System.Net.Http.Headers.HttpRequestHeaders headers)
     {
         List<string>? names = null;
@@ -90,7 +79,7 @@ internal sealed class Forwarding(Route route, Target target, RequestOrigin origi
     {
         var (request, caller) = (context.Request, context.Connection.RemoteIpAddress);
         if (caller is { IsIPv4MappedToIPv6: true }) caller = caller.MapToIPv4();
-        var (address, host, scheme) = (caller?.ToString() ?? "unknown", request.Host.Value ?? "", origin.IsTls ? "https" : "http");
+        var (address, host, scheme) = (caller?.ToString() ?? "unknown", request.Headers.Host.ToString(), origin.IsTls ? "https" : "http");
         Append(request, headers, "X-Forwarded-For", address, origin.IsTrusted);
 
         // A proxy that knows only the other headers must not be contradicted by this one.

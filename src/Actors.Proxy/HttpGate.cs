@@ -28,7 +28,7 @@ internal sealed partial class HttpGate
     {
         var view = _tables.Current;
         var entry = context.Features.Get<PublicPort>()!;
-        var host = (context.Request.Host.Host ?? "").ToLowerInvariant();
+        var host = RequestTarget.HostOf(context.Request);
         var path = context.Request.Path.Value ?? "/";
         SayGoodbye(context);
 
@@ -48,9 +48,22 @@ internal sealed partial class HttpGate
             return;
         }
 
+        if (route.RedirectsTo is { } other)
+        {
+            var port = RequestTarget.AuthorityOf(context.Request).Port is { } asked ? $":{asked}" : "";
+            Redirect(context, $"{(origin.IsTls ? "https" : "http")}://{other}{port}");
+            return;
+        }
+
         if (!route.Rule.Allows(origin.Address))
         {
             await AnswerAsync(context, StatusCodes.Status403Forbidden, $"{host} is not open to {origin.Address}.").ConfigureAwait(false);
+            return;
+        }
+
+        if (route.Destination.Maintenance is { } page && !page.Admits(origin.Address))
+        {
+            await MaintenanceAnswer.WriteAsync(context, page).ConfigureAwait(false);
             return;
         }
 
@@ -67,7 +80,7 @@ internal sealed partial class HttpGate
             return;
         }
 
-        var backend = view.Backends[route.Service];
+        var backend = view.BackendOf(route.Destination);
         var start = Stopwatch.GetTimestamp();
         backend.Meter.Begin();
         try
@@ -95,7 +108,7 @@ internal sealed partial class HttpGate
             if (Choose(context, origin, route, backend, failed) is not { } target)
             {
                 context.Response.Headers.RetryAfter = "1";
-                await AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, $"{context.Request.Host.Host} is not ready. Try again in a moment.").ConfigureAwait(false);
+                await AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, $"{RequestTarget.HostOf(context.Request)} is not ready. Try again in a moment.").ConfigureAwait(false);
                 return;
             }
 
@@ -112,10 +125,12 @@ internal sealed partial class HttpGate
 
             if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return;
             var problem = context.Features.Get<IForwarderErrorFeature>()?.Exception;
-            var isUnsent = problem is ObjectDisposedException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
+            var isUnsent = IsUnsent(problem);
             if (isUnsent) target.Fail();
             if (isUnsent && attempt < Backend.MaxAttempts)
             {
+                // This attempt may have taken so long that the failure of the previous instance is forgotten.
+                failed?.Fail();
                 failed = target;
                 context.Response.Clear();
                 SayGoodbye(context);
@@ -123,10 +138,16 @@ internal sealed partial class HttpGate
             }
 
             LogFailed(route.Service, target.Authority, problem?.GetBaseException().Message ?? error.ToString());
-            await AnswerAsync(context, context.Response.StatusCode, $"{context.Request.Host.Host} did not answer. Try again in a moment.").ConfigureAwait(false);
+            await AnswerAsync(context, context.Response.StatusCode, $"{RequestTarget.HostOf(context.Request)} did not answer. Try again in a moment.").ConfigureAwait(false);
             return;
         }
     }
+
+    // A TimeoutException is that of the connection: the forwarder has no inner exception for its own.
+    private static bool IsUnsent(Exception? problem) => problem
+        is ObjectDisposedException
+        or OperationCanceledException { InnerException: TimeoutException }
+        or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
 
     private void SayGoodbye(HttpContext context)
     {
@@ -144,17 +165,23 @@ internal sealed partial class HttpGate
 
     private static async Task RefuseAsync(HttpContext context, ProxyView view, PublicPort entry, string host, string path)
     {
-        if (!entry.IsTls && entry.Port == PublicAddress.HttpPort && view.Routes.Find(PublicAddress.HttpsPort, host, path) is not null)
+        if (!entry.IsTls && entry.Port == PublicAddress.HttpPort && view.Routes.Find(PublicAddress.HttpsPort, host, path) is { } secured)
         {
             var port = view.Settings.HttpsPort == PublicAddress.HttpsPort ? "" : $":{view.Settings.HttpsPort}";
-            context.Response.StatusCode = StatusCodes.Status308PermanentRedirect;
-            context.Response.Headers.Location = $"https://{host}{port}{context.Request.PathBase}{context.Request.Path.ToUriComponent()}{context.Request.QueryString}";
+            Redirect(context, $"https://{secured.RedirectsTo ?? host}{port}");
             return;
         }
 
+        context.Response.Headers[RouteTable.NoRouteHeader] = "1";
         await AnswerAsync(context, StatusCodes.Status404NotFound, view.Routes.Knows(entry.Port, host)
             ? $"There is nothing at {path} of {host}."
             : $"There is nothing at {host}.").ConfigureAwait(false);
+    }
+
+    private static void Redirect(HttpContext context, string origin)
+    {
+        context.Response.StatusCode = StatusCodes.Status308PermanentRedirect;
+        context.Response.Headers.Location = origin + (RequestTarget.Of(context, prefix: "") ?? $"{context.Request.Path.ToUriComponent()}{context.Request.QueryString}");
     }
 
     private static int Hops(HttpRequest request) =>

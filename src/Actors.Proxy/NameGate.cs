@@ -41,7 +41,7 @@ internal sealed class NameGate(ProxyTables tables, TcpGate tcp, IEnumerable<Upst
         connection.Close(timeout: 0);
     }
 
-    private bool IsReady(UpstreamPort port) => tables.Current.Backends.TryGetValue(port.Service, out var backend) && backend.Targets.Any(target => port.Accepts(target.Registration));
+    private bool IsReady(UpstreamPort port) => tables.Current.BackendOf(port).IsReady;
 
     private static IPEndPoint? DestinationOf(Socket connection)
     {

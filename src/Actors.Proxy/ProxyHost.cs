@@ -87,7 +87,7 @@ public sealed class ProxyHost : IAsyncDisposable
                     {
                         // To read or make a certificate takes a while, and this thread serves other connections.
                         await Task.Yield();
-                        var host = hello.ClientHelloInfo.ServerName is { Length: > 0 } name ? name.ToLowerInvariant() : "localhost";
+                        var host = hello.ClientHelloInfo.ServerName is { Length: > 0 } name ? HostNames.Normalize(name) : "localhost";
                         return acme.FindHandshake(hello.Connection, host) ?? new SslServerAuthenticationOptions
                         {
                             ServerCertificateContext = certificates.Find(_tables.Current.Settings.Certificates, host),
@@ -170,7 +170,7 @@ public sealed class ProxyHost : IAsyncDisposable
     }
 
     private ProxyStatus Status() => new(
-        Environment.ProcessId, _version, _listeners.Status, [.. _tables.Current.Backends.OrderBy(backend => backend.Key).Select(backend => backend.Value.Meter.Read(backend.Key))])
+        Environment.ProcessId, _version, _listeners.Status, [.. _tables.Current.Meters.OrderBy(meter => meter.Key).Select(meter => meter.Value.Read(meter.Key.Service, meter.Key.Job))])
     {
         Problems = _certificates?.Problems ?? [],
     };
@@ -223,8 +223,8 @@ public sealed class ProxyHost : IAsyncDisposable
         {
             foreach (var network in _tables.Networks.Prepend(""))
             {
-                if (port.Rule.Protocol == InstanceProtocol.Udp) datagrams[new ListenAddress(network, localhost, port.Port, IsUdp: true)] = new DatagramRoute(port.Service, port.Rule, IsNearest: true);
-                else entries[new ListenAddress(network, localhost, port.Port)] = connection => _tcp.Take(connection, port.Service, port.Rule, isNearest: true);
+                if (port.Rule.Protocol == InstanceProtocol.Udp) datagrams[new ListenAddress(network, localhost, port.Port, IsUdp: true)] = new DatagramRoute(port.Destination, IsNearest: true);
+                else entries[new ListenAddress(network, localhost, port.Port)] = connection => _tcp.Take(connection, port.Destination, isNearest: true);
             }
         }
 
@@ -261,7 +261,7 @@ public sealed class ProxyHost : IAsyncDisposable
     private static DatagramRoute DatagramsOf(ProxyView view, int port)
     {
         var route = view.Routes.Routes.First(route => route.Conflict.Length == 0 && route.Address == new PublicAddress(IngressProtocol.Udp, "", port, ""));
-        return new DatagramRoute(route.Service, route.Rule, IsNearest: false);
+        return new DatagramRoute(route.Destination, IsNearest: false);
     }
 
     private Action<Socket> Entry(ProxyView view, int port, IReadOnlyList<IngressProtocol> protocols)
@@ -269,7 +269,7 @@ public sealed class ProxyHost : IAsyncDisposable
         if (protocols.Contains(IngressProtocol.Tcp))
         {
             var route = view.Routes.Routes.First(route => route.Conflict.Length == 0 && route.Address == new PublicAddress(IngressProtocol.Tcp, "", port, ""));
-            return connection => _tcp.Take(connection, route.Service, route.Rule, isNearest: false);
+            return connection => _tcp.Take(connection, route.Destination, isNearest: false);
         }
 
         var (entry, hasHttps) = (new PublicPort(port, !protocols.Contains(IngressProtocol.Http)), protocols.Contains(IngressProtocol.Https));
@@ -286,7 +286,7 @@ public sealed class ProxyHost : IAsyncDisposable
             {
                 // What comes next is for the service.
                 if (header > 0) await connection.ReceiveAsync(new byte[header]).ConfigureAwait(false);
-                _tcp.Take(connection, route.Service, route.Rule, isNearest: false, caller: caller);
+                _tcp.Take(connection, route.Destination, isNearest: false, caller: caller);
                 return;
             }
 

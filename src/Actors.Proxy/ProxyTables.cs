@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using Actors.Contracts.Services;
 using Actors.Ingress;
@@ -5,15 +6,49 @@ using Actors.Ingress;
 namespace Actors.Proxy;
 
 /// <summary>What the proxy knows at one moment.</summary>
-internal sealed record ProxyView(RouteTable Routes, IReadOnlyDictionary<ServiceId, Backend> Backends, ProxySettings Settings, IReadOnlyList<IPNetwork> Trusted)
+/// <param name="targets">The ready instances of each service, of all jobs.</param>
+internal sealed class ProxyView(
+    RouteTable routes, IReadOnlyDictionary<ServiceId, Target[]> targets, IReadOnlyDictionary<(ServiceId Service, string Job), ServiceMeter> meters, ProxySettings settings)
 {
-    public static ProxyView Empty { get; } = new(RouteTable.Empty, new Dictionary<ServiceId, Backend>(), new ProxySettings(), []);
+    private readonly IPNetwork[] _trusted = [.. settings.TrustedProxies.Select(RuleReader.Network)];
+
+    // Each change of any service makes a new view, and most addresses get no request until the next one.
+    private readonly ConcurrentDictionary<Destination, Backend> _backends = new();
+
+    public static ProxyView Empty { get; } = new(RouteTable.Empty, new Dictionary<ServiceId, Target[]>(), new Dictionary<(ServiceId, string), ServiceMeter>(), new ProxySettings());
+
+    public RouteTable Routes => routes;
+
+    public ProxySettings Settings => settings;
+
+    public IReadOnlyDictionary<(ServiceId Service, string Job), ServiceMeter> Meters => meters;
+
+    /// <summary>The instances that ask for an address or a stable port.</summary>
+    public Backend BackendOf(Destination destination) => _backends.GetOrAdd(destination, static (wanted, view) => view.Select(wanted), this);
+
+    /// <summary>The instances that a port in a group's network leads to.</summary>
+    public Backend BackendOf(UpstreamPort port)
+    {
+        var accepted = Array.FindAll(TargetsOf(port.Service), target => port.Accepts(target.Registration));
+        return new Backend(accepted, MeterOf(port.Service, accepted.Length > 0 ? accepted[0].Registration.JobId.Id : port.Job));
+    }
+
+    private Backend Select(Destination destination)
+    {
+        var ids = destination.Instances.Select(instance => instance.Id).ToHashSet(StringComparer.Ordinal);
+        var ready = destination.Offers.Select(offer => offer.Service).Distinct().SelectMany(TargetsOf).Where(target => ids.Contains(target.Id));
+        return new Backend([.. ready], MeterOf(destination.Newest.Service, destination.Newest.Job));
+    }
+
+    private Target[] TargetsOf(ServiceId service) => targets.GetValueOrDefault(service, []);
+
+    private ServiceMeter MeterOf(ServiceId service, string job) => meters.GetValueOrDefault((service, job)) ?? new ServiceMeter();
 
     public bool Trusts(IPAddress? caller)
     {
-        if (caller is null || Trusted.Count == 0) return false;
+        if (caller is null || _trusted.Length == 0) return false;
         var plain = caller.IsIPv4MappedToIPv6 ? caller.MapToIPv4() : caller;
-        return Trusted.Any(network => network.Contains(plain));
+        return _trusted.Any(network => network.Contains(plain));
     }
 }
 
@@ -21,8 +56,12 @@ internal sealed record ProxyView(RouteTable Routes, IReadOnlyDictionary<ServiceI
 internal sealed class ProxyTables
 {
     private readonly Dictionary<string, IReadOnlyList<ServiceRegistration>> _services = new(StringComparer.OrdinalIgnoreCase);
-    private readonly Dictionary<ServiceId, (Backend Backend, IngressRule Rule)> _known = [];
+    private readonly Dictionary<ServiceId, KnownService> _known = [];
+    private IReadOnlyList<JobClaim> _claims = [];
+    private List<ServiceOffer> _claimed = [];
     private volatile ProxyView _current = ProxyView.Empty;
+
+    private sealed record KnownService(Target[] Targets, List<ServiceOffer> Offers, List<string> Jobs);
 
     public ProxyView Current => _current;
 
@@ -31,7 +70,8 @@ internal sealed class ProxyTables
     public IReadOnlyList<UpstreamPort> Upstreams { get; private set; } = [];
 
     /// <summary>All that the agent said, for another proxy.</summary>
-    public ProxyUpdate Whole => new(IsWhole: true, [.. _services.Select(service => new OfferedService(service.Key, service.Value))], _current.Settings, Networks) { Upstreams = Upstreams };
+    public ProxyUpdate Whole =>
+        new(IsWhole: true, [.. _services.Select(service => new OfferedService(service.Key, service.Value))], _current.Settings, Networks) { Upstreams = Upstreams, Claims = _claims };
 
     /// <summary>Takes what the agent says. Not for several threads at once.</summary>
     public void Apply(ProxyUpdate update)
@@ -41,33 +81,46 @@ internal sealed class ProxyTables
             foreach (var gone in _services.Keys.Except(update.Services.Select(service => service.Name), StringComparer.OrdinalIgnoreCase).ToList()) Change(gone, [], update.Settings);
         }
 
+        if (update.IsWhole || update.Claims is not null)
+        {
+            _claims = update.Claims ?? [];
+            _claimed = [.. _claims.SelectMany(claim => ServiceOffer.Of(claim, update.Settings.Tags))];
+        }
+
         foreach (var service in update.Services) Change(service.Name, service.Instances, update.Settings);
         (Networks, Upstreams) = (update.Networks, update.Upstreams);
-        _current = new ProxyView(
-            RouteTable.Build(_known.Select(service => (service.Key, service.Value.Rule))),
-            _known.ToDictionary(service => service.Key, service => service.Value.Backend),
-            update.Settings,
-            [.. update.Settings.TrustedProxies.Select(text => IPNetwork.TryParse(text, out var network) ? network : new IPNetwork(IPAddress.Parse(text), text.Contains(':', StringComparison.Ordinal) ? 128 : 32))]);
+        var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
+        _current = new ProxyView(routes, _known.ToDictionary(service => service.Key, service => service.Value.Targets), Meters(), update.Settings);
     }
+
+    private Dictionary<(ServiceId Service, string Job), ServiceMeter> Meters() => _known
+        .SelectMany(service => service.Value.Jobs.Select(job => (service.Key, job)))
+        .Union(_claimed.Select(offer => (offer.Service, offer.Job)))
+        .ToDictionary(key => key, key => _current.Meters.GetValueOrDefault(key) ?? new ServiceMeter());
 
     private void Change(string name, IReadOnlyList<ServiceRegistration> instances, ProxySettings settings)
     {
-        var before = _services.GetValueOrDefault(name) ?? [];
+        var before = new Dictionary<string, Target>(StringComparer.Ordinal);
+        foreach (var id in _services.GetValueOrDefault(name, []).Select(Id).Distinct())
+        {
+            _known.Remove(id, out var known);
+            foreach (var target in known!.Targets) before[target.Id] = target;
+        }
+
         if (instances.Count == 0) _services.Remove(name);
         else _services[name] = instances;
 
-        var now = instances.GroupBy(Id).ToDictionary(group => group.Key, group => group.ToList());
-        foreach (var gone in before.Select(Id).Distinct().Where(id => !now.ContainsKey(id)))
+        foreach (var own in instances.GroupBy(Id))
         {
-            if (_known.Remove(gone, out var known)) known.Backend.Update([], settings);
+            var ready = own.Where(i => i.Service is { Ready: true, Port: > 0, Address.Length: > 0 });
+            _known[own.Key] = new KnownService([.. ready.Select(TargetOf)], [.. ServiceOffer.Of(own, settings.Tags)], [.. own.Select(i => i.JobId.Id).Distinct()]);
         }
 
-        foreach (var (id, own) in now)
-        {
-            var backend = _known.TryGetValue(id, out var known) ? known.Backend : new Backend(id);
-            backend.Update(own, settings);
-            _known[id] = (backend, IngressRules.Of(own, settings.Tags));
-        }
+        foreach (var gone in before.Values) gone.Leave();
+
+        // An instance that has not changed keeps its connections.
+        Target TargetOf(ServiceRegistration instance) =>
+            before.TryGetValue(instance.Id, out var target) && target.Registration == instance && before.Remove(instance.Id) ? target : new Target(instance, settings);
     }
 
     private static ServiceId Id(ServiceRegistration registration) => new(registration.JobId.Namespace, registration.Service.Name);

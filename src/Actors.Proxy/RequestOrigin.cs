@@ -12,11 +12,11 @@ internal sealed record RequestOrigin(IPAddress? Address, bool IsTls, int Port, b
     public static RequestOrigin Of(HttpContext context, PublicPort entry, ProxyView view)
     {
         var (request, remote) = (context.Request, Plain(context.Connection.RemoteIpAddress));
-        if (!view.Trusts(remote)) return new RequestOrigin(remote, entry.IsTls, request.Host.Port ?? entry.Port, IsTrusted: false);
+        if (!view.Trusts(remote)) return new RequestOrigin(remote, entry.IsTls, RequestTarget.AuthorityOf(request).Port ?? entry.Port, IsTrusted: false);
 
         var isTls = request.Headers["X-Forwarded-Proto"].ToString() is { Length: > 0 } scheme ? scheme.StartsWith("https", StringComparison.OrdinalIgnoreCase) : entry.IsTls;
         var port = int.TryParse(request.Headers["X-Forwarded-Port"], CultureInfo.InvariantCulture, out var told) ? told
-            : request.Host.Port ?? (isTls == entry.IsTls ? entry.Port : isTls ? PublicAddress.HttpsPort : PublicAddress.HttpPort);
+            : RequestTarget.AuthorityOf(request).Port ?? (isTls == entry.IsTls ? entry.Port : isTls ? PublicAddress.HttpsPort : PublicAddress.HttpPort);
 
         // Each proxy appends the address that it sees. Whoever comes before an untrusted one can have written anything.
         var callers = request.Headers["X-Forwarded-For"].ToString().Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

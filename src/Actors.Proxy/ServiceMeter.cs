@@ -26,6 +26,9 @@ internal sealed class ServiceMeter
         Interlocked.Increment(ref _buckets[bucket]);
     }
 
-    public ServiceStatistics Read(ServiceId service) => new(
-        service.Namespace, service.Name, Interlocked.Read(ref _requests), Interlocked.Read(ref _errors), TimeSpan.FromTicks(Interlocked.Read(ref _ticks)).TotalSeconds, [.. _buckets], Volatile.Read(ref _open));
+    public ServiceStatistics Read(ServiceId service, string job) => new(
+        service.Namespace, service.Name, Interlocked.Read(ref _requests), Interlocked.Read(ref _errors), TimeSpan.FromTicks(Interlocked.Read(ref _ticks)).TotalSeconds, [.. _buckets], Volatile.Read(ref _open))
+    {
+        Job = job,
+    };
 }

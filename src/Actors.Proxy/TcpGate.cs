@@ -23,21 +23,19 @@ internal sealed class TcpGate(ProxyTables tables)
     /// <summary>Takes a connection. It lasts as long as both sides want.</summary>
     /// <param name="isNearest">An instance on this node is preferred.</param>
     /// <param name="caller">Who calls, if that is not who has opened the connection.</param>
-    public void Take(Socket connection, ServiceId service, IngressRule rule, bool isNearest, IPEndPoint? caller = null) =>
-        _ = RunAsync(connection, caller, service, rule, isNearest, port: null);
-
-    /// <summary>Takes a connection to a port in a group's network.</summary>
-    public void Take(Socket connection, UpstreamPort port) => _ = RunAsync(connection, caller: null, port.Service, OfUpstreams, isNearest: true, port);
-
-    private async Task RunAsync(Socket connection, IPEndPoint? caller, ServiceId service, IngressRule rule, bool isNearest, UpstreamPort? port)
+    public void Take(Socket connection, Destination destination, bool isNearest, IPEndPoint? caller = null)
     {
         // A service is open to its own nodes.
-        if (!tables.Current.Backends.TryGetValue(service, out var backend) || (!isNearest && !rule.AllowsConnection(caller?.Address ?? AddressOf(connection))))
-        {
-            connection.Dispose();
-            return;
-        }
+        var rule = destination.Newest.Rule;
+        if (isNearest || rule.AllowsConnection(caller?.Address ?? AddressOf(connection))) _ = RunAsync(connection, caller, tables.Current.BackendOf(destination), rule, isNearest);
+        else connection.Dispose();
+    }
 
+    /// <summary>Takes a connection to a port in a group's network: any instance of the job gets it for a host name, else the nearest.</summary>
+    public void Take(Socket connection, UpstreamPort port) => _ = RunAsync(connection, caller: null, tables.Current.BackendOf(port), OfUpstreams, isNearest: port.Job.Length == 0);
+
+    private async Task RunAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest)
+    {
         Interlocked.Increment(ref _open);
         backend.Meter.Begin();
         var (start, isError) = (Stopwatch.GetTimestamp(), false);
@@ -45,7 +43,7 @@ internal sealed class TcpGate(ProxyTables tables)
         {
             connection.NoDelay = true;
             KeepAlive(connection);
-            isError = !await ForwardAsync(connection, caller, backend, rule, isNearest, port).ConfigureAwait(false);
+            isError = !await ForwardAsync(connection, caller, backend, rule, isNearest).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -61,12 +59,12 @@ internal sealed class TcpGate(ProxyTables tables)
     }
 
     /// <returns>False: no instance could be reached.</returns>
-    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, UpstreamPort? port)
+    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest)
     {
         Target? failed = null;
         for (var attempt = 0; attempt < Backend.MaxAttempts; attempt++)
         {
-            if ((port is not null ? backend.ChooseFor(port, failed) : isNearest ? backend.ChooseNearest(failed) : backend.Choose(failed)) is not { } target) break;
+            if ((isNearest ? backend.ChooseNearest(failed) : backend.Choose(failed)) is not { } target) break;
             using var instance = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             try
             {
@@ -76,6 +74,9 @@ internal sealed class TcpGate(ProxyTables tables)
             catch (Exception e) when (e is SocketException or OperationCanceledException)
             {
                 target.Fail();
+
+                // This attempt may have taken so long that the failure of the previous instance is forgotten.
+                failed?.Fail();
                 failed = target;
                 continue;
             }

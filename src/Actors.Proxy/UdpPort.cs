@@ -8,7 +8,7 @@ using Actors.Machine;
 namespace Actors.Proxy;
 
 /// <summary>Where the datagrams of a port go.</summary>
-internal sealed record DatagramRoute(ServiceId Service, IngressRule Rule, bool IsNearest);
+internal sealed record DatagramRoute(Destination Destination, bool IsNearest);
 
 /// <summary>Passes datagrams on to instances of a service, and their answers back. A caller keeps its instance while there is traffic.</summary>
 internal sealed class UdpPort : IOpenPort
@@ -43,7 +43,7 @@ internal sealed class UdpPort : IOpenPort
     {
         public long LastUsed { get; set; } = Environment.TickCount64;
 
-        public bool IsWanted => Backend.Targets.Contains(Target);
+        public bool IsWanted => !Target.HasLeft;
     }
 
     public int Handle => (int)_socket.SafeHandle.DangerousGetHandle();
@@ -95,7 +95,8 @@ internal sealed class UdpPort : IOpenPort
             End(known);
         }
 
-        if (_route() is not { } route || (!route.IsNearest && !route.Rule.AllowsConnection(caller.EndPoint.Address)) || !_tables.Current.Backends.TryGetValue(route.Service, out var backend)) return null;
+        if (_route() is not { } route || (!route.IsNearest && !route.Destination.Newest.Rule.AllowsConnection(caller.EndPoint.Address))) return null;
+        var backend = _tables.Current.BackendOf(route.Destination);
         if ((route.IsNearest ? backend.ChooseNearest(except: null) : backend.Choose(except: null)) is not { } target) return null;
 
         if (_flows.Count >= MaxCallers) EndOldest();
@@ -162,7 +163,7 @@ internal sealed class UdpPort : IOpenPort
         {
             await Task.Delay(LookAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_flows.IsEmpty) continue;
-            var (now, limit) = (Environment.TickCount64, _route()?.Rule.IdleTimeout ?? TimeSpan.Zero);
+            var (now, limit) = (Environment.TickCount64, _route()?.Destination.Newest.Rule.IdleTimeout ?? TimeSpan.Zero);
             foreach (var flow in _flows.Values.Where(flow => !flow.IsWanted || now - flow.LastUsed > limit.TotalMilliseconds)) End(flow);
         }
     }

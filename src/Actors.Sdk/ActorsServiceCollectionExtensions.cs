@@ -1,6 +1,7 @@
 using Actors.Sdk.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 
 namespace Actors.Sdk;
@@ -21,7 +22,8 @@ public static class ActorsServiceCollectionExtensions
             .Validate(options => options.Timeout > TimeSpan.Zero && options.Timeout <= TimeSpan.FromHours(1), "ActorsOptions.Timeout must be positive and at most 1 hour.");
         services.TryAddSingleton<IRegionClient>(provider => new RegionClient(
             provider.GetRequiredService<IOptions<ActorsOptions>>().Value,
-            provider.GetService<TimeProvider>() ?? TimeProvider.System));
+            provider.GetService<TimeProvider>() ?? TimeProvider.System,
+            provider.GetService<ILogger<IRegionClient>>()));
         return services;
     }
 }

@@ -3,12 +3,18 @@ using System.Runtime.CompilerServices;
 using Actors.Contracts;
 using Actors.Contracts.Queries;
 using Actors.Sdk.Transport;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Sdk;
 
 /// <inheritdoc cref="IRegionClient"/>
 internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposable
 {
+    private const string Unencrypted = "NOMAD_CACERT is set, but the region does not use TLS, so the connection is not encrypted. "
+        + "Unset the variable if that is expected, or set ActorsOptions.CaFile to require TLS.";
+
+    private static readonly Action<ILogger, Exception?> LogUnencrypted = LoggerMessage.Define(LogLevel.Warning, default, Unencrypted);
+
     /// <summary>A message may get lost with the server that had it. Each repetition waits longer, because a region that is only slow must do more with each.</summary>
     private static readonly TimeSpan ResendAfter = TimeSpan.FromSeconds(4);
 
@@ -21,8 +27,8 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
     private readonly ActorsOptions _options;
     private readonly TimeProvider _time;
 
-    public RegionClient(ActorsOptions options, TimeProvider time)
-        : this(new HttpConnections(options), AkkaOf(options, time), options.Region, options, time)
+    public RegionClient(ActorsOptions options, TimeProvider time, ILogger? log)
+        : this(new HttpConnections(options), AkkaOf(options, time, log), options.Region, options, time)
     {
     }
 
@@ -83,10 +89,26 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
 
     public void Dispose() => DisposeAsync().AsTask().GetAwaiter().GetResult();
 
-    private static IAkkaTransport? AkkaOf(ActorsOptions options, TimeProvider time) =>
-        ServerAddresses.AreHttp(options.Servers) ? null
-        : ServerAddresses.AreEncryptedAkka(options) ? new EncryptedTransport(ServerAddresses.Akka(options.Servers), options.CaFile!, options.Token, time)
-        : new AkkaTransport(ServerAddresses.Akka(options.Servers), options.Token);
+    private static IAkkaTransport? AkkaOf(ActorsOptions options, TimeProvider time, ILogger? log)
+    {
+        if (ServerAddresses.AreHttp(options.Servers))
+            return null;
+        var servers = ServerAddresses.Akka(options.Servers);
+        if (!ServerAddresses.AreEncryptedAkka(options))
+            return new AkkaTransport(servers, options.Token);
+        var encrypted = new EncryptedTransport(servers, options.CaFile!, options.Token, time);
+        if (!ServerAddresses.IsTlsOptional(options))
+            return encrypted;
+        return new OptionalTlsTransport(encrypted, new AkkaTransport(servers, token: null), () => Warn(log));
+    }
+
+    private static void Warn(ILogger? log)
+    {
+        if (log is null)
+            Console.Error.WriteLine($"Warning: {Unencrypted}");
+        else
+            LogUnencrypted(log, null);
+    }
 
     /// <summary>Asks until there is an answer. However often a request is sent, any answer counts.</summary>
     private async Task<object> AskAsync(object request, TimeSpan patience, TimeSpan resendAfter, CancellationToken cancellationToken)

@@ -65,7 +65,11 @@ public interface IRegion
 /// <param name="ClockOffset">How far its clock is ahead of the answering server's; zero while they agree within a second.</param>
 /// <param name="Log">How it stands in the replicated log; null where the log is in a database, or nothing was heard of it.</param>
 /// <param name="CertificateExpires">Until then the others accept its certificate; null: it has none.</param>
-public sealed record ServerMember(string Name, string HttpAddress, string RpcAddress, string ClusterAddress, string Status, bool IsLeader, TimeSpan ClockOffset = default, ServerLog? Log = null, DateTimeOffset? CertificateExpires = null);
+public sealed record ServerMember(string Name, string HttpAddress, string RpcAddress, string ClusterAddress, string Status, bool IsLeader, TimeSpan ClockOffset = default, ServerLog? Log = null, DateTimeOffset? CertificateExpires = null)
+{
+    /// <summary>How many percent of the disk of its data directory are at least used; null: less than 90.</summary>
+    public int? DiskFill { get; init; }
+}
 
 /// <summary>A request under way to a client: its answer arrives in pieces.</summary>
 public interface IClientCall : IAsyncDisposable

@@ -20,6 +20,8 @@ public sealed class GoTemplate
     /// <exception cref="TemplateException">It isn't one.</exception>
     public static GoTemplate Parse(string template, string left = "{{", string right = "}}") => new(TemplateParser.Parse(template, left, right));
 
+    public IEnumerable<TemplateCall> FindCalls() => TemplateCalls.Find(_nodes);
+
     /// <summary>Carries the template out.</summary>
     /// <param name="data">What the dot is.</param>
     /// <param name="functions">Functions beside Go's own; of two with one name this one is called.</param>

@@ -43,6 +43,9 @@ public sealed class OwnCertificates
     /// <summary>The agent has joined a region, or begun one.</summary>
     public bool Exist => File.Exists(Options.CertFile) && File.Exists(Options.CaFile);
 
+    /// <summary>Only a new join token helps: servers renew no certificate that has expired, and this agent cannot sign its own.</summary>
+    public bool HasExpired(X509Certificate2 certificate) => !CanSign && certificate.NotAfter.ToUniversalTime() < _time.GetUtcNow().UtcDateTime;
+
     /// <summary>This agent can sign certificates for others.</summary>
     public bool CanSign => File.Exists(AuthorityKeyFile);
 
@@ -81,15 +84,18 @@ public sealed class OwnCertificates
     /// <summary>Remembers where this server's HTTP API is, for join tokens.</summary>
     public void SaveAddress(string address) => PemFiles.Replace(AddressFile, address, isSecret: false);
 
+    /// <summary>What <see cref="SaveAddress"/> was last given, or null.</summary>
+    public string? ReadAddress() => File.Exists(AddressFile) ? File.ReadAllText(AddressFile).Trim() : null;
+
     /// <summary>Makes a join token.</summary>
     /// <param name="agents">How many agents may join with it.</param>
     /// <exception cref="TlsException">This agent can't.</exception>
     public (string Text, JoinToken Token) CreateToken(string role, TimeSpan lifetime, int agents = 1)
     {
-        if (!CanSign || !File.Exists(AddressFile))
+        if (!CanSign || ReadAddress() is not { } address)
             throw new TlsException($"{_folder} contains no CA. Join tokens are made on the servers of an encrypted region.");
         using var authority = LoadAuthority();
-        var token = new JoinToken(_region, role, _time.GetUtcNow() + lifetime, File.ReadAllText(AddressFile).Trim(), JoinToken.FingerprintOf(authority), Guid.NewGuid().ToString(), agents);
+        var token = new JoinToken(_region, role, _time.GetUtcNow() + lifetime, address, JoinToken.FingerprintOf(authority), Guid.NewGuid().ToString(), agents);
         return (token.Sign(authority), token);
     }
 

@@ -103,7 +103,8 @@ internal static class Changes
 
         // The index prevents overwriting a job that was changed after it was planned.
         ulong? planned = ulong.TryParse(await visit.FieldAsync("index"), NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : null;
-        await visit.Api.SendAnyAsync(new RegisterJob(visit.Api.NewCommand(), id, job, planned, Submission: new JobSubmission { Source = text, Variables = variables }));
+        var command = new RegisterJob(visit.Api.NewCommand(), id, job, planned, Submission: new JobSubmission { Source = text, Variables = variables });
+        await visit.Api.SendAnyAsync(visit.Api.Caller.Sign(command, visit.Api.Region));
         return Links.Job(id);
     }
 

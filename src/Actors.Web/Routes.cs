@@ -80,7 +80,7 @@ internal static class Routes
     private static Page Jobs(PageRequest visit)
     {
         var query = new JobsQuery(visit.Query("q"), visit.Query("status"), visit.Query("type"), visit.Query("namespace"), visit.Query("after"));
-        return Page.Of<JobsPage>("Jobs", Sections.Jobs, JobsModel.Of(visit.State, query, visit.May.Sees), WatchTarget.Jobs, WatchTarget.Allocations);
+        return Page.Of<JobsPage>("Jobs", Sections.Jobs, JobsModel.Of(visit.State, query, visit.May.Sees, visit.Now), WatchTarget.Jobs, WatchTarget.Allocations, WatchTarget.Nodes);
     }
 
     private static Page Job(PageRequest visit, JobState job, string[] rest)
@@ -92,13 +92,14 @@ internal static class Routes
             WatchTarget.AllocationsOf(job.Id),
             WatchTarget.EvaluationsOf(job.Id),
             WatchTarget.DeploymentsOf(job.Id),
+            WatchTarget.Nodes,
         ];
         return rest switch
         {
             ["edit"] => Page.Of<EditorPage>($"Edit {name}", Sections.Jobs, EditorModel.Of(job), watches[0]),
             ["versions"] => Page.Of<VersionsPage>($"{name} versions", Sections.Jobs, VersionsModel.Of(visit.State, job, Number(visit, "from"), Number(visit, "to"), visit.Now), watches[0]),
-            ["timeline"] => Page.Of<JobTimelinePage>($"{name} timeline", Sections.Jobs, new JobTimelineModel(JobHeadModel.Of(visit.State, job, "timeline"), Timeline(visit, History.OfJob(visit.State, job))), watches),
-            ["definition"] => Page.Of<DefinitionPage>($"{name} definition", Sections.Jobs, DefinitionModel.Of(visit.State, job), watches[0]),
+            ["timeline"] => Page.Of<JobTimelinePage>($"{name} timeline", Sections.Jobs, new JobTimelineModel(JobHeadModel.Of(visit.State, job, "timeline", visit.Now), Timeline(visit, History.OfJob(visit.State, job))), watches),
+            ["definition"] => Page.Of<DefinitionPage>($"{name} definition", Sections.Jobs, DefinitionModel.Of(visit.State, job, visit.Now), watches[0]),
             ["allocations"] => Page.Of<JobAllocationsPage>($"{name} allocations", Sections.Jobs, JobAllocations(visit, job), watches),
             ["stop"] => Page.Of<ConfirmPage>($"Stop {name}", Sections.Jobs, StopOf(visit.State, job)),
             ["restart"] => Page.Of<ConfirmPage>($"Restart {name}", Sections.Jobs, RestartOf(visit.State, job)),
@@ -113,7 +114,7 @@ internal static class Routes
     private static JobAllocationsModel JobAllocations(PageRequest visit, JobState job)
     {
         var group = visit.Query("group");
-        return new JobAllocationsModel(JobHeadModel.Of(visit.State, job, "allocations"), group, AllocationsModel.Of(visit.State.AllocationsOfJob(job.Id).Where(a => group.Length == 0 || a.TaskGroup == group), PageNumber(visit), visit.Now));
+        return new JobAllocationsModel(JobHeadModel.Of(visit.State, job, "allocations", visit.Now), group, AllocationsModel.Of(visit.State.AllocationsOfJob(job.Id).Where(a => group.Length == 0 || a.TaskGroup == group), PageNumber(visit), visit.Now));
     }
 
     private static Confirm StopOf(RegionState state, JobState job)
@@ -133,7 +134,7 @@ internal static class Routes
     {
         var group = visit.Query("group") is { Length: > 0 } named ? named : job.Job.TaskGroups[0].Name;
         var nodes = await NodeSurvey.AskAsync(visit.Api, visit.State, job.Job, [group]);
-        var model = NodeByNodeModel.Of(JobHeadModel.Of(visit.State, job, "why"), group, nodes.GetValueOrDefault(group) ?? [], visit.Query("q"), PageNumber(visit));
+        var model = NodeByNodeModel.Of(JobHeadModel.Of(visit.State, job, "why", visit.Now), group, nodes.GetValueOrDefault(group) ?? [], visit.Query("q"), PageNumber(visit));
         return Page.Of<NodeByNodePage>($"{job.Id.Id} node by node", Sections.Jobs, model);
     }
 

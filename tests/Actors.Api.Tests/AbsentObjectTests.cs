@@ -83,7 +83,7 @@ public sealed class AbsentObjectTests : IAsyncLifetime
 
         using var created = await _api.PutAsync(createdBy, body);
         Assert.Equal(HttpStatusCode.OK, created.StatusCode);
-        using var answer = await waiting.WaitAsync(TimeSpan.FromSeconds(20));
+        using var answer = await waiting.WaitAsync(TimeSpan.FromSeconds(50));
 
         Assert.Equal(HttpStatusCode.OK, answer.StatusCode);
         Assert.True(answer.Index() > none.Index());

@@ -41,6 +41,16 @@ public sealed class AccessTests : IAsyncLifetime
         return (response.StatusCode, await response.Content.ReadAsStringAsync());
     }
 
+    [Fact]
+    public async Task A_job_is_deployed_by_the_name_of_the_token_whatever_the_caller_says()
+    {
+        var body = Job("default", "signed")[..^1] + """, "Submission": {"Source": "job {}", "SubmittedBy": "laptop-login"}}""";
+
+        await SendAsync(_management, "PUT", "/v1/jobs", body);
+
+        Assert.Equal("Bootstrap Token", (await ReadAsync(_management, "/v1/job/signed/submission?version=0")).GetProperty("SubmittedBy").GetString());
+    }
+
     private async Task<JsonElement> ReadAsync(string? token, string path)
     {
         var (status, text) = await SendAsync(token, "GET", path);
@@ -270,7 +280,7 @@ public sealed class AccessTests : IAsyncLifetime
 
         await SendAsync(_management, "DELETE", $"/v1/acl/token/{accessor}");
 
-        Assert.Equal(HttpStatusCode.Forbidden, (await waiting.WaitAsync(TimeSpan.FromSeconds(20))).Status);
+        Assert.Equal(HttpStatusCode.Forbidden, (await waiting.WaitAsync(TimeSpan.FromSeconds(50))).Status);
     }
 
     [Fact]
@@ -354,7 +364,7 @@ public sealed class AccessTests : IAsyncLifetime
 
     private static async Task Eventually(Func<bool> condition)
     {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(50));
         while (!condition()) await Task.Delay(10, limit.Token);
     }
 }

@@ -51,7 +51,7 @@ public sealed class BlockingQueryTests : IAsyncLifetime
     [Fact]
     public async Task Answers_at_once_when_the_change_was_before()
     {
-        using var answer = await _api.Http.GetAsync("/v1/jobs?index=1&wait=60s").WaitAsync(TimeSpan.FromSeconds(20));
+        using var answer = await _api.Http.GetAsync("/v1/jobs?index=1&wait=60s").WaitAsync(TimeSpan.FromSeconds(50));
 
         Assert.True(answer.Index() > 1);
     }

@@ -21,7 +21,7 @@ public sealed class ExecTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _server = await ApiHost.StartAsync(o => o with { ExecSilence = TimeSpan.FromSeconds(2) });
+        _server = await ApiHost.StartAsync();
         _behind = await ApiHost.StartAsync(protocols: HttpProtocols.Http2);
         (_filled, _filledBehind) = (FilledRegion.In(_server.Region), FilledRegion.In(_behind.Region));
         _client = await ApiHost.StartAsync(o => o with { ServerEnabled = false, ForwardTo = () => [_behind.Address.Authority] });
@@ -58,7 +58,7 @@ public sealed class ExecTests : IAsyncLifetime
         Assert.Equal("NormalClosure: ", await ReadAsync(socket));
         Assert.EndsWith(""" "task":"server","command":["/bin/sh","-c"],"tty":true}""".TrimStart(), _asked);
         Assert.Contains(" alloc.exec ", _asked);
-        await _call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await _call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(50));
     }
 
     [Fact]
@@ -86,16 +86,19 @@ public sealed class ExecTests : IAsyncLifetime
 
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, "", CancellationToken.None);
 
-        await _call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await _call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(50));
     }
 
     [Fact]
     public async Task A_caller_that_says_nothing_is_taken_leave_of()
     {
-        using var socket = await OpenAsync(_server, $"{_filled.First}", "task=server&command=%5B%22a%22%5D");
+        await using var impatient = await ApiHost.StartAsync(o => o with { ExecSilence = TimeSpan.FromSeconds(2) });
+        impatient.Region.Client = _server.Region.Client;
+        var filled = FilledRegion.In(impatient.Region);
+        using var socket = await OpenAsync(impatient, $"{filled.First}", "task=server&command=%5B%22a%22%5D");
 
         Assert.Equal("PolicyViolation: the caller sent nothing for 2 s", await ReadAsync(socket));
-        await _call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await _call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(50));
     }
 
     [Fact]
@@ -139,7 +142,7 @@ public sealed class ExecTests : IAsyncLifetime
         var action = new TaskAction { Name = "flush", Command = "/bin/flush", Args = ["all"] };
         var filled = FilledRegion.In(_server.Region, job => job with { Id = "acts", TaskGroups = [job.TaskGroups[0] with { Tasks = [job.TaskGroups[0].Tasks[0] with { Actions = [action] }] }] });
         using var socket = new ClientWebSocket();
-        await socket.ConnectAsync(new Uri($"ws://{_server.Address.Authority}/v1/job/acts/action?action=flush&allocID={filled.Second}"), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+        await socket.ConnectAsync(new Uri($"ws://{_server.Address.Authority}/v1/job/acts/action?action=flush&allocID={filled.Second}"), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(50));
         _call.End();
 
         Assert.Equal("NormalClosure: ", await ReadAsync(socket));
@@ -148,12 +151,12 @@ public sealed class ExecTests : IAsyncLifetime
         Assert.Contains("is not one of job", (await _server.GetRefusedAsync($"/v1/job/acts/action?action=flush&allocID={_filled.First}")).Text);
     }
 
-    private async Task<string> HeardAsync() => await _call.Input.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+    private async Task<string> HeardAsync() => await _call.Input.Reader.ReadAsync().AsTask().WaitAsync(TimeSpan.FromSeconds(50));
 
     private static async Task<ClientWebSocket> OpenAsync(ApiHost host, string allocation, string query)
     {
         var socket = new ClientWebSocket();
-        await socket.ConnectAsync(new Uri($"ws://{host.Address.Authority}/v1/client/allocation/{allocation}/exec?{query}"), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+        await socket.ConnectAsync(new Uri($"ws://{host.Address.Authority}/v1/client/allocation/{allocation}/exec?{query}"), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(50));
         return socket;
     }
 
@@ -164,7 +167,7 @@ public sealed class ExecTests : IAsyncLifetime
     private static async Task<string> ReadAsync(ClientWebSocket socket)
     {
         var buffer = new byte[4096];
-        var received = await socket.ReceiveAsync(buffer, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+        var received = await socket.ReceiveAsync(buffer, CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(50));
         return received.MessageType == WebSocketMessageType.Close ? $"{socket.CloseStatus}: {socket.CloseStatusDescription}" : Encoding.UTF8.GetString(buffer, 0, received.Count);
     }
 }

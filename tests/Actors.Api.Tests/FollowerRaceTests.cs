@@ -7,6 +7,7 @@ namespace Actors.Api.Tests;
 public sealed class FollowerRaceTests
 {
     private readonly TaskCompletionSource<int> _item = new();
+    private readonly ManualTimer _time = new();
 
     [Fact]
     public async Task An_item_that_arrives_just_after_the_pause_is_the_next_one()
@@ -30,7 +31,7 @@ public sealed class FollowerRaceTests
         Assert.Same(failure, await Assert.ThrowsAsync<TimeoutException>(follower.NextAsync));
     }
 
-    private Follower<int> Follow() => new(ItemsAsync, TimeSpan.FromMilliseconds(200), TimeProvider.System, CancellationToken.None);
+    private Follower<int> Follow() => new(ItemsAsync, TimeSpan.FromMilliseconds(200), _time, CancellationToken.None);
 
     private async IAsyncEnumerable<int> ItemsAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -38,13 +39,26 @@ public sealed class FollowerRaceTests
     }
 
     /// <summary>Waits for an item, and runs an action after the wait has timed out but before the follower resumes.</summary>
-    private static Task<bool?> NextAsync(Follower<int> follower, Action meanwhile)
+    private Task<bool?> NextAsync(Follower<int> follower, Action meanwhile)
     {
         var before = SynchronizationContext.Current;
         SynchronizationContext.SetSynchronizationContext(new Interruption(meanwhile));
         var next = follower.NextAsync();
         SynchronizationContext.SetSynchronizationContext(before);
+        _ = Task.Run(_time.Fire);
         return next;
+    }
+
+    /// <summary>A real timer could fire before the follower waits, and then nothing would interrupt it.</summary>
+    private sealed class ManualTimer : TimeProvider
+    {
+        public Action Fire { get; private set; } = () => { };
+
+        public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+        {
+            Fire = () => callback(state);
+            return base.CreateTimer(callback, state, Timeout.InfiniteTimeSpan, period);
+        }
     }
 
     private sealed class Interruption(Action meanwhile) : SynchronizationContext

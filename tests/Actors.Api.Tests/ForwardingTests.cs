@@ -62,13 +62,13 @@ public sealed class ForwardingTests : IAsyncLifetime
         call.Say("second\n");
         Assert.Equal("second", await log.ReadLineAsync());
         response.Dispose();
-        await call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(50));
     }
 
     [Fact]
     public async Task A_stream_begins_before_it_has_anything_to_tell()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(50));
         using var response = await _client.Http.GetAsync("/v1/agent/monitor?server_id=server-1&plain=true&log_level=error", HttpCompletionOption.ResponseHeadersRead, patience.Token);
 
         Assert.Equal(HttpStatusCode.OK, response.StatusCode);

@@ -15,7 +15,9 @@ public sealed class NomadClientTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _api = await ApiHost.StartAsync(o => o with { ClientEnabled = true, UseServers = servers => _added = servers });
+        // No heartbeat may come before the first frame of the log.
+        var heartbeat = TimeSpan.FromMinutes(5);
+        _api = await ApiHost.StartAsync(o => o with { ClientEnabled = true, UseServers = servers => _added = servers, StreamHeartbeat = heartbeat });
         _filled = FilledRegion.In(_api.Region);
     }
 
@@ -100,7 +102,7 @@ public sealed class NomadClientTests : IAsyncLifetime
     {
         using var socket = new ClientWebSocket();
         await socket.ConnectAsync(new Uri($"ws://{_api.Address.Authority}/v1/client/allocation/{Guid.NewGuid()}/exec?task=t&command=%5B%22a%22%5D"), CancellationToken.None);
-        var received = await socket.ReceiveAsync(new byte[1024], CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+        var received = await socket.ReceiveAsync(new byte[1024], CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(50));
 
         Assert.Equal((WebSocketMessageType.Close, 4004), (received.MessageType, (int)socket.CloseStatus!));
         Assert.Contains("Unknown allocation", socket.CloseStatusDescription);
@@ -148,7 +150,7 @@ public sealed class NomadClientTests : IAsyncLifetime
         _api.LogWarning("The disk is almost full");
 
         var frame = new byte[4096];
-        var length = await frames.ReadAsync(frame).AsTask().WaitAsync(TimeSpan.FromSeconds(20));
+        var length = await frames.ReadAsync(frame).AsTask().WaitAsync(TimeSpan.FromSeconds(50));
         Assert.Equal((byte)'}', frame[length - 1]);
         var text = Encoding.UTF8.GetString(JsonDocument.Parse(frame.AsMemory(0, length)).RootElement.GetProperty("Data").GetBytesFromBase64());
         Assert.EndsWith("[WARN]  Actors.Tests: The disk is almost full\n", text);

@@ -35,13 +35,24 @@ public sealed class RealServerTests : IAsyncLifetime
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, 0));
-        builder.Services.AddActorsServer(new ServerOptions { Name = "real", DataDir = _folder.Path, HttpPort = 0, RpcPort = 0, ClusterPort = 0, DriverConfig = CheckConfig });
+        builder.Services.AddActorsServer(new ServerOptions
+        {
+            Name = "real",
+            DataDir = _folder.Path,
+            HttpPort = 0,
+            RpcPort = 0,
+            ClusterPort = 0,
+            DriverConfig = CheckConfig,
+
+            // The nodes of these tests send no heartbeats.
+            HeartbeatGrace = TimeSpan.FromMinutes(10),
+        });
         builder.Services.AddActorsApi(new ApiOptions { Name = "real" });
         _app = builder.Build();
         _app.MapActorsApi();
         await _app.StartAsync();
         _http = new HttpClient { BaseAddress = new Uri(_app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First()) };
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         await _app.Services.GetRequiredService<IServerReadiness>().WaitUntilReadyAsync(patience.Token);
     }
 

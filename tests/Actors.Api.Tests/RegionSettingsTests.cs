@@ -29,6 +29,19 @@ public sealed class RegionSettingsTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_start_order_that_waits_for_the_service_of_no_job_is_warned_of()
+    {
+        const string Tasks = """ "Tasks": [{"Name": "t", "Driver": "docker", "Config": {"image": "redis:7"}}] """;
+        const string Waiting = $$"""{"Job": {"ID": "web", "Meta": {"after": "db"}, "TaskGroups": [{"Name": "g", {{Tasks}} }] } }""";
+        const string Awaited = $$"""{"Job": {"ID": "data", "TaskGroups": [{"Name": "g", "Services": [{"Name": "db", "Provider": "nomad"}], {{Tasks}} }] } }""";
+
+        Assert.Contains("waits for the service \"db\", which no job", (await _api.PutJsonAsync("/v1/jobs", Waiting)).GetProperty("Warnings").GetString());
+
+        await _api.PutJsonAsync("/v1/jobs", Awaited);
+        Assert.DoesNotContain("meta.after", (await _api.PutJsonAsync("/v1/jobs", Waiting)).GetProperty("Warnings").GetString());
+    }
+
+    [Fact]
     public async Task A_memory_max_that_the_region_ignores_is_warned_of()
     {
         const string Wanted = """{"Job": {"ID": "greedy", "TaskGroups": [{"Name": "g", "Tasks": [{"Name": "t", "Driver": "docker", "Config": {"image": "redis:7"}, "Resources": {"MemoryMB": 100, "MemoryMaxMB": 300}}]}]}}""";

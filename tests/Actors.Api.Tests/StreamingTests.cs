@@ -42,7 +42,7 @@ public sealed class StreamingTests : IAsyncLifetime
         Assert.Equal(
             $$"""{{_filled.Node}} fs.logs {"alloc_id":"{{_filled.First}}","task":"server","type":"stderr","follow":true,"offset":100,"origin":"end","plain":true}""",
             asked);
-        await call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(50));
     }
 
     [Fact]
@@ -67,7 +67,7 @@ public sealed class StreamingTests : IAsyncLifetime
         async Task ReadUntilAsync(string text)
         {
             while (!seen.ToString().Contains(text, StringComparison.Ordinal))
-                seen.Append(Encoding.UTF8.GetString(buffer, 0, await body.ReadAsync(buffer).AsTask().WaitAsync(TimeSpan.FromSeconds(20))));
+                seen.Append(Encoding.UTF8.GetString(buffer, 0, await body.ReadAsync(buffer).AsTask().WaitAsync(TimeSpan.FromSeconds(50))));
         }
     }
 
@@ -141,7 +141,7 @@ public sealed class StreamingTests : IAsyncLifetime
 
         response.Dispose();
 
-        await call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await call.Disposed.Task.WaitAsync(TimeSpan.FromSeconds(50));
     }
 
     [Theory]

@@ -1,5 +1,6 @@
 using Actors.Agent.Runtime;
 using Actors.Benchmarks;
+using Actors.Benchmarks.Clusters;
 using Actors.Benchmarks.Drivers;
 using Actors.Benchmarks.Web;
 using Actors.Server.Hosting;
@@ -17,6 +18,8 @@ if (args is [UpgradeCommand.Name, ..])
     return await UpgradeCommand.RunAsync(args[1..]);
 if (args is [RegionsCommand.Name, ..])
     return await RegionsCommand.RunAsync(args[1..]);
+if (args is [AkkaClusterCommand.Name, ..])
+    return await AkkaClusterCommand.RunAsync(args[1..]);
 if (args is [WebTabs.Name, .. var tabs])
     return await WebTabs.RunAsync(tabs);
 
@@ -44,6 +47,7 @@ if (unknown.Length > 0 || chosen.Length == 0)
     Console.Error.WriteLine($"  {CommandsCommand.Name,-16} {CommandsCommand.What}");
     Console.Error.WriteLine($"  {FuzzCommand.Name,-16} {FuzzCommand.What}");
     Console.Error.WriteLine($"  {RegionsCommand.Name,-16} {RegionsCommand.What}");
+    Console.Error.WriteLine($"  {AkkaClusterCommand.Name,-16} {AkkaClusterCommand.What}");
     Console.Error.WriteLine($"  {UpgradeCommand.Name,-16} {UpgradeCommand.What}");
     return 1;
 }

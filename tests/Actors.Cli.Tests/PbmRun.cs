@@ -13,7 +13,7 @@ internal sealed record PbmRun(int ExitCode, string Output, string Error)
     /// <summary>What it wrote as bytes, not as text.</summary>
     public IReadOnlyList<byte> Bytes { get; init; } = [];
 
-    public static async Task<PbmRun> InProcessAsync(IReadOnlyList<string> args, string input = "", IReadOnlyDictionary<string, string>? environment = null, string? workingDirectory = null, CancellationToken cancellation = default, TimeProvider? time = null, byte[]? inputBytes = null)
+    public static async Task<PbmRun> InProcessAsync(IReadOnlyList<string> args, string input = "", IReadOnlyDictionary<string, string>? environment = null, string? workingDirectory = null, CancellationToken cancellation = default, TimeProvider? time = null, byte[]? inputBytes = null, TextReader? terminal = null)
     {
         using var output = new StringWriter();
         using var error = new StringWriter();
@@ -23,7 +23,8 @@ internal sealed record PbmRun(int ExitCode, string Output, string Error)
             Out = output,
             Error = error,
             OpenOutput = () => bytes,
-            In = new StringReader(inputBytes is null ? input : Encoding.UTF8.GetString(inputBytes)),
+            IsInteractive = terminal is not null,
+            In = terminal ?? new StringReader(inputBytes is null ? input : Encoding.UTF8.GetString(inputBytes)),
             OpenInput = () => new MemoryStream(inputBytes ?? Encoding.UTF8.GetBytes(input)),
             Variable = name => environment?.GetValueOrDefault(name),
             WorkingDirectory = workingDirectory ?? Environment.CurrentDirectory,

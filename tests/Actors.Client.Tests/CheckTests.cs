@@ -6,6 +6,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -18,13 +19,13 @@ namespace Actors.Client.Tests;
 /// <summary>Checks of services, which decide whether an allocation is healthy.</summary>
 public sealed class CheckTests
 {
-    private static readonly ServiceCheck Tcp = new() { Name = "alive", Type = "tcp", Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(1) };
+    private static readonly ServiceCheck Tcp = new() { Name = "alive", Type = "tcp", Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(30) };
 
     [Fact]
     public async Task A_service_without_a_provider_is_checked_and_nothing_that_listens_is_unhealthy()
     {
         await using var client = await TestClient.StartAsync();
-        var port = new AllocatedPort("http", FreePort(), 0, "127.0.0.1");
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
 
         Assert.False(await HealthAsync(client, Tcp, expected: false, port));
 
@@ -37,7 +38,7 @@ public sealed class CheckTests
     public async Task An_http_check_says_who_asks_and_follows_redirections()
     {
         await using var client = await TestClient.StartAsync();
-        var port = new AllocatedPort("http", FreePort(), 0, "127.0.0.1");
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
         using var listener = new HttpListener { Prefixes = { $"http://127.0.0.1:{port.Value}/" } };
         listener.Start();
         _ = Task.Run(async () =>
@@ -85,7 +86,7 @@ public sealed class CheckTests
     public async Task A_udp_check_fails_when_nobody_listens_and_needs_no_answer()
     {
         await using var client = await TestClient.StartAsync();
-        var port = new AllocatedPort("http", FreePort(), 0, "127.0.0.1");
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
 
         Assert.False(await HealthAsync(client, Tcp with { Type = "udp" }, expected: false, port));
 
@@ -113,7 +114,7 @@ public sealed class CheckTests
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        var port = FreePort();
+        var port = FreePorts.Take(1)[0];
         builder.WebHost.ConfigureKestrel(k => k.Listen(IPAddress.Loopback, port, l => l.Protocols = HttpProtocols.Http2));
         await using var app = builder.Build();
         var asked = "";
@@ -138,8 +139,18 @@ public sealed class CheckTests
     public async Task A_task_whose_check_keeps_failing_restarts_and_fails_when_its_restart_policy_allows_no_more()
     {
         await using var client = await TestClient.StartAsync();
-        var check = Tcp with { Type = "script", Command = "/bin/sh", Args = ["-c", "exit 2"], Interval = TimeSpan.FromMilliseconds(50), CheckRestart = new CheckRestart { Limit = 2, Grace = TimeSpan.FromMilliseconds(100) } };
-        var job = Given.Job(Given.Shell("main", "echo started; exec sleep 1000") with { Services = [new Service { Name = "web", Provider = "nomad", Checks = [check] }] });
+
+        // The check fails once the current run has written its line, so that no run is stopped before that.
+        var check = Tcp with
+        {
+            Type = "script",
+            Command = "/bin/sh",
+            Args = ["-c", "read pid <local/pid && [ -d \"/proc/$pid\" ] && exit 2; exit 0"],
+            Interval = TimeSpan.FromMilliseconds(50),
+            CheckRestart = new CheckRestart { Limit = 2, Grace = TimeSpan.FromMilliseconds(100) },
+        };
+        var task = Given.Shell("main", "echo started; echo $$ >local/pid; exec sleep 1000");
+        var job = Given.Job(task with { Services = [new Service { Name = "web", Provider = "nomad", Checks = [check] }] });
         var allocation = Given.Allocation(job);
 
         client.Server.Want(allocation, job);
@@ -174,7 +185,7 @@ public sealed class CheckTests
     public async Task Checks_that_pass_again_are_told_also_by_an_agent_that_was_started_meanwhile()
     {
         await using var client = await TestClient.StartAsync();
-        var port = new AllocatedPort("http", FreePort(), 0, "127.0.0.1");
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
         var check = Tcp with { Interval = TimeSpan.FromMilliseconds(50) };
         var job = Given.Job(Given.Shell("main", "exec sleep 1000") with { Services = [new Service { Name = "web", PortLabel = "http", Provider = "nomad", Checks = [check] }] });
         var allocation = Given.Allocation(job, port);
@@ -190,6 +201,31 @@ public sealed class CheckTests
 
         Task HasToldAsync(string type) => TestClient.Until(
             () => client.Server.Latest.TryGetValue(allocation.Id, out var report) && report.TaskStates.GetValueOrDefault("main")?.Events.Any(e => e.Type == type) == true, type);
+    }
+
+    [Fact]
+    public async Task A_check_that_fails_after_the_deployment_says_why()
+    {
+        await using var client = await TestClient.StartAsync();
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
+        using var listener = new TcpListener(IPAddress.Loopback, port.Value);
+        listener.Start();
+        var check = Tcp with { Interval = TimeSpan.FromMilliseconds(200) };
+        var job = Given.Job(Given.Shell("main", "exec sleep 1000") with { Services = [new Service { Name = "web", PortLabel = "http", Provider = "nomad", Checks = [check] }] });
+        job = job with { Migrate = new MigrateStrategy { MinHealthyTime = TimeSpan.Zero } };
+        var allocation = Given.Allocation(job, port) with { PreviousAllocation = new AllocationId(Guid.NewGuid()) };
+        client.Server.Want(allocation, job);
+        await TestClient.Until(() => client.Server.Latest.TryGetValue(allocation.Id, out var report) && report.Health is { Healthy: true }, "healthy");
+
+        listener.Stop();
+
+        await TestClient.Until(() => Cause()?.StartsWith("Check ", StringComparison.Ordinal) == true, "the check is named");
+
+        string? Cause()
+        {
+            var report = client.Server.Latest[allocation.Id];
+            return RootCause.Of(allocation with { ClientStatus = report.ClientStatus, Health = report.Health, TaskStates = report.TaskStates });
+        }
     }
 
     private static bool IsCalledWithin(TcpListener listener, TimeSpan time)
@@ -219,8 +255,11 @@ public sealed class CheckTests
     [Fact]
     public async Task What_is_stopped_with_its_job_is_not_judged_later()
     {
-        await using var client = await TestClient.StartAsync();
-        var deadline = TimeSpan.FromSeconds(2);
+        // The deadline must not pass before the stop.
+        var clock = new TestClock();
+        clock.Pause();
+        await using var client = await TestClient.StartAsync(time: clock);
+        var deadline = TimeSpan.FromSeconds(1);
         var job = Given.Job(Given.Shell("main", "sleep 1000")).With(g => g with { Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMinutes(1), HealthyDeadline = deadline, HealthCheck = "task_states" } });
         var allocation = Given.Allocation(job) with { DeploymentId = DeploymentId.From(Guid.NewGuid()) };
         client.Server.Want(allocation, job);
@@ -228,6 +267,7 @@ public sealed class CheckTests
 
         client.Server.Stop(allocation.Id);
         await client.Until(allocation.Id, AllocationClientStatus.Complete);
+        clock.Advance(deadline * 2);
         await Task.Delay(deadline * 2);
 
         Assert.Null(client.Server.Latest[allocation.Id].Health);
@@ -236,19 +276,12 @@ public sealed class CheckTests
     private static async Task<bool> HealthAsync(TestClient client, ServiceCheck check, bool expected, params AllocatedPort[] ports)
     {
         // A busy machine takes its time to become healthy; what never does need not be waited for.
-        var deadline = TimeSpan.FromSeconds(expected ? 50 : 3);
+        var deadline = TimeSpan.FromSeconds(expected ? 150 : 3);
         var task = Given.Shell("main", "sleep 1000") with { Services = [new Service { Name = "web", PortLabel = "http", Provider = "consul", Checks = [check] }] };
         var job = Given.Job(task).With(g => g with { Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(100), HealthyDeadline = deadline, HealthCheck = "checks" } });
         var allocation = Given.Allocation(job, ports) with { DeploymentId = DeploymentId.From(Guid.NewGuid()) };
         client.Server.Want(allocation, job);
         var report = await TestClient.Until(() => client.Server.Latest.GetValueOrDefault(allocation.Id) is { Health: not null } judged ? judged : null, "the verdict");
         return report.Health!.Healthy;
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -3,6 +3,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Testing;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
@@ -17,7 +18,7 @@ public sealed class ClientTests
 
         await client.ReadyAsync();
 
-        Assert.True(client.Server.Registered.TryPeek(out var node));
+        var node = await client.NodeWithAsync("raw_exec");
         Assert.Equal(("test-node", "dc7", "r1"), (node.Name, node.Datacenter, node.Meta["rack"]));
         Assert.Equal("linux", node.Attributes["kernel.name"]);
         Assert.True(node.Drivers["raw_exec"].Healthy);
@@ -254,6 +255,11 @@ public sealed class ClientTests
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await client.Until(allocation.Id, AllocationClientStatus.Running);
+
+        // A client sends its next report only when it has the acknowledgement of the last.
+        var later = Given.Allocation(job);
+        client.Server.Want(later, job);
+        await client.Until(later.Id, AllocationClientStatus.Running);
         await client.DropAsync();
         client.Server.Batches.Clear();
 
@@ -261,7 +267,7 @@ public sealed class ClientTests
         await client.ReadyAsync();
         await client.Server.AskAsync(Contracts.Link.StreamMethods.AllocationStats, new Contracts.Link.AllocationArguments { AllocationId = allocation.Id });
 
-        Assert.Empty(client.Server.Batches);
+        Assert.DoesNotContain(client.Server.Batches.SelectMany(batch => batch.Reports), report => report.AllocationId == allocation.Id);
         Assert.Contains(client.Server.Known, k => k.ContainsKey(allocation.Id.ToString()));
     }
 
@@ -292,18 +298,11 @@ public sealed class ClientTests
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await client.Until(allocation.Id, AllocationClientStatus.Running);
+        await client.AcknowledgedAsync();
         await client.DropAsync();
         using var memory = new SqliteConnection($"Data Source={Path.Combine(client.Data, "client", "state.db")};Pooling=False");
-
-        // The answer to the last report may not have come before the end.
-        for (var restarts = 0; await OnDiskAsync("SELECT CAST(acknowledged AS TEXT) FROM allocations") is not string told || !told.Contains("running", StringComparison.OrdinalIgnoreCase); restarts++)
-        {
-            Assert.True(restarts < 5, "the last report is never acknowledged");
-            await client.StartAgainAsync();
-            await client.ReadyAsync();
-            await client.AttachedAsync(allocation.Id, "main");
-            await client.DropAsync();
-        }
+        var acknowledged = await OnDiskAsync("SELECT CAST(acknowledged AS TEXT) FROM allocations");
+        Assert.Contains("running", Assert.IsType<string>(acknowledged), StringComparison.OrdinalIgnoreCase);
 
         await OnDiskAsync("CREATE TABLE writes (number INTEGER)");
         foreach (var table in (string[])["allocations", "tasks"])
@@ -379,7 +378,7 @@ public sealed class ClientTests
     public async Task An_allocation_of_a_deployment_is_healthy_when_its_tasks_have_run_for_long_enough()
     {
         await using var client = await TestClient.StartAsync();
-        var job = Given.Job(Given.Shell("main", "sleep 1000")).With(g => g with { Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(200), HealthyDeadline = TimeSpan.FromSeconds(30) } });
+        var job = Given.Job(Given.Shell("main", "sleep 1000")).With(g => g with { Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(200), HealthyDeadline = TestClient.Patience } });
         var allocation = Given.Allocation(job) with { DeploymentId = Contracts.DeploymentId.From(Guid.NewGuid()) };
         client.Server.Want(allocation, job);
 
@@ -400,10 +399,10 @@ public sealed class ClientTests
         while (times.Count < 50 && times.DefaultIfEmpty(double.MaxValue).Min() >= 50)
         {
             var allocation = Given.Allocation(job);
-            var watch = System.Diagnostics.Stopwatch.StartNew();
+            var wantedAt = System.Diagnostics.Stopwatch.GetTimestamp();
             client.Server.Want(allocation, job);
             await client.Until(allocation.Id, AllocationClientStatus.Running);
-            times.Add(watch.Elapsed.TotalMilliseconds);
+            times.Add(System.Diagnostics.Stopwatch.GetElapsedTime(wantedAt, client.Server.ReportedAt[allocation.Id]).TotalMilliseconds);
         }
 
         Assert.True(times.Min() < 50, string.Join(", ", times.Select(t => $"{t:0.0} ms")));
@@ -480,12 +479,12 @@ public sealed class ClientTests
     public async Task A_service_whose_checks_fail_is_not_healthy_until_they_pass()
     {
         await using var client = await TestClient.StartAsync();
-        var port = FreePort();
+        var port = FreePorts.Take(1)[0];
         var check = new ServiceCheck { Type = "tcp", PortLabel = "db", Interval = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromSeconds(1) };
         var job = Given.Job(Given.Shell("main", "sleep 1000")).With(g => g with
         {
             Services = new[] { new Service { Name = "db", Provider = "nomad", PortLabel = "db", Checks = new[] { check }.ToEquatableList() } }.ToEquatableList(),
-            Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(100), HealthyDeadline = TimeSpan.FromSeconds(60) },
+            Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(100), HealthyDeadline = TestClient.Patience },
         });
         var allocation = Given.Allocation(job, new AllocatedPort("db", port, 0, "127.0.0.1")) with { DeploymentId = Contracts.DeploymentId.From(Guid.NewGuid()) };
         client.Server.Want(allocation, job);
@@ -510,12 +509,5 @@ public sealed class ClientTests
         var failed = await client.Until(allocation.Id, AllocationClientStatus.Failed);
 
         Assert.Contains(failed.TaskStates["main"].Events, e => e.DisplayMessage.Contains("did you mean SIGTERM?"));
-    }
-
-    private static int FreePort()
-    {
-        using var listener = new System.Net.Sockets.TcpListener(System.Net.IPAddress.Loopback, 0);
-        listener.Start();
-        return ((System.Net.IPEndPoint)listener.LocalEndpoint).Port;
     }
 }

@@ -93,6 +93,9 @@ public sealed class CloudTests
     public async Task A_node_has_what_its_cloud_told()
     {
         await using var cloud = await CloudAsync(request => request.Path == "/metadata/v1/id" ? "42" : null);
+
+        // A client asks once and waits 1 s, which is too short for the first requests to a web server on a busy machine.
+        Assert.NotEmpty(await FoundAsync(cloud));
         await using var client = await TestClient.StartAsync(o => o with { CloudMetadata = Address(cloud) });
 
         await TestClient.Until(() => client.Server.Registered.Any(n => n.Attributes.GetValueOrDefault("platform.digitalocean") == "1"), "the node with its cloud");

@@ -186,7 +186,7 @@ public sealed class DnsTests : IAsyncLifetime
         var local = IPAddress.Parse($"127.{Random.Shared.Next(1, 250)}.{Random.Shared.Next(1, 250)}.53");
         await using var server = Start(new IPEndPoint(local, 53));
         var resolver = _folder.At("resolv.conf");
-        await File.WriteAllTextAsync(resolver, $"nameserver {local}\noptions timeout:5\n");
+        await File.WriteAllTextAsync(resolver, $"nameserver {local}\noptions timeout:30\n");
 
         var (output, error) = await RunAsync("unshare", "--mount", "sh", "-c", $"mount --bind {resolver} /etc/resolv.conf && getent ahostsv4 v2.web.service.consul && getent hosts 10.0.0.2");
 
@@ -236,7 +236,7 @@ public sealed class DnsTests : IAsyncLifetime
     private async Task<string> DigAsync(string arguments, IPEndPoint? server = null)
     {
         var at = server ?? _address;
-        return (await RunAsync("dig", [$"@{at.Address}", "-p", $"{at.Port}", .. arguments.Split(' ')])).Output;
+        return (await RunAsync("dig", [$"@{at.Address}", "-p", $"{at.Port}", "+timeout=20", .. arguments.Split(' ')])).Output;
     }
 
     private static async Task<(string Output, string Error)> RunAsync(string program, params string[] arguments)

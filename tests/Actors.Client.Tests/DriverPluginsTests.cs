@@ -24,7 +24,7 @@ public sealed class DriverPluginsTests : IDisposable
     {
         Program("script", $"exec {Sample}");
         await using var client = await StartAsync();
-        var node = await TestClient.Until(() => client.Status.Node, "the node");
+        var node = await client.NodeWithAsync("script");
         Assert.Equal("1", node.Drivers["script"].Attributes["driver.script"]);
         Assert.Equal("1", node.Drivers["script"].Attributes["driver.script.plugin"]);
 
@@ -45,7 +45,7 @@ public sealed class DriverPluginsTests : IDisposable
     {
         Program("script", $"exec {Sample}");
         await using var client = await StartAsync();
-        var node = await TestClient.Until(() => client.Status.Node, "the node");
+        var node = await client.NodeWithAsync("script", "raw_exec");
 
         var told = node.Drivers["script"].TaskSchema;
 
@@ -75,7 +75,7 @@ public sealed class DriverPluginsTests : IDisposable
         Program("greeter", "echo hello; sleep 1000");
         await using var client = await StartAsync();
 
-        var node = await TestClient.Until(() => client.Status.Node, "the node");
+        var node = await client.NodeWithAsync("greeter", "raw_exec");
 
         Assert.False(node.Drivers["greeter"].Healthy);
         Assert.Contains("expected a plugin's handshake (1|version|unix|path|grpc), found \"hello\"", node.Drivers["greeter"].HealthDescription);
@@ -116,7 +116,10 @@ public sealed class DriverPluginsTests : IDisposable
     private string Program(string name, string script)
     {
         var path = Path.Combine(_directory, name);
-        File.WriteAllText(path, $"#!/bin/sh\n{script}\n");
+
+        // A file that this process writes may still be open in a child that another test forks, and then cannot be executed.
+        using var writer = System.Diagnostics.Process.Start("/bin/sh", ["-c", "printf %s \"$1\" >\"$0\"", path, $"#!/bin/sh\n{script}\n"]);
+        writer.WaitForExit();
         File.SetUnixFileMode(path, (UnixFileMode)0b111_101_101);
         return path;
     }

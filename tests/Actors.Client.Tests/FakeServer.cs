@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
 using System.Threading.Channels;
@@ -29,6 +30,9 @@ internal sealed class FakeServer : IAsyncDisposable
     private readonly ConcurrentDictionary<Channel<ServerFrame>, byte> _sessions = new();
     private readonly ConcurrentDictionary<AllocationId, (Allocation Allocation, Job Job)> _desired = new();
     private readonly ConcurrentDictionary<string, Channel<ClientFrame>> _answers = new();
+
+    // A session begins in one step. Otherwise a frame is lost between the welcome and the session, or an older full set follows a change.
+    private readonly Lock _gate = new();
     private ulong _index = 100;
     private volatile CancellationTokenSource _dropping = new();
 
@@ -45,6 +49,9 @@ internal sealed class FakeServer : IAsyncDisposable
 
     public ConcurrentDictionary<AllocationId, AllocationReport> Latest { get; } = new();
 
+    /// <summary>The <see cref="Stopwatch"/> timestamp at which the latest report of each allocation arrived.</summary>
+    public ConcurrentDictionary<AllocationId, long> ReportedAt { get; } = new();
+
     public bool Acknowledges { get; set; } = true;
 
     public bool IsAway { get; set; }
@@ -59,6 +66,12 @@ internal sealed class FakeServer : IAsyncDisposable
 
     /// <summary>How long the tokens of identities are valid.</summary>
     public TimeSpan IdentityLife { get; set; } = TimeSpan.FromHours(1);
+
+    /// <summary>Each request to sign identities waits for one of these permits; null: none waits.</summary>
+    public SemaphoreSlim? SigningPermits { get; set; }
+
+    /// <summary>The answer to every hello; null: a welcome.</summary>
+    public Rejected? Rejection { get; set; }
 
     public int TtlMs { get; set; } = 10_000;
 
@@ -117,7 +130,7 @@ internal sealed class FakeServer : IAsyncDisposable
     public void Forget(AllocationId id, bool tell)
     {
         _desired.TryRemove(id, out _);
-        if (tell) Send(new ServerFrame { Desired = new Desired { Index = ++_index, Removed = { id.ToString() } } });
+        if (tell) Send(new ServerFrame { Desired = new Desired { Index = Interlocked.Increment(ref _index), Removed = { id.ToString() } } });
     }
 
     /// <summary>Cuts all connections.</summary>
@@ -136,7 +149,7 @@ internal sealed class FakeServer : IAsyncDisposable
         _answers[id] = answers;
         Send(new ServerFrame { StreamOpen = new StreamOpen { StreamId = id, Method = method, ArgumentsJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.GetTypeInfo(arguments.GetType())!)) } });
         var data = new MemoryStream();
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(TestClient.Patience);
         await foreach (var frame in answers.Reader.ReadAllAsync(deadline.Token))
         {
             if (frame.BodyCase == ClientFrame.BodyOneofCase.StreamEnd) return (frame.StreamEnd.Status, frame.StreamEnd.Error, data.ToArray());
@@ -168,7 +181,10 @@ internal sealed class FakeServer : IAsyncDisposable
 
     private void Send(ServerFrame frame)
     {
-        foreach (var session in _sessions.Keys) session.Writer.TryWrite(frame);
+        lock (_gate)
+        {
+            foreach (var session in _sessions.Keys) session.Writer.TryWrite(frame);
+        }
     }
 
     private Desired Frame(bool full, IEnumerable<(Allocation Allocation, Job Job)> allocations)
@@ -206,10 +222,14 @@ internal sealed class FakeServer : IAsyncDisposable
                 : new VariablesAnswer { VariablesJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(found, ContractsJson.Default.IReadOnlyListTaskVariable)) });
         }
 
-        public override Task<IdentitiesAnswer> SignIdentities(IdentitiesQuery request, ServerCallContext context) => Task.FromResult(new IdentitiesAnswer
+        public override async Task<IdentitiesAnswer> SignIdentities(IdentitiesQuery request, ServerCallContext context)
         {
-            Identities = { request.Names.Select(name => new SignedIdentity { Name = name, Token = $"{name}-{Interlocked.Increment(ref _signed)}", ExpiresUnixMs = (DateTimeOffset.UtcNow + server.IdentityLife).ToUnixTimeMilliseconds() }) },
-        });
+            if (server.SigningPermits is { } permits) await permits.WaitAsync(context.CancellationToken);
+            var expires = (DateTimeOffset.UtcNow + server.IdentityLife).ToUnixTimeMilliseconds();
+            var signed = request.Names.Select(
+                name => new SignedIdentity { Name = name, Token = $"{name}-{Interlocked.Increment(ref _signed)}", ExpiresUnixMs = expires });
+            return new IdentitiesAnswer { Identities = { signed } };
+        }
 
         public override Task<RestartAnswer> TakeRestartTurn(RestartQuery request, ServerCallContext context) => Task.FromResult(new RestartAnswer { WaitsFor = server.RestartsWaitFor });
 
@@ -261,13 +281,22 @@ internal sealed class FakeServer : IAsyncDisposable
         {
             switch (frame.BodyCase)
             {
+                case ClientFrame.BodyOneofCase.Hello when server.Rejection is { } rejection:
+                    outgoing.Writer.TryWrite(new ServerFrame { Rejected = rejection });
+                    break;
                 case ClientFrame.BodyOneofCase.Hello:
                     var node = JsonSerializer.Deserialize(frame.Hello.NodeJson.Span, ContractsJson.Default.Node)!;
-                    server.Registered.Enqueue(node);
-                    server.Known.Enqueue(frame.Hello.KnownAllocations.ToDictionary());
-                    _ = WelcomeAsync(node, outgoing);
-                    if (server._sessions.TryAdd(outgoing, 0)) outgoing.Writer.TryWrite(new ServerFrame { Desired = server.Frame(full: true, server._desired.Values) });
-                    else if (frame.Hello.KnownAllocations.Keys.Where(id => !server._desired.ContainsKey(AllocationId.Parse(id))).ToList() is { Count: > 0 } unknown) outgoing.Writer.TryWrite(new ServerFrame { Desired = new Desired { Index = server._index, Removed = { unknown } } });
+                    lock (server._gate)
+                    {
+                        server.Registered.Enqueue(node);
+                        server.Known.Enqueue(frame.Hello.KnownAllocations.ToDictionary());
+                        _ = WelcomeAsync(node, outgoing);
+                        if (server._sessions.TryAdd(outgoing, 0))
+                            outgoing.Writer.TryWrite(new ServerFrame { Desired = server.Frame(full: true, server._desired.Values) });
+                        else if (frame.Hello.KnownAllocations.Keys.Where(id => !server._desired.ContainsKey(AllocationId.Parse(id))).ToList() is { Count: > 0 } unknown)
+                            outgoing.Writer.TryWrite(new ServerFrame { Desired = new Desired { Index = server._index, Removed = { unknown } } });
+                    }
+
                     break;
                 case ClientFrame.BodyOneofCase.FollowServices:
                     server.Follows.Enqueue(frame.FollowServices);
@@ -280,6 +309,8 @@ internal sealed class FakeServer : IAsyncDisposable
                     server.Batches.Enqueue((frame.Reports.BatchId, reports));
                     foreach (var report in reports)
                     {
+                        server.ReportedAt[report.AllocationId] = Stopwatch.GetTimestamp();
+
                         // A report without tasks or services says that they are as told before.
                         server.Latest.AddOrUpdate(report.AllocationId, report, (_, before) => report with
                         {
@@ -288,7 +319,8 @@ internal sealed class FakeServer : IAsyncDisposable
                         });
                     }
 
-                    if (server.Acknowledges) outgoing.Writer.TryWrite(new ServerFrame { ReportsAck = new ReportsAck { BatchId = frame.Reports.BatchId, Index = ++server._index } });
+                    var ack = new ReportsAck { BatchId = frame.Reports.BatchId, Index = Interlocked.Increment(ref server._index) };
+                    if (server.Acknowledges) outgoing.Writer.TryWrite(new ServerFrame { ReportsAck = ack });
                     break;
                 case ClientFrame.BodyOneofCase.StreamData when server._answers.TryGetValue(frame.StreamData.StreamId, out var answer):
                     answer.Writer.TryWrite(frame);
@@ -331,7 +363,7 @@ internal sealed class Conversation(string id, Action<ServerFrame> send)
     /// <summary>Listens until enough was heard, or the answer has ended.</summary>
     public async Task UntilAsync(Func<bool> enough)
     {
-        using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(TestClient.Patience);
         while (!enough() && Status is null)
         {
             var frame = await Answers.Reader.ReadAsync(deadline.Token);

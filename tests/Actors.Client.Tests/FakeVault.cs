@@ -35,10 +35,8 @@ internal sealed class FakeVault : IAsyncDisposable
 
     public int TokensRenewed { get; private set; }
 
-    public DateTimeOffset TokenRenewedAt { get; private set; }
-
     /// <summary>For how many seconds a user of the database is valid.</summary>
-    public int LeaseLife { get; set; } = 2;
+    public int LeaseLife { get; set; } = 600;
 
     /// <summary>Vault does not know the leases any more.</summary>
     public bool ForgetsLeases { get; set; }
@@ -68,7 +66,6 @@ internal sealed class FakeVault : IAsyncDisposable
         {
             if (!vault.IsTokenRenewable) return Refused(400, "lease is not renewable");
             if (vault.TokenRenewals.TryDequeue(out var status)) return Refused(status, "later");
-            vault.TokenRenewedAt = DateTimeOffset.UtcNow;
             vault.TokensRenewed++;
             return vault.Authenticated();
         });

@@ -27,12 +27,18 @@ public sealed class IdentityTests
     [Fact]
     public async Task A_token_is_renewed_before_it_expires_and_the_task_is_told()
     {
+        using var permits = new SemaphoreSlim(1);
         await using var client = await TestClient.StartAsync();
         client.Server.IdentityLife = TimeSpan.FromSeconds(2);
-        var allocation = Run(client, Given.Shell("main", "trap 'cat secrets/nomad_shop.jwt; exit 0' USR1; while true; do sleep 0.1; done") with
+        client.Server.SigningPermits = permits;
+        var allocation = Run(client, Given.Shell("main", "trap 'cat secrets/nomad_shop.jwt; exit 0' USR1; : >local/ready; while true; do sleep 0.1; done") with
         {
             Identities = [new WorkloadIdentity { Name = "shop", File = true, Ttl = TimeSpan.FromSeconds(2), ChangeMode = "signal", ChangeSignal = "SIGUSR1" }],
         });
+
+        // The second token comes after the trap is set, and no third one comes before the task has read it.
+        await TestClient.Until(() => File.Exists(Path.Combine(client.Data, "alloc", allocation.Id.ToString(), "main", "local", "ready")), "the task's trap");
+        permits.Release();
         await client.Until(allocation.Id, AllocationClientStatus.Complete);
 
         Assert.Equal("shop-2", client.LogOf(allocation.Id, "main").Trim());

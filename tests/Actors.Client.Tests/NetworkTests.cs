@@ -66,7 +66,10 @@ public sealed class NetworkTests : IAsyncLifetime
         _client.Server.TellServices(10, whole: true, [new ServiceRegistration(new JobId("default", "job"), id, NodeId.From(Guid.NewGuid()), service)]);
 
         Assert.Equal("172.31.208.1", network.DnsServers[0]);
-        await Eventually.IsSoAsync(async () => await ExecAsync(id, $"dig +short @{network.DnsServers[0]} web.service.consul") == "10.0.0.7\n", "the service is found from inside");
+        await Eventually.IsSoAsync(
+            async () => await ExecAsync(id, $"dig +short @{network.DnsServers[0]} web.service.consul") == "10.0.0.7\n",
+            "the service is found from inside",
+            TestClient.Patience);
     }
 
     [Fact]
@@ -136,6 +139,9 @@ public sealed class NetworkTests : IAsyncLifetime
     [Fact]
     public async Task What_is_left_of_an_allocation_that_nobody_remembers_goes_and_what_is_another_agents_stays()
     {
+        // A running agent would remove the directory before the rest is there.
+        await _client.ReadyAsync();
+        await _client.DropAsync();
         var (forgotten, foreign) = (AllocationId.From(Guid.NewGuid()), new NetworkName(NodeId.From(Guid.NewGuid())).Of(AllocationId.From(Guid.NewGuid())));
         var directory = Path.Combine(_client.Data, "alloc", forgotten.ToString());
         Directory.CreateDirectory(Path.Combine(directory, "main", "secrets"));
@@ -143,7 +149,8 @@ public sealed class NetworkTests : IAsyncLifetime
         using var left = Process.Start(new ProcessStartInfo("sleep", "1000") { WorkingDirectory = directory })!;
         try
         {
-            await left.WaitForExitAsync(new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token);
+            await _client.StartAgainAsync();
+            await left.WaitForExitAsync(new CancellationTokenSource(TestClient.Patience).Token);
             await TestClient.Until(() => !Directory.Exists(directory) && !File.Exists(Path.Combine(NetworkName.Directory, Name(forgotten))), "what is left to go");
 
             Assert.Equal(137, left.ExitCode);

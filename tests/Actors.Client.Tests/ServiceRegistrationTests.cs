@@ -12,7 +12,7 @@ namespace Actors.Client.Tests;
 /// <summary>Which services a client registers, where they are reached, and when they are ready.</summary>
 public sealed class ServiceRegistrationTests
 {
-    private static readonly ServiceCheck Tcp = new() { Name = "alive", Type = "tcp", Interval = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromSeconds(5) };
+    private static readonly ServiceCheck Tcp = new() { Name = "alive", Type = "tcp", Interval = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromSeconds(30) };
 
     [Fact]
     public async Task A_service_is_ready_while_its_checks_pass_also_over_a_restart_of_the_agent()
@@ -28,6 +28,8 @@ public sealed class ServiceRegistrationTests
         listener.Start();
         await UntilAsync(client, allocation, s => s is { Ready: true });
 
+        // The next agent starts from the last report that was acknowledged.
+        await client.AcknowledgedAsync();
         client.Server.Batches.Clear();
         await client.DropAsync();
         await client.StartAgainAsync();
@@ -43,21 +45,26 @@ public sealed class ServiceRegistrationTests
     public async Task Services_are_deregistered_before_their_task_is_stopped()
     {
         await using var client = await TestClient.StartAsync();
-        var allocation = Run(client, new Service { Name = "web", PortLabel = "80" });
+        var service = new Service { Name = "web", PortLabel = "80" };
+        var job = Given.Job(Given.Shell("main", "sleep 1000") with { Services = [service], ShutdownDelay = TimeSpan.FromHours(1) });
+        var allocation = Given.Allocation(job);
+        client.Server.Want(allocation, job);
         await UntilAsync(client, allocation, s => s is { Ready: true });
 
-        client.Server.Batches.Clear();
         client.Server.Stop(allocation.Id);
-        await TestClient.Until(() => client.Server.Latest[allocation.Id].ClientStatus != AllocationClientStatus.Running, "the end");
+        var first = await client.UntilReport(allocation.Id, r => r.Services is { Count: 0 }, "the service to go");
+        client.Server.Stop(allocation.Id, noShutdownDelay: true);
+        await client.Until(allocation.Id, AllocationClientStatus.Complete);
 
-        var first = client.Server.Batches.SelectMany(b => b.Reports).First(r => r.Services is { Count: 0 });
         Assert.Equal(AllocationClientStatus.Running, first.ClientStatus);
     }
 
     [Fact]
     public async Task A_task_is_stopped_only_when_no_node_sends_callers_to_it()
     {
-        await using var client = await TestClient.StartAsync();
+        // A client waits 1 s for the news that an instance has left. Here, the test decides when that time is over.
+        var overdue = new TaskCompletionSource();
+        await using var client = await TestClient.StartAsync(time: new TestClock { LongTimersWaitFor = overdue.Task });
         var job = Given.Job(Given.Shell("main", "sleep 1000") with { Services = [new Service { Name = "web" }] });
         var (told, silent) = (Given.Allocation(job), Given.Allocation(job));
         var services = new[] { told, silent }.Select(a => new ServiceRegistration(a.JobId, a.Id, a.NodeId, new ServiceInstance("web", "main", "", "127.0.0.1", 0) { Ready = true })).ToArray();
@@ -72,11 +79,62 @@ public sealed class ServiceRegistrationTests
         client.Server.Stop(told.Id);
         client.Server.Stop(silent.Id);
         client.Server.TellServices(11, whole: false, [], [services[0]], services[1].Digest);
-        var (first, second) = (await client.Until(told.Id, AllocationClientStatus.Complete), await client.Until(silent.Id, AllocationClientStatus.Complete));
+        var first = await client.Until(told.Id, AllocationClientStatus.Complete);
+        await Task.Delay(TimeSpan.FromSeconds(0.4));
+        overdue.SetResult();
+        var second = await client.Until(silent.Id, AllocationClientStatus.Complete);
 
         Assert.True(KilledAt(second) - KilledAt(first) > TimeSpan.FromSeconds(0.3), $"{KilledAt(first):O} {KilledAt(second):O}");
 
         static DateTimeOffset KilledAt(AllocationReport report) => report.TaskStates["main"].Events.First(e => e.Type == TaskEventTypes.Killing).At;
+    }
+
+    [Fact]
+    public async Task A_service_that_is_renamed_in_place_stays_ready()
+    {
+        await using var client = await TestClient.StartAsync();
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
+        using var listener = new TcpListener(IPAddress.Loopback, port.Value);
+        listener.Start();
+        var service = new Service { Name = "shop", PortLabel = "http", Checks = [Tcp] };
+        var job = Given.Job(Given.Shell("main", "sleep 1000")).With(g => g with { Services = [service] });
+        var allocation = Given.Allocation(job, port);
+        client.Server.Want(allocation, job);
+        await UntilAsync(client, allocation, s => s is { Ready: true });
+
+        // The listener never answers, so this check has no result.
+        var undecided = Tcp with { Type = "http", Path = "/", Timeout = TimeSpan.FromMinutes(5) };
+        var renamed = job.With(g => g with { Services = [service with { Name = "store", Checks = [undecided] }] }) with { Version = job.Version + 1 };
+        client.Server.Want(allocation with { JobVersion = renamed.Version, AllocModifyIndex = allocation.AllocModifyIndex + 10 }, renamed);
+
+        Assert.True((await UntilAsync(client, allocation, s => s is { Name: "store" })).Ready);
+    }
+
+    [Fact]
+    public async Task A_task_is_stopped_when_its_last_request_is_answered()
+    {
+        await using var client = await TestClient.StartAsync();
+        await TestClient.Until(() => !client.Server.Follows.IsEmpty, "the client to ask for services");
+        client.Server.TellServices(10, whole: true, []);
+        var port = new AllocatedPort("http", FreePorts.Take(1)[0], 0, "127.0.0.1");
+        var service = new Service { Name = "web", PortLabel = "http", Meta = EquatableMap.Of(("ingress", "shop.test")) };
+        var job = Given.Job(Given.Shell("main", "sleep 1000")).With(g => g with { Count = 2, Services = [service] });
+        var allocation = Given.Allocation(job, port);
+        client.Server.Want(allocation, job);
+        await UntilAsync(client, allocation, s => s is { Ready: true });
+        using var listener = new TcpListener(IPAddress.Loopback, port.Value);
+        listener.Start();
+
+        using (new TcpClient("127.0.0.1", port.Value))
+        {
+            client.Server.Stop(allocation.Id);
+
+            // The request takes longer than the 3 s that other connections get.
+            await Task.Delay(TimeSpan.FromSeconds(5));
+            Assert.Equal(AllocationClientStatus.Running, client.Server.Latest[allocation.Id].ClientStatus);
+        }
+
+        await client.Until(allocation.Id, AllocationClientStatus.Complete);
     }
 
     [Fact]
@@ -121,14 +179,23 @@ public sealed class ServiceRegistrationTests
     [Fact]
     public async Task The_service_of_a_task_goes_while_the_task_restarts_and_that_of_the_group_stays()
     {
+        // Each start of the task needs a token, so the restart lasts until the test permits a second one.
+        using var permits = new SemaphoreSlim(1);
         await using var client = await TestClient.StartAsync();
-        var job = Given.Job(Given.Shell("main", "sleep 1; exit 1") with { Services = [new Service { Name = "task" }] })
-            .With(g => g with { Services = [new Service { Name = "all" }], RestartPolicy = g.RestartPolicy! with { Delay = TimeSpan.FromSeconds(1) } });
+        client.Server.SigningPermits = permits;
+        var task = Given.Shell("main", "until [ -e local/fail ]; do sleep 0.05; done; rm local/fail; exit 1") with
+        {
+            Services = [new Service { Name = "task" }],
+            Identity = new WorkloadIdentity { Name = "default", Env = true },
+        };
+        var job = Given.Job(task).With(g => g with { Services = [new Service { Name = "all" }] });
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
 
         await TestClient.Until(() => Names() == "all+ task+", "both to be ready");
+        File.WriteAllText(Path.Combine(client.Data, "alloc", allocation.Id.ToString(), "main", "local", "fail"), "");
         await TestClient.Until(() => Names() == "all-", "the task to restart");
+        permits.Release();
         await TestClient.Until(() => Names() == "all+ task+", "both to be ready again");
 
         string Names() => string.Join(' ', (client.Server.Latest.GetValueOrDefault(allocation.Id)?.Services ?? []).Select(s => s.Name + (s.Ready ? "+" : "-")));

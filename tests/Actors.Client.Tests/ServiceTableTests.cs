@@ -1,3 +1,4 @@
+using Actors.Client.Services;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
@@ -47,7 +48,9 @@ public sealed class ServiceTableTests
     [Fact]
     public async Task A_datacenter_is_not_unknown_before_the_servers_have_told_the_services()
     {
-        await using var client = await TestClient.StartAsync();
+        // A template waits only 5 s for services. Here, that time does not end before the test does.
+        var overdue = new TaskCompletionSource();
+        await using var client = await TestClient.StartAsync(time: new TestClock { LongTimersWaitFor = overdue.Task });
         await FollowedAsync(client);
         var allocation = Run(client, "{{ range service \"db@dc1\" }}{{ .Address }}{{ end }}", "cat local/conf");
         await TestClient.Until(() => client.Server.Latest.TryGetValue(allocation.Id, out var report) && report.TaskStates["main"].Events.Count > 0, "the task to be prepared");
@@ -55,6 +58,7 @@ public sealed class ServiceTableTests
         client.Server.TellServices(10, whole: true, [First]);
 
         await client.Until(allocation.Id, AllocationClientStatus.Complete);
+        overdue.SetResult();
         Assert.Equal("10.0.0.1", client.LogOf(allocation.Id, "main"));
     }
 
@@ -74,8 +78,7 @@ public sealed class ServiceTableTests
         client.Server.TellServices(12, whole: false, [], [First], Second.Digest);
         await TestClient.Until(() => File.ReadAllText(file) == "10.0.0.2:5432 ", "the first instance to go");
 
-        await TestClient.Until(() => File.Exists(Path.Combine(client.Data, "client/services")), "the table on disk");
-        await Task.Delay(TimeSpan.FromSeconds(1.5));
+        await TestClient.Until(() => SavedIndex(client) == 12, "the table on disk");
         client.Server.Follows.Clear();
         await client.DropAsync();
         await client.StartAgainAsync();
@@ -95,6 +98,12 @@ public sealed class ServiceTableTests
 
         var again = await FollowedAsync(client);
         Assert.Equal((0UL, 0UL), (again.Index, again.Digest));
+    }
+
+    private static ulong SavedIndex(TestClient client)
+    {
+        var saved = new ServiceTable(Path.Combine(client.Data, "client/services"));
+        return saved.Load() is null ? saved.Index : 0;
     }
 
     private static ServiceRegistration Instance(string name, int number, bool ready, params string[] tags)

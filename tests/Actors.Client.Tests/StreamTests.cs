@@ -3,6 +3,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
+using Actors.Testing;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -16,7 +17,7 @@ public sealed class StreamTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _client = await TestClient.StartAsync();
-        await Run("echo content >$NOMAD_TASK_DIR/file.txt; echo hidden >$NOMAD_SECRETS_DIR/key; ln -s /etc/passwd $NOMAD_TASK_DIR/link; ln -s ../local/file.txt $NOMAD_TASK_DIR/good; mkfifo $NOMAD_TASK_DIR/pipe; echo one; echo two; echo oops >&2; trap 'echo hup' HUP; while :; do sleep 0.05; done");
+        await Run("trap 'echo hup' HUP; echo content >$NOMAD_TASK_DIR/file.txt; echo hidden >$NOMAD_SECRETS_DIR/key; ln -s /etc/passwd $NOMAD_TASK_DIR/link; ln -s ../local/file.txt $NOMAD_TASK_DIR/good; mkfifo $NOMAD_TASK_DIR/pipe; echo one; echo two; echo oops >&2; while :; do sleep 0.05; done");
         await TestClient.Until(() => _client.LogOf(_allocation, "main").Contains("two") && _client.LogOf(_allocation, "main", "stderr").Contains("oops"), "the task's output");
     }
 
@@ -128,9 +129,13 @@ public sealed class StreamTests : IAsyncLifetime
     [Fact]
     public async Task Usage_is_told_per_task_and_in_all()
     {
-        var usage = JsonDocument.Parse(await Text(StreamMethods.AllocationStats, new AllocationArguments { AllocationId = _allocation })).RootElement;
+        // All clients of this process share a recent list of processes, which may be older than the task.
+        var usage = await Eventually.BecomesAsync(
+            async () => JsonDocument.Parse(await Text(StreamMethods.AllocationStats, new AllocationArguments { AllocationId = _allocation })).RootElement,
+            told => told.GetProperty("Tasks").GetProperty("main").GetProperty("ResourceUsage").GetProperty("MemoryStats").GetProperty("RSS").GetInt64() > 0,
+            "the task uses memory",
+            TestClient.Patience);
 
-        Assert.True(usage.GetProperty("Tasks").GetProperty("main").GetProperty("ResourceUsage").GetProperty("MemoryStats").GetProperty("RSS").GetInt64() > 0);
         Assert.True(usage.GetProperty("ResourceUsage").GetProperty("MemoryStats").GetProperty("Usage").GetInt64() > 0);
         var host = JsonDocument.Parse(await Text(StreamMethods.HostStats, new AllocationArguments { AllocationId = _allocation })).RootElement;
         Assert.Equal(Environment.ProcessorCount, host.GetProperty("CPU").GetArrayLength());
@@ -155,6 +160,9 @@ public sealed class StreamTests : IAsyncLifetime
     {
         _client.Server.Stop(_allocation);
         await _client.Until(_allocation, AllocationClientStatus.Complete);
+
+        // A client collects an allocation only when the report of its end is acknowledged.
+        await _client.AcknowledgedAsync();
         await TestClient.Until(() => _client.Server.AskAsync(StreamMethods.CollectAllocation, new AllocationArguments { AllocationId = _allocation }).Result.Status is 200 or 404, "the collection");
 
         await TestClient.Until(() => !System.IO.Directory.Exists(Directory()), "the directory to go");

@@ -29,6 +29,7 @@ public sealed class SurroundingsTests
         var allocation = Want(client, Given.Job(Given.Shell("main", "echo hidden >$NOMAD_SECRETS_DIR/x; " + Forever)));
         var secrets = Path.Combine(DirectoryOf(client, allocation), "main", "secrets");
         await TestClient.Until(() => File.Exists(Path.Combine(secrets, "x")) && File.ReadAllText(Path.Combine(secrets, "x")) == "hidden\n", "the secret");
+        await client.Until(allocation.Id, AllocationClientStatus.Running);
         Assert.True(Mounts.IsMounted(secrets));
         Assert.Equal("tmpfs", new DriveInfo(secrets).DriveFormat);
 
@@ -80,11 +81,12 @@ public sealed class SurroundingsTests
             .With(g => g with { EphemeralDisk = new EphemeralDisk { Sticky = true } });
         var first = Want(client, job);
         await TestClient.Until(() => File.Exists(Path.Combine(DirectoryOf(client, first), "main/local/y")), "the first to write");
+        await client.Until(first.Id, AllocationClientStatus.Running);
 
         var next = Given.Job(Given.Shell("main", "cat $NOMAD_ALLOC_DIR/data/x local/y; " + Forever)).With(g => g with { EphemeralDisk = new EphemeralDisk { Sticky = true } }) with { Version = 1 };
         var second = Given.Allocation(next) with { PreviousAllocation = first.Id };
-        client.Server.Want(second, next);
         client.Server.Stop(first.Id);
+        client.Server.Want(second, next);
 
         await TestClient.Until(() => client.LogOf(second.Id, "main") == "first\nlast\nown\n", "the second to see the data");
     }
@@ -99,7 +101,9 @@ public sealed class SurroundingsTests
         var job = Given.Job(Given.Shell("main", "trap 'echo last >>$NOMAD_ALLOC_DIR/data/x; exit 0' TERM; mkdir $NOMAD_ALLOC_DIR/data/d; ln -s /etc/passwd $NOMAD_ALLOC_DIR/data/d/l; mkfifo $NOMAD_ALLOC_DIR/data/p; head -c 3000000 /dev/zero >$NOMAD_ALLOC_DIR/data/.big; echo first >$NOMAD_ALLOC_DIR/data/x; echo own >local/y; chmod 750 local/y; while :; do sleep 0.02; done"))
             .With(g => g with { EphemeralDisk = disk });
         var first = Want(old, job);
-        await TestClient.Until(() => File.Exists(Path.Combine(DirectoryOf(old, first), "main/local/y")), "the first to write");
+        var last = Path.Combine(DirectoryOf(old, first), "main/local/y");
+        await TestClient.Until(() => File.Exists(last) && File.GetUnixFileMode(last).HasFlag(UnixFileMode.UserExecute), "the first to write");
+        await old.Until(first.Id, AllocationClientStatus.Running);
 
         var next = Given.Job(Given.Shell("main", "cd $NOMAD_ALLOC_DIR/data; cat x $NOMAD_TASK_DIR/y; stat -c %a $NOMAD_TASK_DIR/y; readlink d/l; stat -c %s .big; ls; " + Forever)).With(g => g with { EphemeralDisk = disk });
         var second = Given.Allocation(next) with { PreviousAllocation = first.Id };
@@ -114,6 +118,7 @@ public sealed class SurroundingsTests
     public async Task Data_that_can_not_be_had_any_more_is_left_behind_and_the_story_says_so()
     {
         await using var old = await TestClient.StartAsync();
+        await old.ReadyAsync();
         await using var relay = await Relay.StartAsync(old);
         await using var client = await TestClient.StartAsync(o => o with { HttpAddress = relay.Address });
         var job = Given.Job(Given.Shell("main", Forever)).With(g => g with { EphemeralDisk = new EphemeralDisk { Migrate = true } });
@@ -186,7 +191,7 @@ public sealed class SurroundingsTests
         {
             Meta = EquatableMap.Of(("label", "db")),
             Services = new[] { new Service { Name = "db", Provider = "nomad", PortLabel = "db", Checks = new[] { check }.ToEquatableList() } }.ToEquatableList(),
-            Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(100), HealthyDeadline = TimeSpan.FromSeconds(60) },
+            Update = new UpdateStrategy { MinHealthyTime = TimeSpan.FromMilliseconds(100), HealthyDeadline = TestClient.Patience },
         });
         var allocation = Given.Allocation(job, new AllocatedPort("db", port, 0, "127.0.0.1")) with { DeploymentId = DeploymentId.From(Guid.NewGuid()) };
         client.Server.Want(allocation, job);
@@ -210,6 +215,7 @@ public sealed class SurroundingsTests
         var report = await TestClient.Until(
             () => client.Server.Latest.GetValueOrDefault(allocation.Id) is { } r && r.TaskStates["main"].Events.Any(e => e.Type == TaskEventTypes.DiskExceeded) ? r : null, "the event");
         Assert.Contains(report.TaskStates["main"].Events, e => e.DisplayMessage.Contains("more than the 2 MiB of its ephemeral_disk"));
+        await client.UntilReport(allocation.Id, r => r.ClientStatus != AllocationClientStatus.Pending, "the start to be reported");
         if (stops) await client.Until(allocation.Id, AllocationClientStatus.Failed);
         else Assert.Equal(AllocationClientStatus.Running, client.Server.Latest[allocation.Id].ClientStatus);
     }
@@ -224,7 +230,12 @@ public sealed class SurroundingsTests
         await TestClient.Until(() => File.Exists(spool) && new FileInfo(spool).Length > 2L << 30, "2 GiB of output");
 
         Assert.InRange(await AllocatedAsync(spool), 0, 1L << 30);
-        Assert.InRange(Directory.GetFiles(Path.Combine(DirectoryOf(client, allocation), "alloc", "logs"), "main.stdout.*").Sum(f => new FileInfo(f).Length), 1, 3 << 20);
+
+        // A file may be rotated away between the listing and the look at its size.
+        var logs = Path.Combine(DirectoryOf(client, allocation), "alloc", "logs");
+        var logged = 0L;
+        await TestClient.Until(() => (logged = Directory.GetFiles(logs, "main.stdout.*").Sum(path => SizeOf(new FileInfo(path)))) > 0, "the log");
+        Assert.InRange(logged, 1, 3 << 20);
         var other = Want(client, Given.Batch(Given.Shell("main", "true")));
         await client.Until(other.Id, AllocationClientStatus.Complete);
         var (status, _, data) = await client.Server.AskAsync(StreamMethods.Logs, new LogsArguments { AllocationId = allocation.Id, Task = "main", Origin = "end", Offset = 100, Plain = true });
@@ -233,6 +244,8 @@ public sealed class SurroundingsTests
 
         client.Server.Stop(allocation.Id);
         await client.Until(allocation.Id, AllocationClientStatus.Complete);
+
+        static long SizeOf(FileInfo file) => file.Exists ? file.Length : 0;
 
         // What lies on the disk: the holes are not there.
         static async Task<long> AllocatedAsync(string file)
@@ -276,6 +289,9 @@ public sealed class SurroundingsTests
         await using var client = await TestClient.StartAsync();
         var allocation = Want(client, Given.Batch(Given.Shell("main", "echo out; echo err >&2")));
         await client.Until(allocation.Id, AllocationClientStatus.Complete);
+
+        // A client collects an allocation only when the report of its end is acknowledged.
+        await client.AcknowledgedAsync();
         await client.Server.AskAsync(StreamMethods.CollectAll, new AllocationArguments { AllocationId = allocation.Id });
         await TestClient.Until(() => client.Status.Allocations == 0, "the allocation to go");
         Assert.False(Directory.Exists(DirectoryOf(client, allocation)));

@@ -57,7 +57,7 @@ public sealed class TaskLifeTests
 
         await TestClient.Until(() => Order(client, allocation).Length == 4, "both to run again");
         Assert.Equal(["init", "main", "init", "main"], Order(client, allocation));
-        var report = await client.Until(allocation.Id, AllocationClientStatus.Running);
+        var report = await Restarted(client, allocation, "main");
         Assert.Contains(report.TaskStates["init"].Events, e => e.Type == TaskEventTypes.RestartSignaled && e.DisplayMessage == "User requested all tasks to restart");
     }
 
@@ -110,10 +110,12 @@ public sealed class TaskLifeTests
     {
         await using var client = await TestClient.StartAsync();
         var ended = Path.Combine(client.Data, "ended");
-        var job = Given.Job(Given.Shell("main", $"trap 'echo >{ended}; exit 0' TERM; while :; do sleep 0.02; done")).With(g => g with { Disconnect = new DisconnectStrategy { StopOnClientAfter = TimeSpan.FromMilliseconds(500) } });
+        var job = Given.Job(Given.Shell("main", $"trap 'echo >{ended}; exit 0' TERM; echo ready; while :; do sleep 0.02; done"))
+            .With(g => g with { Disconnect = new DisconnectStrategy { StopOnClientAfter = TimeSpan.FromMilliseconds(500) } });
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await Runs(client, allocation, "main");
+        await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "ready\n", "the task's trap");
         var servers = client.Options.Servers;
 
         if (isRestarted)
@@ -211,10 +213,12 @@ public sealed class TaskLifeTests
         var job = Given.Batch(
             Given.Shell("main", Forever),
             Given.Shell("last", "echo last >>$NOMAD_ALLOC_DIR/data/order") with { Lifecycle = new TaskLifecycle { Hook = "poststop" } })
-            .With(g => g with { MaxRunDuration = TimeSpan.FromMilliseconds(500) });
+            .With(g => g with { MaxRunDuration = TimeSpan.FromHours(1) });
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
+        await Runs(client, allocation, "main");
 
+        LimitRunTime(client, allocation, job, TimeSpan.FromMilliseconds(500));
         var report = await client.Until(allocation.Id, AllocationClientStatus.Complete);
 
         Assert.Equal("allocation exceeded max_run_duration", report.ClientDescription);
@@ -242,12 +246,13 @@ public sealed class TaskLifeTests
     public async Task A_clock_that_was_ahead_does_not_extend_max_run_duration()
     {
         await using var client = await TestClient.StartAsync();
-        var job = Given.Batch(Given.Shell("main", Forever)).With(g => g with { MaxRunDuration = TimeSpan.FromSeconds(3) });
+        var job = Given.Batch(Given.Shell("main", Forever)).With(g => g with { MaxRunDuration = TimeSpan.FromHours(1) });
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await client.Until(allocation.Id, AllocationClientStatus.Running);
         await client.DropAsync();
         File.WriteAllText(Path.Combine(client.Data, "alloc", allocation.Id.ToString(), ".control", "began"), DateTimeOffset.UtcNow.AddYears(8).ToString("O"));
+        LimitRunTime(client, allocation, job, TimeSpan.FromSeconds(1));
 
         await client.StartAgainAsync();
 
@@ -293,6 +298,7 @@ public sealed class TaskLifeTests
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await Runs(client, allocation, "main");
+        await TestClient.Until(() => Order(client, allocation).Length == 1, "the task to write");
         var control = Path.Combine(client.Data, "alloc", allocation.Id.ToString(), ".control");
         var (task, supervisor) = (client.PidOf(allocation.Id, "main"), int.Parse(File.ReadAllText(Path.Combine(control, "main", "supervisor")).Split(' ')[0]));
         if (cause != "killed supervisor") await client.DropAsync();
@@ -336,7 +342,10 @@ public sealed class TaskLifeTests
     public async Task A_sidecar_that_is_not_one_any_more_by_an_update_in_place_ends_and_lets_the_main_task_start()
     {
         await using var client = await TestClient.StartAsync();
-        var init = Given.Shell("init", "sleep 0.1") with { Lifecycle = Sidecar };
+
+        // The sidecar must not use up its attempts before the update arrives.
+        var policy = new RestartPolicy { Attempts = 10_000, Interval = TimeSpan.FromMinutes(10), Delay = TimeSpan.FromMilliseconds(50), Mode = "fail" };
+        var init = Given.Shell("init", "sleep 0.1") with { Lifecycle = Sidecar, RestartPolicy = policy };
         var job = Given.Job(Given.Shell("main", Forever), init);
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
@@ -346,6 +355,10 @@ public sealed class TaskLifeTests
 
         await TestClient.Until(() => client.Server.Latest[allocation.Id].TaskStates is var s && s["init"].Successful && s["main"].State == TaskRunState.Running, "the prestart task to end and the main task to run");
     }
+
+    // An update in place sets the limit, because a short one could be over before the task has started.
+    private static void LimitRunTime(TestClient client, Allocation allocation, Job job, TimeSpan limit) =>
+        client.Server.Want(allocation with { JobVersion = 1 }, job.With(g => g with { MaxRunDuration = limit }) with { Version = 1 });
 
     private static Task Runs(TestClient client, Allocation allocation, params string[] tasks) => TestClient.Until(
         () => client.Server.Latest.GetValueOrDefault(allocation.Id) is { } report && tasks.All(t => report.TaskStates[t].State == TaskRunState.Running), "the tasks to run");

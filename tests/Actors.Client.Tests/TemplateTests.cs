@@ -42,6 +42,21 @@ public sealed class TemplateTests
         Assert.Equal("1 two words 3 kept\n", client.LogOf(allocation.Id, "main"));
     }
 
+    [Fact]
+    public async Task A_variable_that_loses_its_quotes_is_named_in_an_event_without_its_value()
+    {
+        await using var client = await StartAsync();
+        var allocation = Run(client, Given.Shell("main", "echo $OPTIONS") with
+        {
+            Templates = Of(new Template { Data = "OPTIONS={{ `{\"mode\":\"fast\"}` }}\n", Destination = "secrets/env", Env = true }),
+        });
+
+        var report = await client.Until(allocation.Id, AllocationClientStatus.Complete);
+
+        var warning = Assert.Single(report.TaskStates["main"].Events, happened => happened.Type == TaskEventTypes.Template);
+        Assert.StartsWith("Template \"secrets/env\" removes the quotes inside the value of OPTIONS. To keep them", warning.DisplayMessage, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("""A="p+a&s'ö😀" """, "p+a&s'ö😀")]
     [InlineData("""A='{"k":"ö&"}'""", """{"k":"ö&"}""")]
@@ -82,7 +97,12 @@ public sealed class TemplateTests
                     Destination = "local/conf",
                     ChangeMode = mode,
                     ChangeSignal = "SIGHUP",
-                    ChangeScript = new ChangeScript { Command = "/bin/sh", Args = new[] { "-c", "echo scripted >>$NOMAD_ALLOC_DIR/data/script" }.ToEquatableList() },
+                    ChangeScript = new ChangeScript
+                    {
+                        Command = "/bin/sh",
+                        Args = new[] { "-c", "echo scripted >>$NOMAD_ALLOC_DIR/data/script" }.ToEquatableList(),
+                        Timeout = TestClient.Patience,
+                    },
                     Splay = TimeSpan.Zero,
                 }),
             });
@@ -92,13 +112,18 @@ public sealed class TemplateTests
         var directory = Path.Combine(client.Data, "alloc", allocation.Id.ToString());
         Assert.Equal("1\n", File.ReadAllText(Path.Combine(directory, "main/local/conf")));
 
-        File.WriteAllText(Path.Combine(directory, "alloc/data/value"), "22\n");
+        // A file that is written in place is empty for a moment, which would be a change of its own.
+        File.WriteAllText(Path.Combine(directory, "alloc/data/next"), "22\n");
+        File.Move(Path.Combine(directory, "alloc/data/next"), Path.Combine(directory, "alloc/data/value"), overwrite: true);
 
         await TestClient.Until(() => File.ReadAllText(Path.Combine(directory, "main/local/conf")) == "22\n", "the template to be made again");
         if (mode == "signal") await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "started\nhup\n", "the signal");
         if (mode == "restart") await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "started\nstarted\n", "the restart");
         if (mode == "script") await TestClient.Until(() => File.Exists(Path.Combine(directory, "alloc/data/script")), "the script");
-        var report = await client.Until(allocation.Id, AllocationClientStatus.Running);
+        var report = await client.UntilReport(
+            allocation.Id,
+            r => r.TaskStates["main"].State == TaskRunState.Running && (mode != "restart" || r.TaskStates["main"].Restarts > 0),
+            "the task to run");
         if (mode == "restart") Assert.Contains(report.TaskStates["main"].Events, e => e.DisplayMessage.Contains("Template with change_mode restart re-rendered"));
         if (mode == "noop") Assert.Equal(0, report.TaskStates["main"].Restarts);
     }

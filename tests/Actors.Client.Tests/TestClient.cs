@@ -7,6 +7,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
@@ -16,12 +17,14 @@ namespace Actors.Client.Tests;
 internal sealed class TestClient : IAsyncDisposable
 {
     /// <summary>How long what must come may take, on a machine that is busy with other things.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
+    private readonly TimeProvider _time;
     private ClientService? _service;
 
-    private TestClient(FakeServer server, string data, Func<ClientOptions, ClientOptions> configure)
+    private TestClient(FakeServer server, string data, Func<ClientOptions, ClientOptions> configure, TimeProvider time)
     {
+        _time = time;
         Server = server;
         Data = data;
         Options = configure(new ClientOptions
@@ -31,6 +34,7 @@ internal sealed class TestClient : IAsyncDisposable
             Servers = [server.Address],
             NetworkIp = "127.0.0.1",
             CloudMetadata = "",
+            ShutdownTimeout = Patience,
             DriverAllowList = ["raw_exec"],
             Services = new ServiceOptions { Dns = new DnsOptions { Listen = [] } },
         });
@@ -44,9 +48,10 @@ internal sealed class TestClient : IAsyncDisposable
 
     public ClientStatus Status { get; private set; } = new();
 
-    public static async Task<TestClient> StartAsync(Func<ClientOptions, ClientOptions>? configure = null)
+    public static async Task<TestClient> StartAsync(Func<ClientOptions, ClientOptions>? configure = null, TimeProvider? time = null)
     {
-        var client = new TestClient(await FakeServer.StartAsync(), Directory.CreateTempSubdirectory("actors-client-").FullName, configure ?? (o => o));
+        var data = Directory.CreateTempSubdirectory("actors-client-").FullName;
+        var client = new TestClient(await FakeServer.StartAsync(), data, configure ?? (o => o), time ?? TimeProvider.System);
         await client.StartAgainAsync();
         return client;
     }
@@ -55,7 +60,7 @@ internal sealed class TestClient : IAsyncDisposable
     public async Task StartAgainAsync()
     {
         Status = new ClientStatus();
-        _service = new ClientService(Options, Status, ClientHosting.NewDrivers(Options, TimeProvider.System), TimeProvider.System, NullLogger<ClientService>.Instance);
+        _service = new ClientService(Options, Status, ClientHosting.NewDrivers(Options, TimeProvider.System), _time, NullLogger<ClientService>.Instance);
         await _service.StartAsync(CancellationToken.None);
     }
 
@@ -103,8 +108,32 @@ internal sealed class TestClient : IAsyncDisposable
         }
     }
 
+    /// <summary>Waits until the client has processed the acknowledgements of all reports that the server has now.</summary>
+    public async Task AcknowledgedAsync()
+    {
+        // A client sends its next report only when it has the acknowledgement of the last.
+        var job = Given.Batch(Given.Shell("main", "true")) with { Id = "later" };
+        var later = Given.Allocation(job);
+        var count = Status.Allocations;
+        Server.Want(later, job);
+        await Until(later.Id, AllocationClientStatus.Complete);
+        Server.Forget(later.Id, tell: true);
+        await Until(() => Status.Allocations == count, "the later allocation to go");
+    }
+
+    /// <summary>Waits until the node has the fingerprints of these drivers. A node registers without those that take more than 5 s.</summary>
+    public Task<Node> NodeWithAsync(params string[] drivers) =>
+        Until(() => Server.Registered.FirstOrDefault(node => drivers.All(name => node.Drivers.ContainsKey(name))), "the node with its drivers");
+
+    /// <summary>Waits for a report. Reports lag behind logs and files: after a wait for those, the latest report may still be an earlier one.</summary>
+    public Task<AllocationReport> UntilReport(AllocationId allocation, Func<AllocationReport, bool> condition, string what) =>
+        Until(
+            () => Server.Latest.TryGetValue(allocation, out var report) && condition(report) ? report : null,
+            what,
+            () => Server.Latest.GetValueOrDefault(allocation));
+
     public Task<AllocationReport> Until(AllocationId allocation, AllocationClientStatus status) =>
-        Until(() => Server.Latest.TryGetValue(allocation, out var report) && report.ClientStatus == status ? report : null, $"allocation to be {status}", () => Server.Latest.GetValueOrDefault(allocation));
+        UntilReport(allocation, report => report.ClientStatus == status, $"allocation to be {status}");
 
     public static async Task<T> Until<T>(Func<T?> condition, string what, Func<object?>? found = null)
         where T : class
@@ -133,7 +162,7 @@ internal static class Given
         Name = name,
         Driver = "raw_exec",
         Config = EquatableMap.Of(("command", ConfigValue.Of("/bin/sh")), ("args", ConfigValue.Of([ConfigValue.Of("-c"), ConfigValue.Of(script)]))),
-        KillTimeout = TimeSpan.FromSeconds(2),
+        KillTimeout = TimeSpan.FromSeconds(30),
         KillSignal = "SIGTERM",
     };
 

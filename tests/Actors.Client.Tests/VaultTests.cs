@@ -14,14 +14,27 @@ public sealed class VaultTests
     public async Task A_dynamic_secret_is_renewed_and_replaced_only_when_its_lease_is_gone()
     {
         await using var vault = await FakeVault.StartAsync();
-        await using var client = await TestClient.StartAsync(o => o with { Vault = new VaultOptions { Address = vault.Address }, TemplateInterval = TimeSpan.FromMilliseconds(50) });
+        var clock = new TestClock();
+        await using var client = await TestClient.StartAsync(
+            o => o with { Vault = new VaultOptions { Address = vault.Address }, TemplateInterval = TimeSpan.FromMilliseconds(50) }, clock);
         var allocation = Run(client, "database/creds/app", ".Data.username");
+        await TestClient.Until(() => client.LogOf(allocation, "main").Contains("user-1"), "the task to have a user");
+        var leases = Path.Combine(client.Data, "alloc", allocation.ToString(), ".control", "main", "vault-leases");
+        var untilRenewal = TimeSpan.FromSeconds((vault.LeaseLife / 2) + 1);
 
-        await TestClient.Until(() => vault.LeaseRenewals >= 3, "the lease to be renewed again and again");
+        for (var i = 0; i < 3; i++)
+        {
+            var before = File.ReadAllText(leases);
+            clock.Advance(untilRenewal);
+            await TestClient.Until(() => File.ReadAllText(leases) != before, "the lease to be renewed");
+        }
+
+        Assert.Equal(3, vault.LeaseRenewals);
         Assert.Equal(1, vault.Users);
         Assert.DoesNotContain("user-2", client.LogOf(allocation, "main"));
 
         vault.ForgetsLeases = true;
+        clock.Advance(untilRenewal);
         await TestClient.Until(() => client.LogOf(allocation, "main").Contains("user-2"), "the task to have another user");
     }
 
@@ -44,19 +57,25 @@ public sealed class VaultTests
     public async Task A_token_is_replaced_only_at_the_end_of_its_life()
     {
         await using var vault = await FakeVault.StartAsync();
-        vault.TokenLife = 3;
+        vault.TokenLife = 2;
         foreach (var status in (int[])[412, 429, 412]) vault.TokenRenewals.Enqueue(status);
-        await using var client = await TestClient.StartAsync(o => o with { Vault = new VaultOptions { Address = vault.Address } });
+
+        // The token does not age while Vault puts the renewal off.
+        var clock = new TestClock();
+        clock.Pause();
+        await using var client = await TestClient.StartAsync(o => o with { Vault = new VaultOptions { Address = vault.Address } }, clock);
         var allocation = Run(client, "kv/web", ".Data.data.password");
 
-        await TestClient.Until(() => vault.TokensRenewed == 1, "Vault to be asked until it renews");
+        await TestClient.Until(() => vault.TokensRenewed > 0, "Vault to be asked until it renews");
         Assert.Single(vault.SignedIn);
 
+        var renewedAt = clock.GetUtcNow();
         vault.IsTokenRenewable = false;
+        clock.Resume();
         await TestClient.Until(() => vault.SignedIn.Count > 1, "the task to sign in again");
 
         // The renewal that Vault refuses comes before half of the token's life.
-        Assert.True(DateTimeOffset.UtcNow - vault.TokenRenewedAt > TimeSpan.FromSeconds(2.5), "the token was still valid");
+        Assert.True(clock.GetUtcNow() - renewedAt > TimeSpan.FromSeconds(1.7), "the token was still valid");
         await TestClient.Until(() => client.Server.Latest.TryGetValue(allocation, out var report) && report.TaskStates["main"].Events.Any(e => e.DisplayMessage.Contains("new Vault token")), "the task to be restarted");
     }
 

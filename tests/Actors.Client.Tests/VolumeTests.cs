@@ -60,6 +60,7 @@ public sealed class VolumeTests
         client.Server.Want(allocation, job);
         await client.Until(allocation.Id, AllocationClientStatus.Running);
         var path = Path.Combine(client.Data, "host_volumes", Volume.Id);
+        await TestClient.Until(() => File.Exists(Path.Combine(path, "x")), "the task writes to its volume");
         await client.DropAsync();
 
         client.Server.DeletedVolumes = [Volume.Id, registered.Id];

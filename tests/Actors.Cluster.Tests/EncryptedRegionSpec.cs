@@ -42,7 +42,7 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
             Start(host, "-server", "-bootstrap-expect", "3", "-join", Join);
         _token = await Eventually.BecomesAsync(async () => SecretId().Match(await RunAsync("acl", "bootstrap")).Groups[1].Value, secret => secret.Length > 0, "the region exists", TimeSpan.FromMinutes(4));
         for (var host = Servers; host < 5; host++)
-            Start(host, "-client", "-servers", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4647")), "-join-token", (await RunAsync("node", "token")).Trim());
+            Start(host, "-client", "-servers", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4647")), "-join-token", await CreateJoinTokenAsync());
 
         await Eventually.IsSoAsync(async () => (await RunAsync("node", "status")).Split('\n').Count(line => line.EndsWith("ready", StringComparison.Ordinal)) == 2, "both clients are ready", TimeSpan.FromMinutes(4));
         var job = _folder.At("secret.nomad.hcl");
@@ -64,7 +64,8 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
         await RunAsync("stop", "-yes", "-detach", "secret");
 
         // Without a token, callers learn whether the region is healthy, and nothing else.
-        Assert.Equal((200, 403, 403), (await StatusAsync("/v1/agent/health"), await StatusAsync("/v1/jobs"), await StatusAsync("/v1/nodes")));
+        var health = await Eventually.BecomesAsync(() => StatusAsync("/v1/agent/health"), status => status < 500, "the second server has started");
+        Assert.Equal((200, 403, 403), (health, await StatusAsync("/v1/jobs"), await StatusAsync("/v1/nodes")));
 
         // Without TLS, nobody from outside gets an answer.
         using var outside = new HttpClient { Timeout = TimeSpan.FromSeconds(10) };
@@ -76,6 +77,9 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
         foreach (var readable in (string[])[Secret, "raw_exec", "X-Nomad", "akka.tcp://", "ModifyIndex"])
             Assert.DoesNotContain(readable, packets, StringComparison.Ordinal);
     }
+
+    private Task<string> CreateJoinTokenAsync() =>
+        Eventually.BecomesAsync(async () => (await RunAsync("node", "token")).Trim(), token => token.Length > 0, "the region makes a join token");
 
     private async Task<int> StatusAsync(string path)
     {

@@ -34,7 +34,7 @@ public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task Each_server_passes_on_the_log_of_every_other_one()
     {
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(3));
         await using var log = await _cluster.Servers[0].Http.GetStreamAsync("/v1/agent/monitor?server_id=server-2&plain=true&log_level=info", patience.Token);
         using var lines = new StreamReader(log);
 
@@ -84,11 +84,11 @@ public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
         await Eventually.IsSoAsync(() => Task.FromResult(acknowledged.Count >= 10), "ten jobs are acknowledged");
         await _cluster.KillServerAsync(leader);
         killed.SetResult(Stopwatch.StartNew());
-        var gap = await submitting.WaitAsync(TimeSpan.FromSeconds(120));
+        var gap = await submitting.WaitAsync(TimeSpan.FromMinutes(4));
         output.WriteLine($"the first job after the kill was acknowledged {gap.TotalSeconds:0.0} s later");
 
         foreach (var name in acknowledged)
-            await _cluster.Servers[others[0]].RunningAsync(name, 1, TimeSpan.FromSeconds(60));
+            await _cluster.Servers[others[0]].RunningAsync(name, 1, TimeSpan.FromMinutes(3));
         var after = Pids(await _cluster.Servers[others[1]].RunningAsync("before", 4));
         Assert.Equal(before, after);
     }
@@ -105,7 +105,7 @@ public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
         await other.PutAsync($"/v1/node/{node}/drain", new JsonObject { ["DrainSpec"] = new JsonObject { ["Deadline"] = 600_000_000_000 } });
         await _cluster.KillServerAsync(leader);
 
-        await Eventually.IsSoAsync(async () => (await other.GetAsync($"/v1/node/{node}"))["LastDrain"] is { } drain && (string?)drain["Status"] == "complete", "the drain is over", TimeSpan.FromSeconds(120));
+        await Eventually.IsSoAsync(async () => (await other.GetAsync($"/v1/node/{node}"))["LastDrain"] is { } drain && (string?)drain["Status"] == "complete", "the drain is over", TimeSpan.FromMinutes(4));
         var after = await other.RunningAsync("web", 6);
         Assert.DoesNotContain(after, a => (string)a["NodeID"]! == node);
     }

@@ -11,7 +11,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Noticed = "This server cannot store the region's log";
 
-    private static readonly TimeSpan Within = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Within = TimeSpan.FromMinutes(4);
 
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0, DiskMegabytes = 200 };
 

@@ -20,7 +20,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
         var gap = await region.LongestWriteAsync(other, until: () => !region.Cluster.Process(leader).Running);
         output.WriteLine($"the process ended after {watch.Elapsed.TotalSeconds:0.0} s; the longest write meanwhile took {gap.TotalSeconds:0.0} s");
 
-        Assert.Equal(0, await region.Cluster.Process(leader).EndAsync(TimeSpan.FromSeconds(60)));
+        Assert.Equal(0, await region.Cluster.Process(leader).EndAsync(TimeSpan.FromMinutes(3)));
         Assert.DoesNotContain($"server-{leader}", await RunningRegion.AliveAsync(other));
         Assert.NotEqual(leader, await region.Cluster.LeaderAsync(askedOf: (leader + 1) % 3));
     }
@@ -49,7 +49,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
                 return answer.IsSuccessStatusCode && (await RunningRegion.AliveAsync(other)).Contains($"server-{leader}");
             },
             "the paused server is back",
-            TimeSpan.FromSeconds(90));
+            TimeSpan.FromMinutes(4));
         output.WriteLine($"it was back {resumed.Elapsed.TotalSeconds:0.0} s after the pause ended");
         await region.WriteAsync(paused, "after");
         Assert.True(region.Cluster.Process(leader).Running);
@@ -68,10 +68,12 @@ public sealed class MembershipSpec(ITestOutputHelper output)
             await region.Cluster.Hosts.HealAsync(one, other);
 
         var healed = Stopwatch.StartNew();
-        await Task.WhenAny(region.Cluster.Servers.Select((server, i) => region.WriteAsync(server, $"after-{i}")));
+        var writes = region.Cluster.Servers.Select((server, i) => region.WriteAsync(server, $"after-{i}")).ToList();
+        await await Task.WhenAny(writes);
         output.WriteLine($"the first write was acknowledged {healed.Elapsed.TotalSeconds:0.0} s after the network was back");
+        await Task.WhenAll(writes);
         foreach (var server in region.Cluster.Servers)
-            await Eventually.IsSoAsync(async () => (await RunningRegion.AliveAsync(server)).Count == 3, "all servers are back", TimeSpan.FromSeconds(60));
+            await Eventually.IsSoAsync(async () => (await RunningRegion.AliveAsync(server)).Count == 3, "all servers are back", TimeSpan.FromMinutes(4));
         output.WriteLine($"all servers were back {healed.Elapsed.TotalSeconds:0.0} s after the network was");
     }
 
@@ -90,7 +92,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
 
         await region.WriteAsync(region.Cluster.Servers[2], "after");
         output.WriteLine($"the first write was acknowledged {started.Elapsed.TotalSeconds:0.0} s after the start");
-        await region.Cluster.Servers[1].GetAsync("/v1/job/before");
+        await region.Cluster.Servers[1].GetWhenAvailableAsync("/v1/job/before");
     }
 
     [Fact]
@@ -99,7 +101,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
         await using var region = await RunningRegion.StartAsync(output);
         await region.Cluster.KillServerAsync(2);
         var (one, other) = (region.Cluster.Servers[0], region.Cluster.Servers[1]);
-        await Eventually.IsSoAsync(async () => (await RunningRegion.AliveAsync(one)).Count == 2, "it is missed");
+        await Eventually.IsSoAsync(async () => await RunningRegion.AliveAsync(one) is ["server-0", "server-1"], "it is missed");
 
         var alive = await Assert.ThrowsAsync<HttpRequestException>(() => one.PutAsync("/v1/agent/force-leave?node=server-1", new JsonObject()));
         Assert.Contains("server-1 is alive", alive.Message);
@@ -136,7 +138,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
                 return true;
             },
             $"{server.Address} takes job {name}",
-            TimeSpan.FromSeconds(90));
+            TimeSpan.FromMinutes(4));
 
         /// <summary>Writes one job after another.</summary>
         /// <returns>The longest time that one took.</returns>

@@ -35,16 +35,16 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
         var before = DateTimeOffset.UtcNow;
         await _regions.CutAsync(Ap);
 
-        var lost = await Eventually.BecomesAsync(async () => (await HealthAsync(Eu))["ap"], r => (string?)r["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromSeconds(60));
+        var lost = await Eventually.BecomesAsync(async () => (await HealthAsync(Eu))["ap"], r => (string?)r["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromMinutes(3));
         Assert.InRange((DateTimeOffset)lost["UnreachableSince"]!, before, DateTimeOffset.UtcNow);
         using var refused = await Apis[Eu].Http.GetAsync("/v1/jobs?region=ap");
         Assert.Equal(HttpStatusCode.BadGateway, refused.StatusCode);
         Assert.Contains("\"ap\" is unreachable since", await refused.Content.ReadAsStringAsync());
         await Apis[Ap].RunAsync(FederatedRegions.Job("alone", "ap"));
-        await Apis[Ap].RunningAsync("alone", 1, TimeSpan.FromSeconds(60));
+        await Apis[Ap].RunningAsync("alone", 1, TimeSpan.FromMinutes(3));
 
         await _regions.CutAsync(Ap, isCut: false);
-        await _regions.ConnectedAsync(TimeSpan.FromSeconds(60));
+        await _regions.ConnectedAsync(TimeSpan.FromMinutes(3));
         Assert.Contains((await Apis[Eu].GetAsync("/v1/jobs?region=ap")).AsArray(), job => (string?)job!["ID"] == "alone");
     }
 
@@ -52,15 +52,15 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
     public async Task A_server_that_restarts_while_another_region_is_away_finds_the_rest_and_then_that_region_again()
     {
         await _regions.CutAsync(Ap);
-        await Eventually.IsSoAsync(async () => (string?)(await HealthAsync(Eu))["ap"]["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromSeconds(60));
+        await Eventually.IsSoAsync(async () => (string?)(await HealthAsync(Eu))["ap"]["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromMinutes(3));
         await _regions.Agent(Us).StopAsync();
         _regions.StartAgent(Us);
 
-        await Eventually.IsSoAsync(async () => (string?)(await HealthAsync(Eu))["us"]["Status"] == "healthy", "the restarted server is back", TimeSpan.FromSeconds(120));
+        await Eventually.IsSoAsync(async () => (string?)(await HealthAsync(Eu))["us"]["Status"] == "healthy", "the restarted server is back", TimeSpan.FromMinutes(4));
         Assert.Equal("unreachable", (string?)(await HealthAsync(Eu))["ap"]["Status"]);
 
         await _regions.CutAsync(Ap, isCut: false);
-        await _regions.ConnectedAsync(TimeSpan.FromSeconds(90));
+        await _regions.ConnectedAsync(TimeSpan.FromMinutes(3));
     }
 
     [Fact]
@@ -82,10 +82,11 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
         async () => string.Join(", ", await Task.WhenAll(Apis.Select(async api => (string?)(await api.GetAsync("/v1/job/rollout/deployments")).AsArray().FirstOrDefault()?["Status"]))),
         statuses => statuses == string.Join(", ", expected),
         $"the deployments are {string.Join(", ", expected)}",
-        TimeSpan.FromSeconds(60));
+        TimeSpan.FromMinutes(3));
 
     private Task<IReadOnlyDictionary<string, JsonNode>> HealthAsync(int region) => FederatedRegions.HealthAsync(Apis[region]);
 
+    // A prestart task fails: on a busy machine, a main task may need longer than min_healthy_time to do so.
     private static string Rollout(string onFailure) => $$"""
         job "rollout" {
           multiregion {
@@ -114,11 +115,23 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
               attempts  = 0
               unlimited = false
             }
+            task "check" {
+              driver = "raw_exec"
+              lifecycle { hook = "prestart" }
+              config {
+                command = "/bin/sh"
+                args    = ["-c", "[ \"$NOMAD_META_fails\" != yes ]"]
+              }
+              resources {
+                cpu    = 10
+                memory = 16
+              }
+            }
             task "main" {
               driver = "raw_exec"
               config {
                 command = "/bin/sh"
-                args    = ["-c", "[ \"$NOMAD_META_fails\" = yes ] && exit 1; exec sleep 900"]
+                args    = ["-c", "exec sleep 900"]
               }
               resources {
                 cpu    = 10

@@ -59,7 +59,7 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
             async () => (await _region.Servers[lost].GetAsync("/v1/operator/raft/configuration"))["Servers"]!.AsArray().Count(s => (bool)s!["Voter"]!) == 3
                 && (await _region.Servers[lost].GetAsync("/v1/jobs")).AsArray().Count >= 20,
             "it is a member with all jobs",
-            TimeSpan.FromSeconds(90));
+            TimeSpan.FromMinutes(4));
         await _region.KillServerAsync(other);
 
         await using var more = new AcknowledgedWrites(_region, writers: 1, "after");

@@ -35,6 +35,7 @@ public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
         var silent = Stopwatch.StartNew();
         await Eventually.IsSoAsync(
             async () => await impatient.PutAsync("/v1/namespace/after", new JsonObject { ["Name"] = "after" }) is not null, "a write is acknowledged", TimeSpan.FromSeconds(60));
+        silent.Stop();
         output.WriteLine($"the next write was acknowledged {silent.Elapsed.TotalSeconds:0.0} s later");
 
         if (how == "frozen")
@@ -46,13 +47,14 @@ public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
     public async Task A_server_that_stands_still_again_and_again_remains_a_member()
     {
         // As on a machine that has too much to do: each time it would be removed and start anew, which is even more to do.
-        var busy = _region.Process((await _region.LeaderAsync(askedOf: 0) + 1) % 3);
+        var follower = (await _region.LeaderAsync(askedOf: 0) + 1) % 3;
+        var busy = _region.Process(follower);
         foreach (var seconds in (int[])[4, 7, 12])
         {
-            await busy.PauseAsync();
-            await Task.Delay(TimeSpan.FromSeconds(seconds));
-            await busy.ResumeAsync();
-            await Task.Delay(TimeSpan.FromSeconds(2));
+            await busy.PauseForAsync(TimeSpan.FromSeconds(seconds));
+
+            // The others must hear it in between, or two pauses are one long pause for them.
+            await Task.WhenAll(Task.Delay(TimeSpan.FromSeconds(2)), _region.Servers[follower].GetWhenAvailableAsync("/v1/jobs"));
         }
 
         Assert.DoesNotContain("was removed from its cluster", busy.Output, StringComparison.Ordinal);

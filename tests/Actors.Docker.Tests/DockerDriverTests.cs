@@ -231,7 +231,7 @@ public sealed class DockerDriverTests(EngineFixture engine) : DriverSpecificatio
             config = config with { Config = config.Config.SetItem(key, value) };
         }
 
-        config = config with { Ports = [new Contracts.Allocations.AllocatedPort("mysql", 28411, 0, "127.0.0.1", "main")] };
+        config = config with { Ports = [new Contracts.Allocations.AllocatedPort("mysql", 32411, 0, "127.0.0.1", "main")] };
         var task = await Start(Driver(), config);
         await Until(() => Log(config, "stdout") == "mysql\n");
 
@@ -239,7 +239,7 @@ public sealed class DockerDriverTests(EngineFixture engine) : DriverSpecificatio
         Assert.Equal(["8.8.8.8", "8.8.4.4"], inspected.HostConfig!.DNS);
         Assert.Equal(["kurron.org", "transparent.com"], inspected.HostConfig.DNSSearch);
         Assert.Equal("none", inspected.HostConfig.IpcMode);
-        Assert.Equal(("127.0.0.1", "28411"), (inspected.HostConfig.PortBindings!["3306/tcp"][0].HostIP, inspected.HostConfig.PortBindings["3306/tcp"][0].HostPort));
+        Assert.Equal(("127.0.0.1", "32411"), (inspected.HostConfig.PortBindings!["3306/tcp"][0].HostIP, inspected.HostConfig.PortBindings["3306/tcp"][0].HostPort));
         Assert.True(inspected.HostConfig.PortBindings.ContainsKey("3306/udp"));
         Assert.Equal((1024, 2048), (inspected.HostConfig.Ulimits![0].Soft, inspected.HostConfig.Ulimits[0].Hard));
         Assert.Equal(["other:10.0.0.7"], inspected.HostConfig.ExtraHosts);

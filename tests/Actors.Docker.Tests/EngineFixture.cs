@@ -41,7 +41,8 @@ public sealed class EngineFixture : IAsyncLifetime
     {
         try
         {
-            using var deadline = new CancellationTokenSource(TimeSpan.FromSeconds(5));
+            // A missing engine refuses at once. A busy one must not count as missing: a second engine would take over its bridge.
+            using var deadline = new CancellationTokenSource(TimeSpan.FromMinutes(1));
             await client.System.PingAsync(deadline.Token);
             return true;
         }
@@ -91,7 +92,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         _process.BeginErrorReadLine();
         _process.BeginOutputReadLine();
         using var client = new DockerClientBuilder().WithEndpoint(new Uri(Endpoint)).Build();
-        var until = DateTime.UtcNow.AddSeconds(60);
+        var until = DateTime.UtcNow.AddMinutes(3);
         while (!await EngineFixture.AnswersAsync(client))
         {
             string said;
@@ -106,7 +107,7 @@ internal sealed class OwnEngine : IAsyncDisposable
     {
         if (_process is not { HasExited: false } process) return;
         using (var kill = Process.Start("kill", ["-TERM", process.Id.ToString()])) await kill.WaitForExitAsync();
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(40));
+        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
     }
 
     public async ValueTask DisposeAsync()

@@ -42,6 +42,7 @@ public sealed class EngineOutageTests
         var allocation = Given.Allocation(job);
         client.Server.Want(allocation, job);
         await client.Until(allocation.Id, AllocationClientStatus.Running);
+        await TestClient.Until(() => client.LogOf(allocation.Id, "main").Contains("up"), "the script to set its trap");
 
         await engine.StopAsync();
         var told = await TestClient.Until(

@@ -17,7 +17,7 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
 {
     private readonly string _root = Directory.CreateTempSubdirectory("actors-images-").FullName;
     private readonly NodeId _node = NodeId.From(Guid.NewGuid());
-    private readonly CancellationToken _soon = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
+    private readonly CancellationToken _soon = new CancellationTokenSource(TimeSpan.FromMinutes(5)).Token;
     private readonly List<IDriverTask> _started = [];
     private readonly List<DockerDriver> _drivers = [];
     private FakeRegistry _registry = null!;
@@ -34,7 +34,7 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
 
         foreach (var driver in _drivers) await driver.DisposeAsync();
         foreach (var image in (await engine.Client.Images.ListImagesAsync(new ImagesListParameters(), _soon)).SelectMany(i => i.RepoTags ?? []).Where(t => t.Contains(_registry.Host) || t.Contains(_node.ToString())).ToList())
-            await engine.Client.Images.DeleteImageAsync(image, new ImageDeleteParameters { Force = true }, _soon);
+            await DeleteImageAsync(image);
         await _registry.DisposeAsync();
         Directory.Delete(_root, recursive: true);
     }
@@ -97,7 +97,7 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
         var started = await StartAsync(Driver(), task with { Config = task.Config.SetItem("command", ConfigValue.Of("/bin/sh")).SetItem("args", ConfigValue.Of([ConfigValue.Of("-c"), ConfigValue.Of("trap 'exit 42' USR1; echo ready; while :; do sleep 0.1; done")])) });
         await Until(() => Task.FromResult(Directory.GetFiles(task.Paths.Logs, "main.stdout.*").Any(file => new FileInfo(file).Length > 0)));
 
-        await started.StopAsync("", TimeSpan.FromSeconds(20), _soon);
+        await started.StopAsync("", TimeSpan.FromMinutes(2), _soon);
 
         Assert.Equal(42, (await started.Exited).ExitCode);
     }
@@ -155,6 +155,55 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
         await StartAsync(Driver(), task with { Config = task.Config.SetItem("auth", ConfigValue.Of([KeyValuePair.Create("username", ConfigValue.Of("reader")), KeyValuePair.Create("password", ConfigValue.Of("secret"))])) });
 
         Assert.Contains("Failed to pull", refusal.Message);
+    }
+
+    [Fact]
+    public async Task The_host_of_a_registry_may_have_capitals()
+    {
+        _registry.Only = ("reader", "secret");
+        var (task, host) = (NewTask("capitals"), _registry.Host.Replace("127.0.0.1", "LocalHost"));
+        var auth = new[] { ("username", "reader"), ("password", "secret"), ("server_address", host.ToLowerInvariant()) };
+        var config = task.Config
+            .SetItem("image", ConfigValue.Of($"{host}/capitals:1"))
+            .SetItem("auth", ConfigValue.Of(auth.Select(a => KeyValuePair.Create(a.Item1, ConfigValue.Of(a.Item2)))));
+        var driver = Driver(Collecting());
+
+        var started = await StartAsync(driver, task with { Config = config });
+
+        Assert.Equal($"{host}/capitals:1", ImageMark.Read(Assert.Single(await MarksAsync()), _node));
+        await DestroyAsync(started);
+        await Until(async () =>
+        {
+            await ((ILeftovers)driver).FindAsync(_node, _soon);
+            return !(await MarksAsync()).Any();
+        });
+    }
+
+    [Theory]
+    [InlineData("MyCompany.azurecr.io/team/web:1", "MyCompany.azurecr.io")]
+    [InlineData("Registry/web:1", "Registry")]
+    [InlineData("[fd00::1]:5000/web:1", "[fd00::1]:5000")]
+    public void A_mark_is_a_valid_name_whatever_the_host(string name, string registry)
+    {
+        var image = ImageReference.Parse(name);
+
+        var (repository, tag) = ImageMark.Of(image, _node);
+
+        Assert.Equal(registry, image.Registry);
+        Assert.Matches("^[a-z0-9]+([._/-][a-z0-9]+)*$", repository);
+        Assert.Equal(name, ImageMark.Read($"{repository}:{tag}", _node));
+    }
+
+    [Fact]
+    public void The_operators_SELinux_label_is_given_to_the_tasks_directories_and_volumes()
+    {
+        var task = NewTask("labelled");
+        var config = DockerSchema.Task.Canonical(task.Config.SetItem("volumes", ConfigValue.Of([ConfigValue.Of("/a:/a:ro"), ConfigValue.Of("/b:/b:Z")])));
+        var options = DockerOptions.Read(new JsonObject { ["volumes"] = new JsonObject { ["enabled"] = true, ["selinuxlabel"] = "z" } });
+
+        var binds = Drivers.Docker.ContainerSpec.Build(task, new ConfigReader(config), options).HostConfig!.Binds!;
+
+        Assert.Equal(["/alloc:z", "/local:z", "/secrets:z", "/a:ro,z", "/b:Z"], binds.Select(bind => bind.Split(':', 2)[1]));
     }
 
     [Fact]
@@ -250,6 +299,33 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
         Assert.True(await IsThereAsync("kept"));
     }
 
+    [Fact]
+    public async Task An_image_that_was_built_under_the_name_of_a_pulled_one_stays()
+    {
+        var driver = Driver(Collecting());
+        var task = await StartAsync(driver, NewTask("rebuilt"));
+        await engine.Client.Images.TagImageAsync(EngineFixture.Busybox, new ImageTagParameters { RepositoryName = $"{_registry.Host}/rebuilt", Tag = "1" }, _soon);
+
+        await DestroyAsync(task);
+        await Until(async () => !(await engine.Client.Images.ListImagesAsync(new ImagesListParameters(), _soon)).SelectMany(i => i.RepoTags ?? []).Any(tag => tag.Contains(_node.ToString())));
+
+        Assert.True(await IsThereAsync("rebuilt"));
+    }
+
+    [Theory]
+    [InlineData("sha256:c0f1", "", false, false)]
+    [InlineData("sha256:c0f1", "acme/web@sha256:3a41", false, true)]
+    [InlineData("sha256:3a41", "acme/web@sha256:3a41", false, false)]
+    [InlineData("sha256:3a41", "acme/web@sha256:3a41", true, true)]
+    public void With_the_image_store_of_containerd_only_a_mark_shows_that_an_image_was_pulled(string id, string digest, bool isMarked, bool expected)
+    {
+        var image = ImageReference.Parse("acme/web");
+        var mark = ImageMark.Of(image, _node);
+        var local = new ImageInspectResponse { ID = id, RepoDigests = digest.Length > 0 ? [digest] : [], RepoTags = isMarked ? [$"{mark.Repository}:{mark.Tag}"] : [] };
+
+        Assert.Equal(expected, ImageOrigin.WasPulled(image, local, _node));
+    }
+
     [Theory]
     [InlineData("redis:7")]
     [InlineData("library/redis:latest")]
@@ -312,6 +388,18 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
         _started.Remove(task);
     }
 
+    private async Task DeleteImageAsync(string image)
+    {
+        try
+        {
+            await engine.Client.Images.DeleteImageAsync(image, new ImageDeleteParameters { Force = true }, _soon);
+        }
+        catch (DockerApiException e) when (e.StatusCode == System.Net.HttpStatusCode.NotFound)
+        {
+            // The engine has finished a removal that a driver began before it was disposed of.
+        }
+    }
+
     private async Task<bool> IsThereAsync(string image)
     {
         try
@@ -330,7 +418,7 @@ public sealed class ImageTests(EngineFixture engine) : IAsyncLifetime
 
     private static async Task Until(Func<Task<bool>> condition)
     {
-        var until = DateTime.UtcNow + TimeSpan.FromSeconds(30);
+        var until = DateTime.UtcNow + TimeSpan.FromMinutes(2);
         while (!await condition())
         {
             Assert.True(DateTime.UtcNow < until, "the condition did not come true in time");

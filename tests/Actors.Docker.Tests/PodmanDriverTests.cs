@@ -49,7 +49,7 @@ public sealed class PodmanDriverTests(PodmanFixture podman) : DriverSpecificatio
         var task = await Start(Driver(), config);
         await Until(() => Log(config, "stdout").Contains("ready"));
 
-        await task.StopAsync("", TimeSpan.FromSeconds(20), Soon);
+        await task.StopAsync("", TimeSpan.FromMinutes(2), Soon);
 
         Assert.Equal(7, (await Exit(task)).ExitCode);
     }
@@ -61,7 +61,9 @@ public sealed class PodmanDriverTests(PodmanFixture podman) : DriverSpecificatio
         var (orphaned, monitored) = (new AllocationId(Guid.NewGuid()), new AllocationId(Guid.NewGuid()));
         Directory.CreateDirectory(Path.Combine(Root, "bundle"));
         var program = Path.Combine(Root, "conmon");
-        File.Copy("/bin/dash", program);
+
+        // A copy cannot be run while a child that another test has forked still has it open for writing.
+        File.CreateSymbolicLink(program, "/bin/dash");
         // A shell of the monitor's name, with its arguments.
         Process Monitor(AllocationId allocation, string bundle) =>
             Process.Start(program, ["-c", "sleep 1000; true", "-n", $"task-{allocation}", "-b", Path.Combine(Root, bundle)]);

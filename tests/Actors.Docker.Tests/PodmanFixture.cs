@@ -39,7 +39,7 @@ public sealed class PodmanFixture : IAsyncLifetime
         _service.BeginErrorReadLine();
         _service.BeginOutputReadLine();
         Client = new DockerClientBuilder().WithEndpoint(new Uri($"unix://{Socket}")).Build();
-        var until = DateTime.UtcNow.AddSeconds(60);
+        var until = DateTime.UtcNow.AddMinutes(3);
         while (!await EngineFixture.AnswersAsync(Client))
         {
             string said;
@@ -59,7 +59,7 @@ public sealed class PodmanFixture : IAsyncLifetime
         if (_service is { HasExited: false })
         {
             using (var kill = Process.Start("kill", ["-TERM", _service.Id.ToString()])) await kill.WaitForExitAsync();
-            await _service.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
+            await _service.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(2));
         }
 
         await RegistryAgent.TryAsync("podman", [.. Global, "rm", "--all", "--force", "--time", "0"]);

@@ -34,7 +34,7 @@ internal sealed class RegistryAgent : IAsyncDisposable
     }
 
     public Task<(int ExitCode, string Output)> PbmAsync(string token, params string[] arguments) =>
-        PbmProcess.RunAsync(arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{Address}", ["NOMAD_TOKEN"] = token }, TimeSpan.FromMinutes(2));
+        PbmProcess.RunAsync(arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{Address}", ["NOMAD_TOKEN"] = token }, TimeSpan.FromMinutes(5));
 
     /// <summary>Runs a program that must succeed.</summary>
     public static async Task<string> RunAsync(string program, params string[] arguments)
@@ -49,7 +49,7 @@ internal sealed class RegistryAgent : IAsyncDisposable
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true })!;
         process.StandardInput.Close();
         var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
+        await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(8));
         return (process.ExitCode, (await output + await errors).Trim());
     }
 

@@ -21,14 +21,14 @@ public sealed class RegistryBucketTests
         await using var agent = await RegistryAgent.StartAsync($$"""
             server.images { bucket = "s3://images/region", cache-size-mb = 0, s3 { endpoint = "http://127.0.0.1:{{ports[0]}}", access-key-id = key, secret-access-key = secret } }
             """);
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var image = $"{agent.Address}/default/tools:1";
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, image);
-        await Eventually.IsSoAsync(async () => (await RegistryAgent.TryAsync("docker", "push", image)).ExitCode == 0, "the bucket accepts the image", TimeSpan.FromMinutes(2));
+        await Eventually.IsSoAsync(async () => (await RegistryAgent.TryAsync("docker", "push", image)).ExitCode == 0, "the bucket accepts the image", TimeSpan.FromMinutes(4));
         var layer = (string)JsonNode.Parse(await agent.Api.Http.GetStringAsync("/v2/default/tools/manifests/1"))!["layers"]![0]!["digest"]!;
 
         var blobs = Path.Combine(agent.Folder, "data", "images", "blobs");
-        await Eventually.IsSoAsync(() => Task.FromResult(Directory.GetFiles(blobs, "*", SearchOption.AllDirectories).Length == 0), "the server's disk has no copy", TimeSpan.FromMinutes(2));
+        await Eventually.IsSoAsync(() => Task.FromResult(Directory.GetFiles(blobs, "*", SearchOption.AllDirectories).Length == 0), "the server's disk has no copy", TimeSpan.FromMinutes(4));
         await RegistryAgent.RunAsync("docker", "rmi", image);
         await RegistryAgent.RunAsync("docker", "pull", image);
         Assert.Equal(HttpStatusCode.NotFound, (await agent.Api.Http.GetAsync($"/v2/other/tools/blobs/{layer}")).StatusCode);
@@ -45,7 +45,7 @@ public sealed class RegistryBucketTests
     {
         await using var registry = await FakeRegistry.StartAsync();
         await using var agent = await RegistryAgent.StartAsync();
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var file = Path.Combine(agent.Folder, "web.nomad.hcl");
         await File.WriteAllTextAsync(file, $$"""
             job "web" {

@@ -33,14 +33,14 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
         await push.WaitForExitAsync();
 
         await RegistryAgent.RunAsync("docker", "rmi", Name(0, "tools:1"));
-        await Eventually.IsSoAsync(async () => (await RegistryAgent.TryAsync("docker", "pull", Name(1, "tools:1"))).ExitCode == 0, "the image can be pulled from another server", TimeSpan.FromSeconds(90));
+        await Eventually.IsSoAsync(async () => (await RegistryAgent.TryAsync("docker", "pull", Name(1, "tools:1"))).ExitCode == 0, "the image can be pulled from another server", TimeSpan.FromMinutes(4));
         await RegistryAgent.RunAsync("docker", "tag", Name(0, "large:1"), Name(1, "large:1"));
         await RegistryAgent.RunAsync("docker", "push", Name(1, "large:1"));
 
         Directory.Delete(Path.Combine(_region.DataOf(0), "images"), recursive: true);
         _region.StartServer(0);
         var whole = SizeOf(Path.Combine(_region.DataOf(1), "images", "blobs"));
-        await Eventually.IsSoAsync(() => Task.FromResult(SizeOf(Path.Combine(_region.DataOf(0), "images", "blobs")) >= whole), "the server copied what it lacked", TimeSpan.FromSeconds(90));
+        await Eventually.IsSoAsync(() => Task.FromResult(SizeOf(Path.Combine(_region.DataOf(0), "images", "blobs")) >= whole), "the server copied what it lacked", TimeSpan.FromMinutes(4));
         foreach (var image in (string[])[Name(1, "tools:1"), Name(0, "large:1"), Name(1, "large:1")])
             await RegistryAgent.TryAsync("docker", "rmi", image);
     }
@@ -59,7 +59,8 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
         await PodmanAsync("pull", "--tls-verify=false", Name(third, "large:1"));
 
         _region.StartServer(leader);
-        await Eventually.IsSoAsync(async () => (await _region.Servers[leader].GetAsync("/v1/jobs")) is not null, "the server is back", TimeSpan.FromMinutes(2));
+        await Eventually.IsSoAsync(async () => (await _region.Servers[leader].GetAsync("/v1/jobs")) is not null, "the server is back", TimeSpan.FromMinutes(4));
+        await _region.WaitForMembersAsync();
         (leader, other, third) = await RolesAsync(other);
         await KillDuringAsync(leader, other, SdkProject.PublishAsync(folder.At("hello"), _region.Servers[other].Address, "default/base:1", RandomNumberGenerator.GetBytes(LargeBytes)));
         await PodmanAsync("pull", "--tls-verify=false", Name(third, "hello:1"));
@@ -80,16 +81,27 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
         await upload;
     }
 
-    // Looks often: a quiet machine takes the whole layer in a fraction of a second.
+    // Looks often, on a thread that no other test can occupy: a quiet machine takes the whole layer in a fraction of a second.
     private async Task UploadBeginsAsync(int server, Task upload)
+    {
+        if (await Task.Factory.StartNew(() => WatchUpload(server, upload), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default))
+            return;
+
+        await upload;
+        Assert.Fail("the upload ended before it was seen");
+    }
+
+    private bool WatchUpload(int server, Task upload)
     {
         while (SizeOf(Path.Combine(_region.DataOf(server), "images", "uploads")) < 1 << 20)
         {
-            if (await Task.WhenAny(upload, Task.Delay(5)) != upload)
-                continue;
-            await upload;
-            Assert.Fail("the upload ended before it was seen");
+            if (upload.IsCompleted)
+                return false;
+
+            Thread.Sleep(5);
         }
+
+        return true;
     }
 
     private string Name(int server, string image) => $"{_region.Servers[server].Address}/default/{image}";

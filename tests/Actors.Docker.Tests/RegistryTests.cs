@@ -12,7 +12,7 @@ public sealed class RegistryTests
     public async Task A_pushed_image_runs_and_a_tag_that_means_another_one_is_rolled_out()
     {
         await using var agent = await RegistryAgent.StartAsync();
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var image = $"{agent.Address}/default/tools/busybox:1";
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, image);
         var first = DigestIn(await RegistryAgent.RunAsync("docker", "push", image));
@@ -22,7 +22,7 @@ public sealed class RegistryTests
         var layer = (string)JsonNode.Parse(await agent.Api.Http.GetStringAsync("/v2/default/tools/busybox/manifests/1"))!["layers"]![0]!["digest"]!;
         var job = JobFile(layer);
         await agent.Api.RunAsync(job);
-        await agent.Api.RunningAsync("tools", 1, TimeSpan.FromMinutes(1));
+        await agent.Api.RunningAsync("tools", 1, TimeSpan.FromMinutes(3));
         Assert.Equal($"localhost:4646/default/tools/busybox:1@{first}", await ImageOfAsync(agent));
         Assert.Equal(0, await UpdatesAsync(agent, job));
 
@@ -41,7 +41,7 @@ public sealed class RegistryTests
     public async Task The_NET_SDK_publishes_to_the_region()
     {
         await using var agent = await RegistryAgent.StartAsync();
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var basis = $"{agent.Address}/default/base:1";
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, basis);
         await RegistryAgent.RunAsync("docker", "push", basis);
@@ -65,7 +65,7 @@ public sealed class RegistryTests
                 return exitCode == 0;
             },
             "the region has a token",
-            TimeSpan.FromMinutes(2));
+            TimeSpan.FromMinutes(4));
         var image = $"{agent.Address}/default/secret:1";
         string[] docker = ["--config", Path.Combine(agent.Folder, "docker")];
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, image);
@@ -81,9 +81,9 @@ public sealed class RegistryTests
         }
 
         agent.Api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", token);
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(1));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(3));
         await agent.Api.RunAsync(ContainerJob("docker", "localhost:4646/default/secret:1"));
-        await agent.Api.RunningAsync("pulled", 1, TimeSpan.FromMinutes(1));
+        await agent.Api.RunningAsync("pulled", 1, TimeSpan.FromMinutes(3));
     }
 
     [Fact]
@@ -104,11 +104,11 @@ public sealed class RegistryTests
             """);
         var stranger = new Dictionary<string, string> { ["NOMAD_ADDR"] = $"https://{agent.Address}", ["NOMAD_CACERT"] = folder.At("nomad-agent-ca.pem") };
         var user = new Dictionary<string, string>(stranger) { ["NOMAD_CLIENT_CERT"] = folder.At("global-cli-nomad.pem"), ["NOMAD_CLIENT_KEY"] = folder.At("global-cli-nomad-key.pem") };
-        await Eventually.IsSoAsync(async () => (await PbmProcess.RunAsync(["node", "status"], user)).Output.Contains(" ready", StringComparison.Ordinal), "the node is ready", TimeSpan.FromMinutes(2));
+        await Eventually.IsSoAsync(async () => (await PbmProcess.RunAsync(["node", "status"], user)).Output.Contains(" ready", StringComparison.Ordinal), "the node is ready", TimeSpan.FromMinutes(4));
 
         Directory.CreateDirectory(folder.At("tool"));
         await File.WriteAllTextAsync(folder.At("tool", "Dockerfile"), $"FROM {EngineFixture.Busybox}\nCMD [\"sleep\", \"600\"]\n");
-        var (exitCode, output) = await PbmProcess.RunAsync(["up", "-yes", folder.At("tool")], user, TimeSpan.FromMinutes(3));
+        var (exitCode, output) = await PbmProcess.RunAsync(["up", "-yes", folder.At("tool")], user, TimeSpan.FromMinutes(5));
         Assert.True(exitCode == 0, output);
         Assert.Contains("1 of 1 healthy", output, StringComparison.Ordinal);
         await PbmProcess.RunAsync(["stop", "-yes", "tool"], user);
@@ -125,7 +125,7 @@ public sealed class RegistryTests
     public async Task A_full_disk_refuses_a_push_and_names_the_reason()
     {
         await using var agent = await RegistryAgent.StartAsync("server.images.reserved-disk-mb = 2000000000");
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var image = $"{agent.Address}/default/late:1";
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, image);
         var (exitCode, output) = await RegistryAgent.TryAsync("docker", "push", image);
@@ -213,7 +213,7 @@ public sealed class RegistryPodmanTests(PodmanFixture podman) : IClassFixture<Po
     public async Task Podman_pushes_pulls_and_runs_images_of_the_region()
     {
         await using var agent = await RegistryAgent.StartAsync($"client.drivers.podman.socket_path = \"{podman.Socket}\"");
-        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
+        await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var image = $"{agent.Address}/default/pod:1";
         await RegistryAgent.RunAsync("podman", [.. podman.Global, "push", "--tls-verify=false", "docker.io/actors-test/busybox:1", image]);
         await RegistryAgent.RunAsync("podman", [.. podman.Global, "pull", "--tls-verify=false", image]);
@@ -225,6 +225,6 @@ public sealed class RegistryPodmanTests(PodmanFixture podman) : IClassFixture<Po
         await RegistryAgent.RunAsync("podman", [.. podman.Global, "rm", "changed"]);
         await RegistryAgent.RunAsync("podman", [.. podman.Global, "rmi", image]);
         await agent.Api.RunAsync(RegistryTests.ContainerJob("podman", "localhost:4646/default/pod:1"));
-        await agent.Api.RunningAsync("pulled", 1, TimeSpan.FromMinutes(1));
+        await agent.Api.RunningAsync("pulled", 1, TimeSpan.FromMinutes(3));
     }
 }

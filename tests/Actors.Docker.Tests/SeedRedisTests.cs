@@ -119,7 +119,7 @@ public sealed class SeedRedisTests(EngineFixture engine)
         await client.DropAsync();
 
         await client.StartAgainAsync();
-        await client.Status.Ready.WaitAsync(TimeSpan.FromSeconds(10));
+        await client.ReadyAsync();
         var after = await engine.Client.Containers.InspectContainerAsync($"redis-{allocation.Id}");
         client.Server.Stop(allocation.Id);
         var stopped = await client.Until(allocation.Id, AllocationClientStatus.Complete);
@@ -156,12 +156,7 @@ public sealed class SeedRedisTests(EngineFixture engine)
         Resources = new AllocatedResources(new Dictionary<string, AllocatedTaskResources> { ["redis"] = new(500, 256) }, 300, [new AllocatedPort("db", port, 0, "127.0.0.1", "redis")]),
     };
 
-    private static int FreePort()
-    {
-        using var listener = new TcpListener(System.Net.IPAddress.Loopback, 0);
-        listener.Start();
-        return ((System.Net.IPEndPoint)listener.LocalEndpoint).Port;
-    }
+    private static int FreePort() => Actors.Testing.FreePorts.Take(1)[0];
 
     private static async Task<string> AskRedis(int port, string command)
     {

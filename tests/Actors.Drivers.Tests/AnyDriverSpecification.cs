@@ -9,7 +9,11 @@ namespace Actors.Drivers.Tests;
 /// <summary>What every driver does, even one that only pretends. Each driver's tests derive from it, or from <see cref="DriverSpecification"/> where its tasks are real.</summary>
 public abstract class AnyDriverSpecification : IAsyncLifetime
 {
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(2);
+
+    // As the first process of a container, an endless task ignores SIGTERM and uses up all of this time.
+    private static readonly TimeSpan EndlessKillTimeout = TimeSpan.FromSeconds(2);
+
     // As an agent makes a task's directories: for tasks of any user.
     private const UnixFileMode Open = (UnixFileMode)0b111_111_111;
     private readonly List<(ITaskDriver Driver, IDriverTask Task)> _started = [];
@@ -17,7 +21,7 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
 
     protected string Root { get; } = Directory.CreateTempSubdirectory("actors-driver-").FullName;
 
-    protected CancellationToken Soon { get; } = new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
+    protected CancellationToken Soon { get; } = new CancellationTokenSource(TimeSpan.FromMinutes(5)).Token;
 
     /// <summary>The driver as a newly started agent has it.</summary>
     protected abstract ITaskDriver NewDriver();
@@ -49,7 +53,7 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
         }
 
         foreach (var driver in _drivers) await driver.DisposeAsync();
-        Directory.Delete(Root, recursive: true);
+        await Until(() => TryDeleteRoot());
     }
 
     [Fact]
@@ -127,7 +131,7 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
         var task = await Start(Driver(), NewTask(Endless()));
         Assert.True((await task.InspectAsync(Soon)).Running);
 
-        await task.StopAsync("SIGTERM", TimeSpan.FromSeconds(20), Soon);
+        await task.StopAsync("SIGTERM", EndlessKillTimeout, Soon);
 
         await Exit(task);
         Assert.False((await task.InspectAsync(Soon)).Running);
@@ -144,7 +148,7 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
 
         Assert.NotNull(found);
         Assert.False(found.Exited.IsCompleted);
-        await found.StopAsync("SIGTERM", TimeSpan.FromSeconds(20), Soon);
+        await found.StopAsync("SIGTERM", EndlessKillTimeout, Soon);
         Assert.False((await found.InspectAsync(Soon)).Running);
     }
 
@@ -207,7 +211,7 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
     protected Task<TaskExit> Exit(IDriverTask task) => task.Exited.WaitAsync(Soon);
 
     protected static string Log(TaskConfig config, string stream) => string.Concat(
-        RotatedLog.Indexes(config.Paths.Logs, $"{config.Task}.{stream}").Select(i => File.ReadAllText(Path.Combine(config.Paths.Logs, $"{config.Task}.{stream}.{i}"))));
+        RotatedLog.Indexes(config.Paths.Logs, $"{config.Task}.{stream}").Select(i => ReadLogFile(Path.Combine(config.Paths.Logs, $"{config.Task}.{stream}.{i}"))));
 
     protected static Task Until(Func<bool> condition) => Until(() => Task.FromResult(condition()));
 
@@ -218,6 +222,33 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
         {
             Assert.True(DateTime.UtcNow < until, "the condition did not come true in time");
             await Task.Delay(20);
+        }
+    }
+
+    private static string ReadLogFile(string path)
+    {
+        try
+        {
+            return File.ReadAllText(path);
+        }
+        catch (FileNotFoundException)
+        {
+            // Rotation deleted it after it was listed.
+            return "";
+        }
+    }
+
+    private bool TryDeleteRoot()
+    {
+        try
+        {
+            Directory.Delete(Root, recursive: true);
+            return true;
+        }
+        catch (IOException)
+        {
+            // The supervisor of a start that was given up still writes its exit code.
+            return false;
         }
     }
 }

@@ -43,7 +43,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
         var task = await Start(Driver(), config);
         await Until(() => Log(config, "stdout").Contains("ready"));
 
-        await task.StopAsync("SIGTERM", TimeSpan.FromSeconds(20), Soon);
+        await task.StopAsync("SIGTERM", TimeSpan.FromMinutes(2), Soon);
 
         Assert.Equal(7, (await Exit(task)).ExitCode);
         Assert.Equal("ready\nbye\n", Log(config, "stdout"));

@@ -11,7 +11,7 @@ public sealed class QemuDriverTests : IAsyncLifetime
     private readonly string _root = Directory.CreateTempSubdirectory("actors-qemu-").FullName;
     private readonly List<IDriverTask> _started = [];
     private readonly QemuDriver _driver = new(options: null, TimeProvider.System);
-    private readonly CancellationToken _soon = new CancellationTokenSource(TimeSpan.FromSeconds(90)).Token;
+    private readonly CancellationToken _soon = new CancellationTokenSource(TimeSpan.FromMinutes(5)).Token;
 
     public Task InitializeAsync() => Task.CompletedTask;
 
@@ -67,10 +67,10 @@ public sealed class QemuDriverTests : IAsyncLifetime
         var task = await StartAsync(config);
         await Until(() => Log(config).Contains("deaf"));
 
-        var stop = task.StopAsync("", TimeSpan.FromSeconds(2), _soon);
-        await Task.Delay(500, _soon);
-        Assert.False(stop.IsCompleted, "a machine that does not listen to its button is given its time");
-        await stop;
+        var stopping = System.Diagnostics.Stopwatch.StartNew();
+        await task.StopAsync("", TimeSpan.FromSeconds(2), _soon);
+
+        Assert.True(stopping.Elapsed > TimeSpan.FromSeconds(1.5), "a machine that does not listen to its button is given its time");
 
         Assert.Equal(137, (await task.Exited).ExitCode);
     }
@@ -82,7 +82,7 @@ public sealed class QemuDriverTests : IAsyncLifetime
         var task = await StartAsync(config);
         await Until(() => Log(config).Contains("up"));
 
-        await task.StopAsync("SIGTERM", TimeSpan.FromSeconds(30), _soon);
+        await task.StopAsync("SIGTERM", TimeSpan.FromMinutes(2), _soon);
 
         Assert.Equal(0, (await task.Exited).ExitCode);
     }
@@ -107,13 +107,14 @@ public sealed class QemuDriverTests : IAsyncLifetime
     [Fact]
     public async Task A_port_is_forwarded_from_the_host_to_the_machine()
     {
-        var port = new AllocatedPort("web", 28499, 0, "127.0.0.1", "main");
+        // Above the dynamic ports of other tests' nodes, and below those that Linux gives to connections.
+        var port = new AllocatedPort("web", 32499, 0, "127.0.0.1", "main");
         var config = NewTask(BootSector.Waiting("up"), ("port_map", ConfigValue.Of([KeyValuePair.Create("web", ConfigValue.Of(80))]))) with { Ports = [port] };
         await StartAsync(config);
         await Until(() => Log(config).Contains("up"));
 
         using var client = new System.Net.Sockets.TcpClient();
-        await client.ConnectAsync("127.0.0.1", 28499, _soon);
+        await client.ConnectAsync("127.0.0.1", 32499, _soon);
         Assert.True(client.Connected);
     }
 
@@ -177,7 +178,7 @@ public sealed class QemuDriverTests : IAsyncLifetime
 
     private static async Task Until(Func<bool> condition)
     {
-        var until = DateTime.UtcNow + TimeSpan.FromSeconds(60);
+        var until = DateTime.UtcNow + TimeSpan.FromMinutes(2);
         while (!condition())
         {
             Assert.True(DateTime.UtcNow < until, "the condition did not come true in time");

@@ -29,6 +29,27 @@ public sealed class RawExecDriverTests : DriverSpecification
     }
 
     [Fact]
+    public async Task Output_takes_no_more_disk_than_its_logs_while_there_is_no_agent()
+    {
+        const int Mib = 1024 * 1024;
+        var config = NewTask("while [ ! -e \"$GO\" ]; do sleep 0.05; done; yes line | head -c 20000000; echo last; rm \"$GO\"; sleep 1000") with { Logs = new LogLimits(2, Mib) };
+        var go = Path.Combine(config.Paths.Local, "go");
+        config = config with { Env = Environment(("GO", go)) };
+        var driver = NewDriver();
+        var task = await Start(driver, config);
+        await LetGo(task);
+        await driver.DisposeAsync();
+
+        await File.WriteAllTextAsync(go, "");
+        await Until(() => !File.Exists(go));
+        await Until(() => Libc.DiskUseOf(Path.Combine(config.Paths.Control, "stdout")) < 3 * Mib);
+
+        await Recover(config, task.Handle);
+        await Until(() => Log(config, "stdout").EndsWith("line\nlast\n", StringComparison.Ordinal));
+        Assert.DoesNotContain('\0', Log(config, "stdout"));
+    }
+
+    [Fact]
     public async Task A_task_has_the_signals_of_a_freshly_started_process()
     {
         var config = NewTask("grep -E 'Sig(Blk|Ign)' /proc/self/status");

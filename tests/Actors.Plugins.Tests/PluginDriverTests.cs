@@ -77,7 +77,7 @@ public sealed class PluginDriverTests : DriverSpecification
     {
         var state = Path.Combine(Root, "left");
         // An agent that is killed does nothing of what this one could still do.
-        var earlier = await PluginDriver.LoadAsync(Plugin, NoOptions, state, TimeProvider.System, Soon);
+        var earlier = await PluginDriver.LoadAsync(Plugin, NoOptions, state, PatientClock.Instance, Soon);
         var config = NewTask("sleep 1000");
         var task = await earlier.StartAsync(config, new Progress<DriverEvent>(), Soon);
         var pid = (await task.InspectAsync(Soon)).Pid;
@@ -85,7 +85,7 @@ public sealed class PluginDriverTests : DriverSpecification
         await task.DisposeAsync();
 
         var options = changed ? new PluginSettings(new Dictionary<string, JsonObject> { ["script"] = new() { ["shell"] = "/bin/bash" } }) : NoOptions;
-        await using var later = await PluginDriver.LoadAsync(Plugin, options, state, TimeProvider.System, Soon);
+        await using var later = await PluginDriver.LoadAsync(Plugin, options, state, PatientClock.Instance, Soon);
         var found = await later.RecoverAsync(config, task.Handle, new Progress<DriverEvent>(), Soon);
 
         Assert.Equal(changed, Pid(Path.Combine(state, "script-driver.json")) != before);
@@ -99,9 +99,9 @@ public sealed class PluginDriverTests : DriverSpecification
     public async Task A_plugin_that_was_attached_to_is_started_again_when_it_ends()
     {
         var state = Path.Combine(Root, "left");
-        _ = await PluginDriver.LoadAsync(Plugin, NoOptions, state, TimeProvider.System, Soon);
+        _ = await PluginDriver.LoadAsync(Plugin, NoOptions, state, PatientClock.Instance, Soon);
         var before = Pid(Path.Combine(state, "script-driver.json"));
-        await using var later = await PluginDriver.LoadAsync(Plugin, NoOptions, state, TimeProvider.System, Soon);
+        await using var later = await PluginDriver.LoadAsync(Plugin, NoOptions, state, PatientClock.Instance, Soon);
 
         Process.GetProcessById(before).Kill();
 
@@ -115,7 +115,7 @@ public sealed class PluginDriverTests : DriverSpecification
     private async Task<PluginDriver> Load()
     {
         // Each has its own: two that run at once must not take each other for one that was left.
-        return await PluginDriver.LoadAsync(Plugin, NoOptions, Path.Combine(Root, $"state-{Interlocked.Increment(ref _loaded)}"), TimeProvider.System, Soon);
+        return await PluginDriver.LoadAsync(Plugin, NoOptions, Path.Combine(Root, $"state-{Interlocked.Increment(ref _loaded)}"), PatientClock.Instance, Soon);
     }
 
     private List<Process> Processes() =>

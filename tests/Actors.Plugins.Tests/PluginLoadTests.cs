@@ -13,7 +13,7 @@ public sealed class PluginLoadTests : IDisposable
 
     private readonly string _directory = Directory.CreateTempSubdirectory("actors-plugins-").FullName;
 
-    private static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
+    private static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromMinutes(5)).Token;
 
     public void Dispose() => Directory.Delete(_directory, recursive: true);
 
@@ -81,7 +81,7 @@ public sealed class PluginLoadTests : IDisposable
         Program("script", $"exec {Sample}");
         var options = new Dictionary<string, JsonObject> { ["script"] = new() { ["shell"] = "/bin/bash" } };
 
-        var drivers = await PluginDriver.LoadAllAsync(_directory, new PluginSettings(options), Path.Combine(_directory, "state"), TimeProvider.System, Soon);
+        var drivers = await PluginDriver.LoadAllAsync(_directory, new PluginSettings(options), Path.Combine(_directory, "state"), PatientClock.Instance, Soon);
 
         var driver = Assert.Single(drivers);
         await foreach (var fingerprint in driver.FingerprintAsync(Soon))
@@ -105,7 +105,7 @@ public sealed class PluginLoadTests : IDisposable
     }
 
     private Task<PluginDriver> LoadAsync(string program, JsonObject? options = null, TimeProvider? time = null) => PluginDriver.LoadAsync(
-        program, new PluginSettings(options is null ? new Dictionary<string, JsonObject>() : new Dictionary<string, JsonObject> { ["script"] = options }), Path.Combine(_directory, "state"), time ?? TimeProvider.System, Soon);
+        program, new PluginSettings(options is null ? new Dictionary<string, JsonObject>() : new Dictionary<string, JsonObject> { ["script"] = options }), Path.Combine(_directory, "state"), time ?? PatientClock.Instance, Soon);
 
     private string Program(string name, string script)
     {

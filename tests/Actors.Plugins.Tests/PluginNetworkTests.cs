@@ -20,7 +20,7 @@ public sealed class PluginNetworkTests : IAsyncLifetime
     private WebApplication _web = null!;
     private PluginDriver _driver = null!;
 
-    private static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromSeconds(60)).Token;
+    private static CancellationToken Soon => new CancellationTokenSource(TimeSpan.FromMinutes(5)).Token;
 
     public async Task InitializeAsync()
     {

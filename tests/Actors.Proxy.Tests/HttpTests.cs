@@ -30,6 +30,7 @@ public sealed class HttpTests
         Assert.Equal("api /a%20b?c=d", await client.GetStringAsync("http://shop.test/api/a%20b?c=d"));
         var unknown = await client.GetAsync("http://other.test/");
         Assert.Equal((HttpStatusCode.NotFound, "There is nothing at other.test.\n"), (unknown.StatusCode, await unknown.Content.ReadAsStringAsync()));
+        Assert.True(unknown.Headers.Contains(RouteTable.NoRouteHeader));
     }
 
     [Fact]
@@ -67,6 +68,10 @@ public sealed class HttpTests
     [InlineData("GET /a%2Fb/%FC?x=%2F HTTP/1.1", "/a%2Fb/%FC?x=%2F")]
     [InlineData("GET /strip/a%2Fb HTTP/1.1", "/a%2Fb")]
     [InlineData("GET /strip HTTP/1.1", "/")]
+    [InlineData("GET /files/.github%2Fci.yml HTTP/1.1", "/files/.github%2Fci.yml")]
+    [InlineData("GET /.../a%2Eb%2Bc%2F?x=/../ HTTP/1.1", "/.../a%2Eb%2Bc%2F?x=/../")]
+    [InlineData("GET /%73trip/.a%2Fb HTTP/1.1", "/.a%2Fb")]
+    [InlineData("GET /x/./../a%2Fb/c/.. HTTP/1.1", "/a%2Fb/")]
     [InlineData("GET /x/../strip/y HTTP/1.1", "/y")]
     [InlineData("GET /x/%2e%2e/strip/y HTTP/1.1", "/y")]
     public async Task A_path_reaches_the_service_as_it_was_sent(string request, string expected)
@@ -77,7 +82,7 @@ public sealed class HttpTests
             RunningProxy.Instance("web", port, ("ingress", "http://shop.test")),
             RunningProxy.Instance("api", port, ("ingress", "http://shop.test/strip"), ("ingress_strip", "/strip")));
 
-        Assert.Contains($"\r\n{expected}\r\n", await RawAsync(proxy, $"{request}\r\nHost: shop.test\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
+        Assert.Contains($"\r\n{expected}\r\n", await proxy.SendRawAsync($"{request}\r\nHost: shop.test\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -91,7 +96,7 @@ public sealed class HttpTests
         }, encoding: Encoding.Latin1);
         await proxy.TellAsync(RunningProxy.Instance("web", port, ("ingress", "http://shop.test")));
 
-        Assert.Contains("X-Name: Jürgen\r\n", await RawAsync(proxy, "GET / HTTP/1.1\r\nHost: shop.test\r\nX-Name: Jürgen\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
+        Assert.Contains("X-Name: Jürgen\r\n", await proxy.SendRawAsync("GET / HTTP/1.1\r\nHost: shop.test\r\nX-Name: Jürgen\r\nConnection: close\r\n\r\n"), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -260,9 +265,9 @@ public sealed class HttpTests
         await proxy.TellAsync(RunningProxy.Instance("web", await proxy.ServeAsync("web"), ("ingress", "https://shop.test")));
         using var client = proxy.Client();
 
-        var answer = await client.GetAsync("http://shop.test/a?b=c");
+        var answer = await client.GetAsync("http://shop.test/a%2B%2F?b=c");
 
-        Assert.Equal((HttpStatusCode.PermanentRedirect, $"https://shop.test:{proxy.HttpsPort}/a?b=c"), (answer.StatusCode, answer.Headers.Location?.ToString()));
+        Assert.Equal((HttpStatusCode.PermanentRedirect, $"https://shop.test:{proxy.HttpsPort}/a%2B%2F?b=c"), (answer.StatusCode, answer.Headers.Location?.ToString()));
         Assert.Equal("web", await client.GetStringAsync("https://shop.test/"));
     }
 
@@ -308,7 +313,7 @@ public sealed class HttpTests
         await using var proxy = await RunningProxy.StartAsync(settings => settings with { KeepAlive = TimeSpan.FromSeconds(1) });
         await proxy.TellAsync(RunningProxy.Instance("web", await proxy.ServeAsync("web"), ("ingress", "http://shop.test")));
 
-        Assert.Contains("web", await RawAsync(proxy, "GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n").WaitAsync(TimeSpan.FromSeconds(30)), StringComparison.Ordinal);
+        Assert.Contains("web", await proxy.SendRawAsync("GET / HTTP/1.1\r\nHost: shop.test\r\n\r\n").WaitAsync(TimeSpan.FromSeconds(90)), StringComparison.Ordinal);
         Assert.True(new ProxySettings().KeepAlive > TimeSpan.FromMinutes(10));
     }
 
@@ -365,12 +370,17 @@ public sealed class HttpTests
     {
         var rule = RuleReader.Read(new Dictionary<string, string> { ["ingress"] = "http://shop.test", ["ingress_auth"] = $"ann:{BCrypt.Net.BCrypt.HashPassword("secret", workFactor: 9)}" });
         var signIn = new SignIn();
+
+        // Callers share 256 queues by the hash code of their address, which differs from process to process.
+        var other = Enumerable.Range(2, 100).Select(i => $"10.0.0.{i}").First(address => QueueOf(address) != QueueOf("10.0.0.1"));
         var guesses = Enumerable.Range(0, 100).Select(i => AskAsync($"ann:{i}", "10.0.0.1")).ToList();
 
-        Assert.True(await AskAsync("ann:secret", "10.0.0.2"));
+        Assert.True(await AskAsync("ann:secret", other));
 
         Assert.True(guesses.Count(guess => guess.IsCompleted) < 50);
         Assert.DoesNotContain(true, await Task.WhenAll(guesses));
+
+        static uint QueueOf(string address) => (uint)IPAddress.Parse(address).GetHashCode() % 256;
 
         Task<bool> AskAsync(string user, string caller) =>
             signIn.IsAcceptedAsync(rule, $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(user))}", IPAddress.Parse(caller), CancellationToken.None).AsTask();
@@ -421,14 +431,6 @@ public sealed class HttpTests
         await using var stream = new SslStream(client.GetStream(), leaveInnerStreamOpen: false, (_, _, _, _) => true);
         await stream.AuthenticateAsClientAsync(host);
         return stream.RemoteCertificate?.Subject;
-    }
-
-    private static async Task<string> RawAsync(RunningProxy proxy, string request)
-    {
-        using var socket = new TcpClient("127.0.0.1", proxy.HttpPort);
-        await socket.GetStream().WriteAsync(Encoding.UTF8.GetBytes(request));
-        using var reader = new StreamReader(socket.GetStream(), Encoding.UTF8);
-        return await reader.ReadToEndAsync();
     }
 
     private static Task Headers(HttpContext context) => context.Response.WriteAsync(string.Join('|',

@@ -28,6 +28,8 @@ public sealed class RunningProxy : IAsyncDisposable
 
     public int HttpsPort { get; } = FreePorts.Take(1)[0];
 
+    public string Folder => _folder.Path;
+
     public ProxySettings Settings { get; private set; } = new();
 
     public static async Task<RunningProxy> StartAsync(Func<ProxySettings, ProxySettings>? change = null)
@@ -58,12 +60,16 @@ public sealed class RunningProxy : IAsyncDisposable
         return await ProxyChannel.ReadAsync(stream, ProxyJson.Default.ProxyReply, default);
     }
 
-    public Task TellAsync(params ServiceRegistration[] instances) => TellAsync([], instances);
+    public Task TellAsync(params ServiceRegistration[] instances) => TellAsync([], [], instances);
 
-    public async Task TellAsync(IReadOnlyList<string> networks, params ServiceRegistration[] instances)
+    public Task TellAsync(IReadOnlyList<JobClaim> claims, params ServiceRegistration[] instances) => TellAsync([], claims, instances);
+
+    public Task TellAsync(IReadOnlyList<string> networks, params ServiceRegistration[] instances) => TellAsync(networks, [], instances);
+
+    private async Task TellAsync(IReadOnlyList<string> networks, IReadOnlyList<JobClaim> claims, ServiceRegistration[] instances)
     {
         var services = instances.GroupBy(i => i.Service.Name).Select(service => new OfferedService(service.Key, [.. service])).ToList();
-        Assert.Equal("", (await AskAsync(new ProxyRequest { Update = new ProxyUpdate(IsWhole: true, services, Settings, networks) })).Error);
+        Assert.Equal("", (await AskAsync(new ProxyRequest { Update = new ProxyUpdate(IsWhole: true, services, Settings, networks) { Claims = claims } })).Error);
     }
 
     public static ServiceRegistration Instance(string name, int port, params (string Key, string Value)[] meta) =>
@@ -95,6 +101,15 @@ public sealed class RunningProxy : IAsyncDisposable
     }
 
     public Task<int> ServeAsync(string answer) => ServeAsync(context => context.Response.WriteAsync(answer));
+
+    /// <summary>Sends a request as it is written, and reads until the connection is closed.</summary>
+    public async Task<string> SendRawAsync(string request)
+    {
+        using var socket = new TcpClient("127.0.0.1", HttpPort);
+        await socket.GetStream().WriteAsync(Encoding.UTF8.GetBytes(request));
+        using var reader = new StreamReader(socket.GetStream(), Encoding.UTF8);
+        return await reader.ReadToEndAsync();
+    }
 
     /// <summary>A client that finds every host at the proxy, and does not follow redirections.</summary>
     public HttpClient Client(int? port = null) => new(new SocketsHttpHandler

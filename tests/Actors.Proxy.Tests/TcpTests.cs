@@ -84,7 +84,10 @@ public sealed class TcpTests
             Assert.Equal("", (await proxy.AskAsync(new ProxyRequest { Update = update })).Error);
 
             Assert.Equal("api:hello", Run("ip", "netns", "exec", network, "perl", "-MIO::Socket::INET", "-e", "my $s = IO::Socket::INET->new(PeerAddr => '127.0.0.1:8080') or die $!; print $s 'hello'; shutdown $s, 1; print <$s>"));
-            Assert.Equal("", Run("ip", "netns", "exec", network, "perl", "-MIO::Socket::INET", "-e", "my $s = IO::Socket::INET->new(PeerAddr => '127.0.0.1:8081') or die $!; print <$s>"));
+
+            // The proxy resets this connection, possibly before the caller returns from connecting.
+            const string Read = "my $s = IO::Socket::INET->new(PeerAddr => '127.0.0.1:8081'); exit if !$s && $!{ECONNRESET}; $s or die $!; print <$s>";
+            Assert.Equal("", Run("ip", "netns", "exec", network, "perl", "-MIO::Socket::INET", "-e", Read));
         }
         finally
         {
@@ -160,18 +163,20 @@ public sealed class TcpTests
             RunningProxy.Instance("db", ((IPEndPoint)listener.LocalEndpoint).Port, ("ingress", $"tls://db.test, tls://db.test:{other}")),
             RunningProxy.Instance("web", await proxy.ServeAsync("web"), ("ingress", "https://shop.test")));
 
-        Assert.Equal("CN=the database's own", await SubjectAsync(proxy.HttpsPort, "DB.test"));
-        await serving;
+        Assert.Equal("CN=the database's own", await SubjectAsync(proxy.HttpsPort, "DB.test", serving));
         Assert.Equal("CN=shop.test", await SubjectAsync(proxy.HttpsPort, "shop.test"));
         using (var client = proxy.Client()) Assert.Equal("web", await client.GetStringAsync("https://shop.test/"));
         Assert.Contains("unrecognized", (await Assert.ThrowsAnyAsync<Exception>(() => SubjectAsync(other, "shop.test"))).ToString(), StringComparison.OrdinalIgnoreCase);
 
-        static async Task<string> SubjectAsync(int port, string host)
+        static async Task<string> SubjectAsync(int port, string host, Task? served = null)
         {
             using var client = new TcpClient();
             await client.ConnectAsync(IPAddress.Loopback, port);
             using var stream = new SslStream(client.GetStream(), false, (_, _, _, _) => true);
             await stream.AuthenticateAsClientAsync(host);
+
+            // The instance cannot write to a caller that has left.
+            if (served is not null) await served.WaitAsync(TimeSpan.FromMinutes(2));
             return stream.RemoteCertificate!.Subject;
         }
     }
@@ -238,7 +243,7 @@ public sealed class TcpTests
     {
         await using var proxy = await RunningProxy.StartAsync();
         using var echo = new Echo("db");
-        var other = new TcpListener(IPAddress.Loopback, 0);
+        var other = new TcpListener(IPAddress.Loopback, FreePorts.Take(1)[0]);
         other.Start();
         var port = ((IPEndPoint)other.LocalEndpoint).Port;
         await proxy.TellAsync(RunningProxy.Instance("db", echo.Port, ("ingress_port", $"{port}")));

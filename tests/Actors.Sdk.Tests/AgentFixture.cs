@@ -21,12 +21,13 @@ public sealed class AgentFixture : IAsyncLifetime
     {
         _agent = PbmProcess.Start("agent", "-dev", "-http-port", $"{_ports[0]}", "-rpc-port", $"{_ports[1]}", "-cluster-port", $"{_ports[2]}");
         Api = new AgentApi($"127.0.0.1:{_ports[0]}");
-        await Api.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(60));
+        await Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(3));
     }
 
     /// <summary>A service's container with a client for the agent.</summary>
-    public ServiceProvider Services(string transport) =>
-        new ServiceCollection().AddActors(o => o.Servers = [transport == "http" ? HttpServer : AkkaServer]).BuildServiceProvider();
+    public ServiceProvider Services(string transport) => new ServiceCollection()
+        .AddActors(o => (o.Servers, o.Timeout) = ([transport == "http" ? HttpServer : AkkaServer], TimeSpan.FromMinutes(2)))
+        .BuildServiceProvider();
 
     public async Task DisposeAsync()
     {

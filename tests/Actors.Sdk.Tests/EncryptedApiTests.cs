@@ -26,7 +26,7 @@ public sealed class EncryptedApiTests : IAsyncLifetime
     private readonly TestAuthority _authority = new();
     private readonly TemporaryFolder _folder = new("actors-sdk-tls-");
     private readonly int[] _ports = FreePorts.Take(3);
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(90));
+    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(6));
     private PbmProcess? _agent;
 
     private string Server => $"https://127.0.0.1:{_ports[0]}";
@@ -58,7 +58,7 @@ public sealed class EncryptedApiTests : IAsyncLifetime
     [Fact]
     public async Task A_service_trusts_the_regions_CA_and_a_task_uses_its_socket()
     {
-        var job = await UseAsync(o => (o.Servers, o.CaFile, o.Timeout) = ([Server], _authority.CertificateFile, TimeSpan.FromSeconds(60)), async region =>
+        var job = await UseAsync(o => (o.Servers, o.CaFile, o.Timeout) = ([Server], _authority.CertificateFile, TimeSpan.FromMinutes(3)), async region =>
         {
             var running = await region.RunJobAsync(Printer, cancellationToken: _patience.Token);
             var allocation = (await region.ReadAsync(new ListAllocations(running.Id), _patience.Token)).Allocations.Single();
@@ -76,8 +76,13 @@ public sealed class EncryptedApiTests : IAsyncLifetime
         var found = await UseAsync(o => (o.Servers, o.Token) = ([job.Socket], job.Token), region => region.ReadAsync(new FindJob(job.Id), _patience.Token));
         Assert.Equal(JobHealth.Healthy, found.Report!.Health);
 
-        var refusal = await Assert.ThrowsAsync<RegionException>(() =>
-            UseAsync(o => (o.Servers, o.Timeout) = ([Server], TimeSpan.FromSeconds(2)), region => region.ReadAsync(new ListServers(), _patience.Token)));
+        // On a busy machine, the 2 s can be over before the handshake is.
+        var refusal = await Eventually.BecomesAsync(
+            async () => await Assert.ThrowsAsync<RegionException>(() =>
+                UseAsync(o => (o.Servers, o.Timeout) = ([Server], TimeSpan.FromSeconds(2)), region => region.ReadAsync(new ListServers(), _patience.Token))),
+            e => !e.Message.Contains("no answer from", StringComparison.Ordinal),
+            "a handshake has ended",
+            TimeSpan.FromMinutes(2));
         Assert.Equal(RefusalKind.Timeout, refusal.Kind);
         Assert.Contains("certificate", refusal.Message, StringComparison.Ordinal);
     }

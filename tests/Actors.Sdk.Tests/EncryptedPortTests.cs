@@ -16,7 +16,7 @@ namespace Actors.Sdk.Tests;
 /// <summary>What callers without a certificate reach at the cluster port of an encrypted server.</summary>
 public sealed class EncryptedPortTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private readonly TemporaryFolder _folder = new("actors-sdk-port-");
     private readonly TestAuthority _authority = new();

@@ -35,7 +35,7 @@ public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLif
     private static readonly JobId Job = new("default", "web");
 
     private readonly TemporaryFolder _folder = new("actors-sdk-region-");
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(6));
+    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(10));
     private readonly List<PbmProcess> _agents = [];
     private readonly List<ServiceProvider> _services = [];
     private TestHosts _hosts = null!;
@@ -185,9 +185,11 @@ public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLif
 
     private async Task BootstrapAsync()
     {
-        _api = new AgentApi($"https://{_hosts.Address(0)}:4646", new HttpClientHandler { UseProxy = false, ServerCertificateCustomValidationCallback = (_, _, _, _) => true });
+        var handler = new HttpClientHandler { UseProxy = false, ServerCertificateCustomValidationCallback = (_, _, _, _) => true };
+        _api = new AgentApi($"https://{_hosts.Address(0)}:4646", handler, TimeSpan.FromMinutes(1));
         await _api.ReadyAsync(within: TimeSpan.FromMinutes(3));
-        var first = await Eventually.BecomesAsync(() => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token");
+        var first = await Eventually.BecomesAsync(
+            () => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
         _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (string)first["SecretID"]!);
         await _api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
         await Eventually.IsSoAsync(async () => (await _api.GetAsync("/v1/operator/raft/configuration"))["Servers"]!.AsArray().Count(server => (bool)server!["Voter"]!) == 3, "all servers vote", TimeSpan.FromMinutes(2));

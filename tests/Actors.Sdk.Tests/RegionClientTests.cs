@@ -6,6 +6,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
+using Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Options;
 
@@ -15,7 +16,7 @@ namespace Actors.Sdk.Tests;
 [Collection(nameof(AgentCollection))]
 public sealed class RegionClientTests(AgentFixture agent) : IDisposable
 {
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromSeconds(40));
+    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(3));
 
     private CancellationToken Patience => _patience.Token;
 
@@ -147,7 +148,8 @@ public sealed class RegionClientTests(AgentFixture agent) : IDisposable
 
         await foreach (var found in region.WatchAsync(new FindJob(id), Patience))
         {
-            if (found.Report!.Groups["main"].Queued == 0)
+            // The job is evaluated again whenever an allocation of an earlier test ends.
+            if (found.Report!.Groups["main"].Queued == 0 || found.Report.Reason == "Job is being placed")
                 continue;
             Assert.Equal(JobHealth.Pending, found.Report.Health);
             Assert.StartsWith("Group \"main\" has no node for 1 of 1 allocations: Not enough memory on 1 node: 900000000 MiB needed", found.Report.Reason, StringComparison.Ordinal);
@@ -161,8 +163,14 @@ public sealed class RegionClientTests(AgentFixture agent) : IDisposable
     public async Task A_region_that_does_not_answer_is_named(string server, string message)
     {
         await using var services = new ServiceCollection().AddActors(o => (o.Servers, o.Timeout) = ([server], TimeSpan.FromSeconds(1))).BuildServiceProvider();
+        var region = services.GetRequiredService<IRegionClient>();
 
-        var refusal = await Assert.ThrowsAsync<RegionException>(() => services.GetRequiredService<IRegionClient>().ReadAsync(new ListServers(), Patience));
+        // On a busy machine, the second can be over before the first attempt to connect is.
+        var refusal = await Eventually.BecomesAsync(
+            async () => await Assert.ThrowsAsync<RegionException>(() => region.ReadAsync(new ListServers(), Patience)),
+            e => !e.Message.Contains("no answer from http", StringComparison.Ordinal),
+            "an attempt to connect has ended",
+            TimeSpan.FromMinutes(2));
 
         Assert.Equal((RefusalKind.Timeout, message), (refusal.Kind, refusal.Message));
     }

@@ -13,7 +13,7 @@ public sealed class RegionsTests : IAsyncLifetime
     private readonly TemporaryFolder _folder = new("actors-sdk-regions-");
     private readonly int[][] _ports = [FreePorts.Take(4), FreePorts.Take(4)];
     private readonly List<PbmProcess> _agents = [];
-    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(2));
+    private readonly CancellationTokenSource _patience = new(TimeSpan.FromMinutes(8));
 
     public async Task InitializeAsync()
     {
@@ -25,8 +25,8 @@ public sealed class RegionsTests : IAsyncLifetime
 
         using var eu = new AgentApi($"127.0.0.1:{_ports[0][0]}");
         using var us = new AgentApi($"127.0.0.1:{_ports[1][0]}");
-        await eu.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(90));
-        await us.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(90));
+        await eu.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(3));
+        await us.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(3));
         await eu.PutAsync($"/v1/agent/join?address=127.0.0.1:{_ports[1][2]}", new System.Text.Json.Nodes.JsonObject());
         await Eventually.IsSoAsync(async () => (await eu.GetAsync("/v1/regions")).AsArray().Count == 2, "the regions know each other", TimeSpan.FromMinutes(1));
     }

@@ -3,6 +3,7 @@ using Actors.Server.Hosting;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.RegionLog;
 using DotNetty.Buffers;
+using DotNetty.Transport.Channels.Sockets;
 
 // What tests need a process of its own for.
 switch (args)
@@ -13,6 +14,7 @@ switch (args)
     case ["connect-servers"]:
         await using (await TestCluster.StartAsync(2))
             Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"pooled buffers: {PooledByteBufferAllocator.Default.Metric.HeapArenas().Count}"));
+        Console.WriteLine($"channel: {new TcpSocketChannel().Id.AsLongText()}");
         return 0;
     default:
         Console.Error.WriteLine("expected: write-until-killed <data folder>, or connect-servers");

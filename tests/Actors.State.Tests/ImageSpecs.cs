@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Operators;
 using Actors.State.Images;
 using CsCheck;
 using Xunit;
@@ -64,6 +65,47 @@ public sealed class ImageSpecs
         region.Register(job with { TaskGroups = job.TaskGroups.Map(group => group with { Tasks = group.Tasks.Map(task => task with { Artifacts = [new TaskArtifact { Source = source }] }) }) });
         region.Now = region.Now.AddDays(2);
         Assert.Equal([$"{Repository}@{DigestOf(2)}"], ImageGc.Collectable(region.State, region.Now));
+    }
+
+    [Fact]
+    public void A_deleted_namespace_loses_its_images_except_those_that_jobs_of_others_need()
+    {
+        region.Send(new ApplyNamespace(region.Context(), new Namespace { Name = "team" }));
+        foreach (var content in (int[])[1, 2])
+            region.Send(new PushImage(region.Context(), new StoredImage { Namespace = "team", Name = "app", Digest = DigestOf(content) }, $"v{content}"));
+        Push(region, 3, "own");
+        region.Register(WithImage(TestRegion.NewJob("web"), "localhost:4646/team/app:v2"));
+
+        region.Send(new DeleteNamespace(region.Context(), "team"));
+
+        Assert.Null(region.State.Operator.FindNamespace("team"));
+        Assert.Equal(["default/app:own", "team/app:v2"], region.State.Operator.Images.Tags.Keys);
+        Assert.Equal(2, region.State.Operator.Images.Images.Count);
+    }
+
+    [Fact]
+    public void The_work_of_listing_images_grows_with_their_number()
+    {
+        var (few, many) = (BytesToList(100), BytesToList(400));
+        Assert.True(many < 6 * few, $"{few} bytes for 100 images, {many} for 400");
+
+        static long BytesToList(int count)
+        {
+            var region = new TestRegion();
+            for (var i = 0; i < count; i++)
+            {
+                Push(region, i, $"v{i}");
+                region.Register(WithImage(TestRegion.NewJob($"web-{i}"), $"localhost:4646/{Repository}:v{i}"));
+            }
+
+            var images = region.State.Operator.Images;
+            var before = GC.GetAllocatedBytesForCurrentThread();
+            var needs = ImageNeeds.Of(region.State);
+            var found = images.Images.Values.Sum(image => images.TagsOf(Repository, image.Digest).Count() + needs.VersionsWith(image).Count());
+            var allocated = GC.GetAllocatedBytesForCurrentThread() - before;
+            Assert.Equal(2 * count, found);
+            return allocated;
+        }
     }
 
     [Theory]

@@ -25,6 +25,14 @@ public sealed class AgentApi(string address, HttpMessageHandler? handler = null,
         return await ReadAsync(response, path);
     }
 
+    /// <summary>Reads something from a server that may be starting, or without a leader for a moment.</summary>
+    /// <exception cref="HttpRequestException">The first status below 500 is not a success; the message has the body.</exception>
+    public async Task<JsonNode> GetWhenAvailableAsync(string path)
+    {
+        using var response = await Eventually.BecomesAsync(() => _http.GetAsync(path), answer => (int)answer.StatusCode < 500, $"{Address} answers {path}");
+        return await ReadAsync(response, path);
+    }
+
     /// <summary>Changes something.</summary>
     /// <exception cref="HttpRequestException">The status is not a success; the message has the body.</exception>
     public async Task<JsonNode> PutAsync(string path, JsonNode body)
@@ -49,7 +57,7 @@ public sealed class AgentApi(string address, HttpMessageHandler? handler = null,
             return leader.Length > 0 && (nodes == 0 || (await GetAsync("/v1/nodes")).AsArray().Count(n => (string?)n!["Status"] == "ready") >= nodes);
         },
         $"{Address} is ready with {nodes} nodes",
-        within ?? TimeSpan.FromSeconds(60));
+        within ?? TimeSpan.FromMinutes(3));
 
     /// <summary>Turns a job file into a job.</summary>
     public Task<JsonNode> ParseAsync(string text) => PutAsync("/v1/jobs/parse", new JsonObject { ["JobHCL"] = text, ["Canonicalize"] = true });

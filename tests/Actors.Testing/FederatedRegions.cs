@@ -42,7 +42,7 @@ public sealed class FederatedRegions(params (string Name, int Servers)[] regions
         // Each region joins the one before it, and finds the others through it.
         for (var i = 1; i < regions.Length; i++)
             await Apis[i].PutAsync($"/v1/agent/join?address={_hosts.Address(HostsOf(i - 1)[0])}", new JsonObject());
-        await ConnectedAsync(TimeSpan.FromSeconds(90));
+        await ConnectedAsync(TimeSpan.FromMinutes(3));
     }
 
     /// <summary>Starts an agent, or starts it again.</summary>
@@ -118,7 +118,7 @@ public sealed class FederatedRegions(params (string Name, int Servers)[] regions
             async () => (await api.GetAsync($"/v1/job/{job}/allocations?region={region}")).AsArray().FirstOrDefault(a => (string?)a!["ClientStatus"] == "running"),
             found => found is not null,
             $"{job} runs in {region}",
-            TimeSpan.FromSeconds(60));
+            TimeSpan.FromMinutes(3));
         var id = (string)allocation!["ID"]!;
         await Eventually.IsSoAsync(async () => (await api.Http.GetStringAsync($"/v1/client/fs/logs/{id}?task=main&type=stdout&plain=true&region={region}")).Contains($"I am {job}"), "its log is read");
 

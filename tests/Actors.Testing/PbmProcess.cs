@@ -75,6 +75,9 @@ public sealed class PbmProcess : IAsyncDisposable
         // Agents of tests ask nobody outside of this machine.
         start.Environment["ACTORS_CLOUD_METADATA"] = "false";
         start.Environment["ACTORS_RESOLVE_TAGS"] = "false";
+
+        // They share this machine's firewall, and tests call dynamic ports from outside of their region.
+        start.Environment["ACTORS_FIREWALL"] = "false";
         foreach (var (name, value) in environment ?? new Dictionary<string, string>())
             start.Environment[name] = value;
 
@@ -94,7 +97,7 @@ public sealed class PbmProcess : IAsyncDisposable
     public static async Task<(int ExitCode, string Output)> RunAsync(IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment = null, TimeSpan? within = null)
     {
         await using var pbm = Start(arguments, environment);
-        var exitCode = await pbm.EndAsync(within ?? TimeSpan.FromSeconds(60));
+        var exitCode = await pbm.EndAsync(within ?? TimeSpan.FromMinutes(3));
         return (exitCode, pbm.Output);
     }
 
@@ -119,6 +122,14 @@ public sealed class PbmProcess : IAsyncDisposable
     /// <summary>Stops it from running, as a machine that hangs: its connections stay open.</summary>
     public Task PauseAsync() => SignalAsync("STOP");
 
+    /// <summary>Pauses it for some time. A shell measures the time, because a busy test process would resume it seconds late.</summary>
+    public async Task PauseForAsync(TimeSpan length)
+    {
+        var script = FormattableString.Invariant($"kill -STOP {Id}; sleep {length.TotalSeconds:0.###}; kill -CONT {Id}");
+        using var shell = Process.Start("/bin/sh", ["-c", script]);
+        await shell.WaitForExitAsync();
+    }
+
     /// <summary>Lets it run again after <see cref="PauseAsync"/>.</summary>
     public Task ResumeAsync() => SignalAsync("CONT");
 
@@ -134,7 +145,7 @@ public sealed class PbmProcess : IAsyncDisposable
     public async Task<int> StopAsync(TimeSpan? within = null)
     {
         await SignalAsync("TERM");
-        using var timeout = new CancellationTokenSource(within ?? TimeSpan.FromSeconds(60));
+        using var timeout = new CancellationTokenSource(within ?? TimeSpan.FromMinutes(3));
         await _process.WaitForExitAsync(timeout.Token);
         return _process.ExitCode;
     }

@@ -21,6 +21,24 @@ public sealed class TemporaryFolder : IDisposable
     /// <inheritdoc/>
     public void Dispose()
     {
+        var begun = System.Diagnostics.Stopwatch.StartNew();
+        while (true)
+        {
+            try
+            {
+                Delete();
+                return;
+            }
+            catch (IOException) when (begun.Elapsed < TimeSpan.FromSeconds(30))
+            {
+                // The supervisor of a task that was killed a moment ago still writes its exit code.
+                Thread.Sleep(100);
+            }
+        }
+    }
+
+    private void Delete()
+    {
         // An agent that was killed leaves its tasks' secrets mounted.
         if (OperatingSystem.IsLinux())
         {

@@ -17,10 +17,15 @@ public sealed class TestHosts : IAsyncDisposable
 
     private TestHosts(int count)
     {
-        // Interface names have at most 15 characters.
+        // Another test process may have the same subnet, if the IDs of the two differ by a multiple of 250.
+        var addresses = File.ReadAllText("/proc/net/fib_trie");
         var made = Interlocked.Increment(ref _made);
+        for (var skipped = 0; skipped < 50 && addresses.Contains($" {SubnetOf(made)}.254", StringComparison.Ordinal); skipped++)
+            made = Interlocked.Increment(ref _made);
+
+        // Interface names have at most 15 characters.
         _name = string.Create(CultureInfo.InvariantCulture, $"ac{Environment.ProcessId % 100_000}x{made % 100}");
-        _subnet = string.Create(CultureInfo.InvariantCulture, $"10.{200 + (made % 50)}.{Environment.ProcessId % 250}");
+        _subnet = SubnetOf(made);
         Count = count;
     }
 
@@ -46,6 +51,9 @@ public sealed class TestHosts : IAsyncDisposable
 
     /// <summary>The address of a host, the first being 0.</summary>
     public string Address(int host) => $"{_subnet}.{host + 1}";
+
+    /// <summary>The address at which the hosts see the test.</summary>
+    public string TestAddress => $"{_subnet}.254";
 
     /// <summary>The command line that runs a program on a host.</summary>
     public (string Program, string[] Arguments) On(int host, string program, params IEnumerable<string> arguments) =>
@@ -99,6 +107,8 @@ public sealed class TestHosts : IAsyncDisposable
             await RunAsync("ip", "netns", "delete", Hub);
     }
 
+    private static string SubnetOf(int made) => string.Create(CultureInfo.InvariantCulture, $"10.{200 + (made % 50)}.{Environment.ProcessId % 250}");
+
     private async Task CreateAsync()
     {
         await RunAsync("ip", "netns", "add", Hub);
@@ -106,7 +116,7 @@ public sealed class TestHosts : IAsyncDisposable
         await RunAsync("ip", "-n", Hub, "link", "set", "bridge", "up");
         await RunAsync("ip", "link", "add", _name, "type", "veth", "peer", "name", "test", "netns", Hub);
         await RunAsync("ip", "-n", Hub, "link", "set", "test", "master", "bridge", "up");
-        await RunAsync("ip", "address", "add", $"{_subnet}.254/24", "dev", _name);
+        await RunAsync("ip", "address", "add", $"{TestAddress}/24", "dev", _name);
         await RunAsync("ip", "link", "set", _name, "up");
         for (var host = 0; host < Count; host++)
         {
@@ -139,7 +149,8 @@ public sealed class TestHosts : IAsyncDisposable
     /// <summary>The network namespace through which all packets between the hosts pass.</summary>
     public string Hub => $"{_name}hub";
 
-    private string Namespace(int host) => $"{_name}n{host}";
+    /// <summary>The name of a host's network namespace.</summary>
+    public string Namespace(int host) => $"{_name}n{host}";
 
     private static async Task RunAsync(string program, params string[] arguments)
     {

@@ -67,7 +67,9 @@ public sealed class ThreeServers
         try
         {
             foreach (var server in Servers)
-                await server.ReadyAsync(nodes: Clients, within: TimeSpan.FromSeconds(120));
+                await server.ReadyAsync(nodes: Clients, within: TimeSpan.FromMinutes(4));
+
+            await WaitForMembersAsync();
         }
         catch (TimeoutException e)
         {
@@ -78,8 +80,26 @@ public sealed class ThreeServers
         }
     }
 
-    /// <summary>Which server leads, by number.</summary>
-    public async Task<int> LeaderAsync(int askedOf)
+    /// <summary>Waits until the region can lose any server. It has a leader before all servers know each other and vote.</summary>
+    public async Task WaitForMembersAsync()
+    {
+        foreach (var server in Servers)
+            await Eventually.IsSoAsync(() => HasAllMembersAsync(server), $"{server.Address} knows three members", TimeSpan.FromMinutes(4));
+    }
+
+    /// <summary>Which server leads, by number. Waits while there is no leader.</summary>
+    public Task<int> LeaderAsync(int askedOf) => Eventually.BecomesAsync(() => ReadLeaderAsync(askedOf), _ => true, $"server {askedOf} knows a leader");
+
+    private async Task<bool> HasAllMembersAsync(AgentApi server)
+    {
+        var members = (await server.GetAsync("/v1/agent/members"))["Members"]!.AsArray();
+        if (members.Count(member => (string?)member!["Status"] == "alive") != 3)
+            return false;
+
+        return !WithoutDatabase || (await server.GetAsync("/v1/operator/autopilot/health"))["Servers"]!.AsArray().Count(s => (bool)s!["Voter"]!) == 3;
+    }
+
+    private async Task<int> ReadLeaderAsync(int askedOf)
     {
         var address = (await Servers[askedOf].GetAsync("/v1/status/leader")).GetValue<string>();
         var members = (await Servers[askedOf].GetAsync("/v1/agent/members"))["Members"]!.AsArray();

@@ -86,13 +86,24 @@ internal sealed record AgentSettings
     /// <summary>HOCON for the actor system, from the files' <c>akka</c> sections; null: none.</summary>
     public string? AkkaConfig { get; init; }
 
+    /// <summary>The keys that were dropped because a later file has other options for their driver.</summary>
+    public IReadOnlyList<string> ReplacedDriverKeys { get; init; } = [];
+
     /// <summary>One of OpenTelemetry's settings changed.</summary>
     public AgentSettings WithTelemetry(string name, string value) => this with { Telemetry = new Dictionary<string, string>(Telemetry) { [name] = value } };
 
-    /// <summary>A driver's own options added.</summary>
+    /// <summary>Replaces a driver's options as a whole. Merging could bring a right of an earlier file into force.</summary>
     public AgentSettings WithDriver(string name, JsonObject options)
     {
         var drivers = new Dictionary<string, JsonObject>(Client.DriverOptions) { [name] = options };
-        return this with { Client = Client with { DriverOptions = drivers } };
+        var dropped = FindDroppedKeys(Client.DriverOptions.GetValueOrDefault(name), options, $"client.drivers.{name}");
+        return this with { Client = Client with { DriverOptions = drivers }, ReplacedDriverKeys = [.. ReplacedDriverKeys, .. dropped] };
     }
+
+    private static IEnumerable<string> FindDroppedKeys(JsonNode? earlier, JsonNode? later, string path) =>
+        earlier is JsonObject before && later is JsonObject after
+            ? before.SelectMany(option => after.TryGetPropertyValue(option.Key, out var value)
+                ? FindDroppedKeys(option.Value, value, $"{path}.{option.Key}")
+                : [$"{path}.{option.Key}"])
+            : [];
 }

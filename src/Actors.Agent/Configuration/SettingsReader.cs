@@ -19,7 +19,7 @@ internal static class SettingsReader
     /// <param name="paths">Files, or folders whose *.hocon, *.conf, *.json and *.hcl files are read by name.</param>
     /// <param name="fullPath">Makes a path absolute.</param>
     /// <param name="variable">Environment variables, for substitutions.</param>
-    /// <param name="warn">Told of keys in Nomad's files that have no effect.</param>
+    /// <param name="warn">Told of doubtful values, and of keys in Nomad's files that have no effect.</param>
     /// <exception cref="HoconException">A file can't be parsed.</exception>
     /// <exception cref="ConfigException">A key isn't known, or its value isn't what was expected.</exception>
     /// <exception cref="AgentException">There is no such file or folder.</exception>
@@ -30,6 +30,7 @@ internal static class SettingsReader
         foreach (var (full, shown) in Files(paths, fullPath))
         {
             var file = ReadFile(full, shown, variable);
+            StrayQuotes.Check(file.Body, warn);
             if (file.IsNomads)
             {
                 nomads = nomads is null ? file.Body : NomadConfig.Merge(nomads, file.Body);
@@ -79,18 +80,20 @@ internal static class SettingsReader
     {
         var extension = Path.GetExtension(full);
         var isNamed = Extensions.Contains(extension);
-        var hcl = extension == ".hcl" ? HclReader.ReadText(TextFile.Read(full, shown), shown) : isNamed ? null : TryReadHcl(full, shown);
+        var hcl = extension == ".hcl" ? ReadHcl(full, shown) : isNamed ? null : TryReadHcl(full, shown);
         var body = hcl ?? HoconReader.ReadFile(full, shown, variable);
         var isNomads = hcl is not null || ((extension == ".json" || !isNamed) && IsNomads(body));
         return isNomads ? new ConfigFile((HoconObject)NomadConfig.WithoutLists(body), true) : new ConfigFile(body, false);
     }
+
+    private static HoconObject ReadHcl(string full, string shown) => HclReader.ReadText(TextFile.Read(full, shown, hasComments: true), shown);
 
     // A file whose name does not tell what it is.
     private static HoconObject? TryReadHcl(string full, string shown)
     {
         try
         {
-            return HclReader.ReadText(TextFile.Read(full, shown), shown) is var body && IsNomads(body) ? body : null;
+            return ReadHcl(full, shown) is var body && IsNomads(body) ? body : null;
         }
         catch (HoconException)
         {

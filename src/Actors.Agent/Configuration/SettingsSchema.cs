@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
@@ -116,6 +117,8 @@ internal static class SettingsSchema
         ConfigKey.Flag("server.images.resolve-tags", (s, value) => Images(s, o => o with { ResolvesTags = value })),
         new("server.acme.directory", "a URL such as https://acme.example.com/directory", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "https" ? Acme(s, o => o with { Directory = url }) : null),
         new("server.acme.email", "an e-mail address", (s, node, _) => node is HoconScalar text && text.Text.Split('@') is [{ Length: > 0 }, { Length: > 0 }] ? Acme(s, o => o with { Email = text.Text }) : null),
+        ConfigKey.Text("server.acme.eab.key-id", (s, value) => Acme(s, o => o with { EabKeyId = value })),
+        new("server.acme.eab.hmac-key", "a key in base64url", (s, node, _) => ReadKey(node) is { } key ? Acme(s, o => o with { EabHmacKey = key }) : null),
         ConfigKey.Text("server.acme.ca-file", (s, value) => Acme(s, o => o with { CaFile = value })),
         ConfigKey.List("server.acme.hosts", "a list of hosts such as [\"shop.example.com\", \"*.example.org\"]", (s, value) => Acme(s, o => o with { Hosts = value }), text => AcmeFiles.IsHost(text.ToLowerInvariant().Replace("*.", "a.", StringComparison.Ordinal))),
         ConfigKey.List("server.acme.challenges", "a list of http-01 and tls-alpn-01", (s, value) => Acme(s, o => o with { Challenges = value.Count > 0 ? value : o.Challenges }), text => text is AcmeOptions.Http or AcmeOptions.TlsAlpn),
@@ -136,6 +139,12 @@ internal static class SettingsSchema
         ConfigKey.Text("client.network-ip", (s, value) => Client(s, o => o with { NetworkIp = value })),
         new("client.host-networks.*.interface", "an interface's name", (s, node, path) => node is HoconScalar { Text.Length: > 0 } text ? Network(s, path[2], o => o with { Interface = text.Text }) : null),
         new("client.host-networks.*.cidr", "a block of addresses such as 10.0.0.0/8", (s, node, path) => node is HoconScalar text && System.Net.IPNetwork.TryParse(text.Text, out _) ? Network(s, path[2], o => o with { Cidr = text.Text }) : null),
+        ConfigKey.Flag("client.firewall", (s, value) => Networks(s, o => o with { Firewall = value })),
+        ConfigKey.List(
+            "client.allow-from",
+            "a list of addresses or networks, such as [\"10.0.0.7\", \"10.1.0.0/16\"]",
+            (s, values) => Networks(s, o => o with { AllowFrom = [.. values.Select(value => IPNetwork.Parse(Block(value)))] }),
+            value => IPNetwork.TryParse(Block(value), out _)),
         ConfigKey.Text("client.cni.path", (s, value) => Networks(s, o => o with { CniPath = value })),
         ConfigKey.Text("client.cni.config-dir", (s, value) => Networks(s, o => o with { CniConfigDir = value })),
         ConfigKey.Text("client.bridge.name", (s, value) => Networks(s, o => o with { BridgeName = value })),
@@ -267,6 +276,12 @@ internal static class SettingsSchema
 
     private static AgentSettings Proxy(AgentSettings settings, Func<ProxySettings, ProxySettings> change) => Ingress(settings, ingress => ingress with { Proxy = change(ingress.Proxy) });
 
+    // Some authorities show their keys in plain base64.
+    private static byte[]? ReadKey(HoconNode node) =>
+        node is HoconScalar scalar && scalar.Text.Replace('+', '-').Replace('/', '_') is { Length: > 0 } text && Base64Url.IsValid(text)
+            ? Base64Url.DecodeFromChars(text)
+            : null;
+
     private static bool IsEndPoint(string text) => IPEndPoint.TryParse(text, out var address) && address.Port > 0;
 
     private static AgentSettings Networks(AgentSettings settings, Func<NetworkOptions, NetworkOptions> change) => Client(settings, client => client with { Networks = change(client.Networks) });
@@ -282,10 +297,10 @@ internal static class SettingsSchema
     });
 
     // HOCON doesn't know a number from a text, so what looks like one and isn't in quotes is one.
-    private static JsonNode? ToJson(HoconNode node) => node switch
+    private static JsonNode? ToJson(HoconNode node, string path = "") => node switch
     {
-        HoconObject members => new JsonObject(members.Members.Select(member => KeyValuePair.Create(member.Key.Replace('-', '_'), ToJson(member.Value.Value)))),
-        HoconArray array => new JsonArray([.. array.Items.Select(ToJson)]),
+        HoconObject members => new JsonObject(members.Members.Select(member => ToJsonMember(member.Key, member.Value.Value, path))),
+        HoconArray array => new JsonArray([.. array.Items.Select(item => ToJson(item, path))]),
         HoconScalar { IsQuoted: true } text => JsonValue.Create(text.Text),
         HoconScalar { Text: "true" or "yes" or "on" } => JsonValue.Create(true),
         HoconScalar { Text: "false" or "no" or "off" } => JsonValue.Create(false),
@@ -295,6 +310,13 @@ internal static class SettingsSchema
         HoconScalar scalar => JsonValue.Create(scalar.Text),
         _ => null,
     };
+
+    // Drivers spell their keys with underscores. The engine's log options and the paths of a chroot are no such keys.
+    private static KeyValuePair<string, JsonNode?> ToJsonMember(string written, HoconNode value, string path)
+    {
+        var key = path is "/logging/config" or "/chroot_env" ? written : written.Replace('-', '_');
+        return KeyValuePair.Create(key, ToJson(value, $"{path}/{key}"));
+    }
 
     // An address alone is the block that contains only it.
     private static string Block(string network) => network.Contains('/', StringComparison.Ordinal) ? network : $"{network}/{(network.Contains(':', StringComparison.Ordinal) ? 128 : 32)}";

@@ -23,6 +23,9 @@ internal sealed record HoconScalar(Place Place, string Text, bool IsQuoted) : Ho
 {
     /// <summary>It is <c>null</c>: as if it were not set.</summary>
     public bool IsNull => !IsQuoted && Text == "null";
+
+    /// <summary>It begins with a single or typographic quote, which HOCON keeps as part of the text.</summary>
+    public bool HasStrayQuote { get; init; }
 }
 
 internal sealed record HoconArray(Place Place, IReadOnlyList<HoconNode> Items) : HoconNode(Place);

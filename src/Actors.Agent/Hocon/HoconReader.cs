@@ -46,7 +46,7 @@ internal sealed class HoconReader
             return File.Exists(included) ? ReadUnresolved(included, Path.Combine(Path.GetDirectoryName(shownName) ?? "", name), [.. includers, full]) : new HoconObject(place);
         }
 
-        var text = TextFile.Read(full, shownName);
+        var text = TextFile.Read(full, shownName, hasComments: true);
         MergeMarks.Refuse(text, shownName);
         return new HoconReader(new HoconText(shownName, text), Include).Root();
     }
@@ -255,7 +255,7 @@ internal sealed class HoconReader
             default:
                 if (!_text.AtUnquoted) return null;
                 var unquoted = _text.Unquoted(isKey: false);
-                return unquoted is ['\'' or '\u2018' or '\u2019' or '\u201C' or '\u201D' or '\u201E', ..] ? throw new HoconException(place, $"found {unquoted}: use double quotes, {(unquoted[0] == '\'' ? "single" : "typographic")} ones would be part of the text") : new HoconScalar(place, unquoted, IsQuoted: false);
+                return new HoconScalar(place, unquoted, IsQuoted: false) { HasStrayQuote = StrayQuotes.IsQuote(unquoted[0]) };
         }
     }
 

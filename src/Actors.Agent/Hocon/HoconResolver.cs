@@ -105,6 +105,7 @@ internal sealed class HoconResolver
         var text = new StringBuilder();
         for (var i = 0; i < found.Count; i++)
             text.Append(i == 0 ? "" : found[i].Gap).Append(((HoconScalar)found[i].Value!).Text);
-        return new HoconScalar(concatenation.Place, text.ToString(), found.Exists(part => ((HoconScalar)part.Value!).IsQuoted));
+        var isQuoted = found.Exists(part => ((HoconScalar)part.Value!).IsQuoted);
+        return new HoconScalar(concatenation.Place, text.ToString(), isQuoted) { HasStrayQuote = ((HoconScalar)found[0].Value!).HasStrayQuote };
     }
 }

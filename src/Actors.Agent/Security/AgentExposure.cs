@@ -1,5 +1,6 @@
 using System.Net;
 using Actors.Agent.Configuration;
+using Actors.Contracts.Text;
 
 namespace Actors.Agent.Security;
 
@@ -11,7 +12,7 @@ internal static class AgentExposure
     {
         if (IPAddress.IsLoopback(bind))
             return null;
-        var port = $"{bind}:{settings.HttpPort}";
+        var port = HostText.WithPort(bind.ToString(), settings.HttpPort);
         return (settings.Server.Access.Enabled, settings.Tls is { Http: true, Rpc: true }) switch
         {
             (false, true) => $"Anyone who can reach {port} can run programs on all nodes. Set acl.enabled = true, or allow only trusted machines to reach the agent's ports.",

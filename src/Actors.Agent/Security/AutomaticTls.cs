@@ -1,6 +1,7 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using Actors.Agent.Configuration;
+using Actors.Contracts.Text;
+using Actors.Machine;
 using Actors.Server.Hosting;
 using Actors.Server.Storage;
 using Actors.Server.Variables;
@@ -35,7 +36,9 @@ internal static class AutomaticTls
         try
         {
             if (joinToken is not null && (!store.Exist || JoinToken.Read(joinToken).Authority != store.Fingerprint))
-                await access.JoinAsync(() => JoinAsync(store, settings, joinToken, output, time, cancellationToken), JoinToken.Read(joinToken).Address, store, cancellationToken).ConfigureAwait(false);
+                await access.JoinAsync(() => JoinAsync(store, settings, joinToken, knownNode: null, output, time, cancellationToken), JoinToken.Read(joinToken).Address, store, cancellationToken).ConfigureAwait(false);
+            else if (joinToken is not null)
+                await JoinAgainIfExpiredAsync(store, settings, joinToken, output, time, cancellationToken).ConfigureAwait(false);
             else if (!store.Exist && !(settings.AutomaticTls ?? IsEncryptedByDefault(settings)))
                 return await WithoutEncryptionAsync(settings, access, output, time, cancellationToken).ConfigureAwait(false);
             else if (!store.Exist && !settings.ServerEnabled)
@@ -71,7 +74,7 @@ internal static class AutomaticTls
     /// <returns>Why it could not be replaced yet; null: nothing is to be done.</returns>
     public static async Task<string?> RenewAsync(AgentSettings settings, TlsCredentials tls, IEnumerable<string> servers, CancellationToken cancellationToken)
     {
-        if (settings.Certificates is not { } store || !store.IsRenewalDue(tls.Certificate))
+        if (settings.Certificates is not { } store || !store.IsRenewalDue(tls.Certificate) || store.HasExpired(tls.Certificate))
             return null;
         if (store.CanSign)
         {
@@ -109,13 +112,13 @@ internal static class AutomaticTls
         var seeds = settings.Server.Seeds;
         if (seeds.Count > 0 && !await IsThisAsync(settings, seeds[0], cancellationToken).ConfigureAwait(false))
         {
-            var first = $"{HostOf(seeds[0])}:{settings.HttpPort}";
+            var first = HostText.WithPort(HostOf(seeds[0]), settings.HttpPort);
             await access.JoinAsync(() => JoinFirstAsync(store, settings, first, output, time, cancellationToken), first, store, cancellationToken).ConfigureAwait(false);
             return;
         }
 
         // This may also be a server of an old region that has lost its disk.
-        var others = seeds.Skip(1).Select(seed => $"{HostOf(seed)}:{settings.HttpPort}").ToList();
+        var others = seeds.Skip(1).Select(seed => HostText.WithPort(HostOf(seed), settings.HttpPort)).ToList();
         if ((await Task.WhenAll(others.Select(other => FindRegionAsync(other, cancellationToken))).ConfigureAwait(false)).FirstOrDefault(found => found is not null) is { } existing)
             throw new TlsException(existing);
 
@@ -242,7 +245,7 @@ internal static class AutomaticTls
             return false;
         if (host == settings.AdvertiseAddress)
             return true;
-        var own = NetworkInterface.GetAllNetworkInterfaces().SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(address => address.Address).ToHashSet();
+        var own = HostInterfaces.List().SelectMany(card => card.GetIPProperties().UnicastAddresses).Select(address => address.Address).ToHashSet();
         return (await FirstServers.AddressesOfAsync(host, cancellationToken).ConfigureAwait(false)).Any(address => IPAddress.IsLoopback(address) || own.Contains(address));
     }
 
@@ -251,9 +254,28 @@ internal static class AutomaticTls
 
     public static string HostOf(string address) => address[..address.LastIndexOf(':')].Trim('[', ']');
 
-    private static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+    public static bool IsLoopback(string host) => host == "localhost" || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
-    private static async Task JoinAsync(OwnCertificates store, AgentSettings settings, string joinToken, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task JoinAgainIfExpiredAsync(OwnCertificates store, AgentSettings settings, string joinToken, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
+    {
+        using var own = PemFiles.Load(store.Options.CertFile!, store.Options.KeyFile!);
+        if (!store.HasExpired(own))
+            return;
+        try
+        {
+            if (JoinToken.Read(joinToken).Expires < time.GetUtcNow())
+                throw new TlsException("The join token has expired too.");
+            await JoinAsync(store, settings, joinToken, CertificateNames.NodeOf(own), output, time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TlsException e)
+        {
+            // The token of its first start may still be in its configuration. Its tasks run without the servers.
+            await output.WriteLineAsync($"==> WARNING: The certificate has expired, and this agent cannot join again. {e.Message}").ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="knownNode">The node that its last certificate was for, or null.</param>
+    private static async Task JoinAsync(OwnCertificates store, AgentSettings settings, string joinToken, string? knownNode, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
     {
         var token = JoinToken.Read(joinToken);
         if (token.Region != settings.Region)
@@ -263,7 +285,7 @@ internal static class AutomaticTls
 
         // A client that ran before keeps its ID, which is only known when it has started.
         var isNew = !File.Exists(Path.Combine(settings.DataDir!, "client", "state.db"));
-        var node = token.Role == "client" && isNew ? Guid.NewGuid().ToString() : null;
+        var node = knownNode ?? (token.Role == "client" && isNew ? Guid.NewGuid().ToString() : null);
         for (var begun = time.GetTimestamp(); ;)
         {
             try

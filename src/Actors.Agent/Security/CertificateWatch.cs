@@ -78,7 +78,9 @@ internal sealed class CertificateWatch(AgentSettings settings, TlsCredentials tl
             return;
         var left = tls.Expires - time.GetUtcNow();
         var lifetime = tls.Expires - tls.Certificate.NotBefore.ToUniversalTime();
-        if (tls.FindOwnProblem() is { } problem)
+        if (settings.Certificates?.HasExpired(tls.Certificate) == true)
+            log.LogError("This agent's certificate expired on {Expires}. Run \"pbm node token\" on a server, and restart this agent with -join-token <token>", PeerCheck.Show(tls.Expires));
+        else if (tls.FindOwnProblem() is { } problem)
             log.LogError("Other agents refuse this agent's certificate {Certificate}: it {Problem}", PeerCheck.Describe(tls.Certificate), problem);
         else if (left < lifetime / 10)
             log.LogWarning("This agent's certificate expires on {Expires}. Replace its files; a restart is not needed", PeerCheck.Show(tls.Expires));

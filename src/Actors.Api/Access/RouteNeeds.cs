@@ -13,6 +13,8 @@ internal static class RouteNeeds
     private static readonly FrozenDictionary<string, Need> Known = new (string Route, Need Need)[]
     {
         ("GET /v1/jobs", Need.List(ListJobs)),
+        ("GET /v1/jobs/health", Need.List(ReadJob)),
+        ("GET /v1/jobs/probe", ReadJobs),
         ("GET /v1/jobs/statuses", Need.List(ReadJob)),
         ("PUT /v1/jobs/statuses", Need.Filtered),
         ("PUT /v1/jobs", Need.InBody(SubmitJob, RegisterJob)),
@@ -69,6 +71,7 @@ internal static class RouteNeeds
         ("DELETE /v1/service/{name}/{id}", Need.InNamespace(SubmitJob, DeleteServiceRegistration)),
         ("GET /v1/ingress/routes", Need.List(ReadJob)),
         ("GET /v1/ingress/ports", Need.List(ReadJob)),
+        ("* /v1/ingress/maintenance/{id}", Need.InNamespace(SubmitJob)),
         ("GET /v1/ingress/why", Need.InAnyNamespace(ReadJob)),
         ("GET /v1/scaling/policies", Need.List(ListScalingPolicies, ReadJob)),
         ("GET /v1/scaling/policy/{id}", Need.Filtered),
@@ -94,6 +97,7 @@ internal static class RouteNeeds
         ("PUT /v1/client/metadata", Need.NodeWrite),
 
         ("GET /v1/nodes", Need.NodeRead),
+        ("GET /v1/nodes/doctor", Need.NodeRead),
         ("GET /v1/node/{id}", Need.NodeRead),
         ("GET /v1/node/{id}/allocations", Need.NodeRead),
         ("PUT /v1/node/{id}/evaluate", Need.NodeWrite),

@@ -12,7 +12,11 @@ internal sealed record AlertsRequest([property: JsonPropertyName("URL")] string?
 /// <param name="Host">Of the URL, whose other parts are secret.</param>
 /// <param name="Waiting">The number of alerts that the receiver has not accepted yet.</param>
 /// <param name="Problem">Why the last attempt failed, or "".</param>
-internal sealed record AlertsModel(string Host, string Format, string Interval, string CertificateWarning, int Waiting, DateTimeOffset? LastDelivery, string Problem);
+internal sealed record AlertsModel(string Host, string Format, string Interval, string CertificateWarning, int Waiting, DateTimeOffset? LastDelivery, string Problem)
+{
+    /// <summary>The last message that the receiver refused even without its reasons, or "".</summary>
+    public string GivenUp { get; init; } = "";
+}
 
 /// <summary><c>/v1/alerts</c>: the webhook to which the region reports failures.</summary>
 internal sealed class AlertEndpoints(RegionRecords records)
@@ -35,9 +39,9 @@ internal sealed class AlertEndpoints(RegionRecords records)
         var settings = SettingsOf(state);
         var ledger = AlertLedger.Of(settings, records.Find(state, AlertLedger.Key));
         var waiting = ledger.Waiting.Concat(ledger.Sending?.Groups ?? []).Sum(group => group.Count);
-        return request.WriteJsonAsync(
-            new AlertsModel(new Uri(settings.Url).Authority, settings.Format, GoDuration.Format(settings.Interval), GoDuration.Format(settings.CertificateWarning), waiting, ledger.DeliveredAt, ledger.Problem),
-            state.Operator.Variables.ModifyIndex);
+        var (interval, warning) = (GoDuration.Format(settings.Interval), GoDuration.Format(settings.CertificateWarning));
+        var model = new AlertsModel(new Uri(settings.Url).Authority, settings.Format, interval, warning, waiting, ledger.DeliveredAt, ledger.Problem);
+        return request.WriteJsonAsync(model with { GivenUp = ledger.GivenUp ?? "" }, state.Operator.Variables.ModifyIndex);
     }
 
     private async Task WriteAsync(ApiRequest request)
@@ -80,8 +84,8 @@ internal sealed class AlertEndpoints(RegionRecords records)
         var server = request.Region.ServerName;
         var alert = new Alert(AlertKind.Test, server, "", "Test alert", $"Server {server} sent it for pbm alert test. Nothing is wrong.") { Time = request.Time.GetUtcNow() };
         var message = new AlertMessage(Guid.NewGuid().ToString("D"), [new AlertGroup(alert.Kind, 1, [alert])]);
-        if (await AlertPayloads.SendAsync(SettingsOf(state), request.Region.Name, message, request.Aborted) is { } problem)
-            throw new ApiException(424, $"The test alert was not delivered: {problem}. Check the URL and the format with pbm alert set");
+        if (await AlertPayloads.SendAsync(SettingsOf(state), request.Region.Name, message, request.Aborted) is { } failure)
+            throw new ApiException(424, $"The test alert was not delivered: {failure.Text}. Check the URL and the format with pbm alert set");
         await AnswerAsync(request, state);
     }
 }

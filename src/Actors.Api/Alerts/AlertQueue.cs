@@ -1,6 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using Actors.Contracts.Jobs;
 using Actors.Server.Following;
+using Actors.Tls;
 
 namespace Actors.Api.Alerts;
 
@@ -11,38 +13,69 @@ internal static class AlertQueue
 
     private const int MaxReason = 1000;
 
+    /// <summary>The ledger is one record, so the end of further problems is not reported.</summary>
+    private const int MaxOpen = 500;
+
+    /// <summary>How many reported causes of one incident are remembered.</summary>
+    private const int MaxKeys = 20;
+
+    private const int RefusalsBeforeShort = 3;
+
     /// <summary>How often the pause doubles while alerts have no new topic.</summary>
     private const int MaxDoublings = 4;
 
     /// <summary>Failures come together. The first one waits for the others.</summary>
     private static readonly TimeSpan Gather = TimeSpan.FromSeconds(5);
 
+    /// <summary>A new outage of a service follows the last message after this time instead of the interval.</summary>
+    private static readonly TimeSpan OutageInterval = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan KeepLocal = TimeSpan.FromDays(90);
 
-    /// <summary>Queues what was not reported yet, and forgets what is over.</summary>
+    /// <summary>Queues what was not reported yet, and what is over.</summary>
     /// <param name="ended">The result of <see cref="AlertRules.Ended"/>.</param>
     /// <param name="lasted">How long this leader has seen a finding.</param>
     public static AlertLedger Record(AlertLedger ledger, IEnumerable<Finding> findings, IEnumerable<string> ended, Func<Finding, TimeSpan> lasted, DateTimeOffset now)
     {
-        var reported = new SortedDictionary<string, long>(ledger.Reported.Where(known => known.Value > now.ToUnixTimeSeconds()).ToDictionary(), StringComparer.Ordinal);
-        foreach (var key in ended) reported.Remove(Hash(key));
+        var (found, over) = (findings.DistinctBy(finding => finding.Key).ToList(), ended.Select(Hash).ToHashSet());
+        var kept = ledger.Reported.Where(known => known.Value > now.ToUnixTimeSeconds() && !over.Contains(known.Key));
+        var reported = new SortedDictionary<string, long>(kept.ToDictionary(), StringComparer.Ordinal);
+        var open = new SortedDictionary<string, OpenIncident>(ledger.Open.ToDictionary(), StringComparer.Ordinal);
         var waiting = ledger.Waiting.ToList();
-        foreach (var finding in findings.DistinctBy(finding => finding.Key))
+        foreach (var finding in found)
         {
-            var key = Hash(finding.Key);
+            var (key, incident) = (Hash(finding.Key), finding.Incident is null ? null : Hash(finding.Incident));
+            var known = incident is null ? null : open.GetValueOrDefault(incident);
             if (ledger.Reported.TryGetValue(key, out var until))
             {
                 reported[key] = until;
             }
-            else if (lasted(finding) >= finding.Delay)
+            else if (known?.Keys.Contains(key) != true && lasted(finding) >= finding.Delay)
             {
                 reported[key] = finding.IsLocal ? (now + KeepLocal).ToUnixTimeSeconds() : 0;
                 var alert = finding.Describe();
-                Add(waiting, alert with { Reason = ForeignText.Cut(alert.Reason, MaxReason), Time = now });
+                alert = alert with { Reason = ForeignText.Cut(alert.Reason, MaxReason), Time = now, Incident = incident, Topic = IsOutage(alert.Kind) ? key : null };
+                Add(waiting, alert);
+                if (incident is null) continue;
+                WithdrawResolution(waiting, incident);
+                if (known is not null || open.Count < MaxOpen)
+                    open[incident] = new OpenIncident(alert with { Reason = "" }, known?.Since ?? now, [.. (known?.Keys ?? []).TakeLast(MaxKeys - 1), key], finding.Settle);
             }
         }
 
-        return ledger with { Reported = reported, Waiting = waiting };
+        var lasting = found.Select(finding => finding.Incident).OfType<string>().Select(Hash).ToHashSet();
+        foreach (var (incident, known) in open.ToList())
+        {
+            // A local finding may be missing only because this leader does not know it.
+            var lasts = lasting.Contains(incident) || (!over.Contains(incident) && known.Keys.Any(reported.ContainsKey));
+            var goneSince = lasts ? (DateTimeOffset?)null : known.GoneSince ?? now;
+            open[incident] = known with { GoneSince = goneSince };
+            if (goneSince is not { } gone || (now - gone).Duration() < known.Settle) continue;
+            open.Remove(incident);
+            Add(waiting, ResolutionOf(known, gone, now));
+        }
+
+        return ledger with { Reported = reported, Open = open, Waiting = waiting };
     }
 
     /// <summary>The ledger with an attempt to send <see cref="AlertLedger.Sending"/> now; null: none is due.</summary>
@@ -50,13 +83,17 @@ internal static class AlertQueue
     {
         // The clock of an earlier leader may have been far ahead.
         bool HasPassed(DateTimeOffset? since, TimeSpan time) => since is not { } at || (now - at).Duration() >= time;
+        TimeSpan AtMostInterval(TimeSpan time) => time < settings.Interval ? time : settings.Interval;
 
-        if (!HasPassed(ledger.AttemptedAt, settings.Interval)) return null;
-        if (ledger.Sending is not null) return ledger with { AttemptedAt = now };
-        if (ledger.Waiting is not [{ Listed: [var first, ..] }, ..] || !HasPassed(first.Time, Gather < settings.Interval ? Gather : settings.Interval)) return null;
+        if (ledger.Sending is { } unsent)
+            return HasPassed(ledger.AttemptedAt, unsent is { IsShort: true, Refusals: 1 } ? AtMostInterval(Gather) : settings.Interval) ? ledger with { AttemptedAt = now } : null;
+        var listed = ledger.Waiting.SelectMany(group => group.Listed).ToList();
+        var isUrgent = listed.Exists(alert => IsOutage(alert.Kind) && !ledger.Topics.Contains(TopicOf(alert)));
+        if (!HasPassed(ledger.AttemptedAt, isUrgent ? AtMostInterval(OutageInterval) : settings.Interval)) return null;
+        if (listed is not [var first, ..] || !HasPassed(first.Time, AtMostInterval(Gather))) return null;
 
         // Nodes that fall silent together are marked down one by one, about nine a minute of 100, and a periodic job can fail every minute.
-        var topics = ledger.Waiting.SelectMany(group => group.Listed).Select(alert => alert.Kind == AlertKind.NodeLost ? "nodes" : Hash($"{alert.Kind.Name} {alert.Namespace} {alert.Subject}")).Distinct().ToList();
+        var topics = listed.Select(TopicOf).Distinct().ToList();
         var pause = settings.Interval * (2 << Math.Min(ledger.Repeats, MaxDoublings - 1));
         var isRepeat = !topics.Except(ledger.Topics).Any() && first.Time - ledger.AttemptedAt < pause;
         return isRepeat && !HasPassed(ledger.AttemptedAt, pause)
@@ -64,10 +101,48 @@ internal static class AlertQueue
             : ledger with { Sending = new AlertMessage(newId(), ledger.Waiting), Waiting = [], Topics = isRepeat ? ledger.Topics : topics, Repeats = isRepeat ? ledger.Repeats + 1 : 0, AttemptedAt = now };
     }
 
-    /// <param name="problem">Null: the receiver accepted the message.</param>
-    public static AlertLedger Attempted(AlertLedger ledger, string messageId, string? problem, DateTimeOffset now) => ledger.Sending?.Id != messageId ? ledger
-        : problem is null ? ledger with { Sending = null, DeliveredAt = now, Problem = "" }
-        : ledger with { Problem = problem };
+    /// <summary>Notes the result of an attempt. A message whose content is refused is sent shorter, and then given up, so that later ones arrive.</summary>
+    /// <param name="failure">Null: the receiver accepted the message.</param>
+    public static AlertLedger Attempted(AlertLedger ledger, string messageId, PostFailure? failure, DateTimeOffset now)
+    {
+        if (ledger.Sending is not { } message || message.Id != messageId) return ledger;
+        if (failure is null) return ledger with { Sending = null, DeliveredAt = now, Problem = "" };
+
+        var isAboutContent = failure.Status is 400 or 413 or 422;
+        if (isAboutContent && message.IsShort)
+        {
+            var (first, more) = (message.Groups[0].Listed[0].Title, message.Groups.Sum(group => group.Count) - 1);
+            var note = $"{first}{(more > 0 ? $", and {more} more" : "")} ({PeerCheck.Show(now)}: {failure.Text})";
+            return ledger with { Sending = null, Problem = failure.Text, GivenUp = note };
+        }
+
+        // Filters and faulty receivers refuse a text with other statuses, too.
+        var refusals = message.Refusals + (failure.Status > 0 ? 1 : 0);
+        var isShort = message.IsShort || isAboutContent || (refusals >= RefusalsBeforeShort && failure.Status is 403 or 500);
+        return ledger with { Sending = message with { Refusals = refusals, IsShort = isShort }, Problem = failure.Text };
+    }
+
+    private static bool IsOutage(AlertKind kind) => kind == AlertKind.ServiceDown || kind == AlertKind.ServiceDegraded;
+
+    private static string TopicOf(Alert alert) => alert.Topic ?? (alert.Kind == AlertKind.NodeLost ? "nodes" : Hash($"{alert.Kind.Name} {alert.Namespace} {alert.Subject}"));
+
+    private static Alert ResolutionOf(OpenIncident known, DateTimeOffset gone, DateTimeOffset now) => known.Latest with
+    {
+        Kind = AlertKind.Resolved,
+        Title = $"Resolved: {known.Latest.Title}",
+        Reason = $"It ended {GoDuration.Format(TimeSpan.FromSeconds(Math.Round((gone - known.Since).Duration().TotalSeconds)))} after the first alert.",
+        Time = now,
+        Topic = null,
+    };
+
+    // A message must not say that a problem is over which has come back.
+    private static void WithdrawResolution(List<AlertGroup> groups, string incident)
+    {
+        var at = groups.FindIndex(group => group.Kind == AlertKind.Resolved && group.Listed.Any(alert => alert.Incident == incident));
+        if (at < 0) return;
+        groups[at] = groups[at] with { Count = groups[at].Count - 1, Listed = [.. groups[at].Listed.Where(alert => alert.Incident != incident)] };
+        if (groups[at].Listed.Count == 0) groups.RemoveAt(at);
+    }
 
     private static void Add(List<AlertGroup> groups, Alert alert)
     {

@@ -34,13 +34,23 @@ internal sealed record AlertKind(string Name, string Several)
 
     public static AlertKind NodeLost { get; } = new("node-lost", "nodes are lost");
 
+    public static AlertKind ServiceDown { get; } = new("service-down", "services are down");
+
+    public static AlertKind ServiceDegraded { get; } = new("service-degraded", "services are degraded");
+
     public static AlertKind DeploymentFailed { get; } = new("deployment-failed", "deployments failed");
 
     public static AlertKind PeriodicFailed { get; } = new("periodic-job-failed", "runs of periodic jobs failed");
 
+    public static AlertKind PeriodicStuck { get; } = new("periodic-job-stuck", "periodic jobs are stuck");
+
+    public static AlertKind DiskFull { get; } = new("disk-full", "disks are filling up");
+
     public static AlertKind FollowFailed { get; } = new("follow-failed", "followed folders are not applied");
 
     public static AlertKind Certificate { get; } = new("certificate-expires", "certificates expire");
+
+    public static AlertKind Resolved { get; } = new("resolved", "problems are resolved");
 
     public static AlertKind Test { get; } = new("test", "tests");
 }
@@ -51,6 +61,22 @@ internal sealed record AlertKind(string Name, string Several)
 internal sealed record Alert(AlertKind Kind, string Subject, string Namespace, string Title, string Reason)
 {
     public DateTimeOffset Time { get; init; }
+
+    /// <summary>Pairs the alerts about a problem with the one that says that it is over; null: none follows.</summary>
+    public string? Incident { get; init; }
+
+    /// <summary>What makes it the same again, if not its kind and subject.</summary>
+    public string? Topic { get; init; }
+}
+
+/// <summary>A reported problem that is not over yet.</summary>
+/// <param name="Latest">Its latest alert, without the reason.</param>
+/// <param name="Keys">The hashed keys of its reported findings.</param>
+/// <param name="Settle">See <see cref="Finding.Settle"/>.</param>
+internal sealed record OpenIncident(Alert Latest, DateTimeOffset Since, IReadOnlyList<string> Keys, TimeSpan Settle)
+{
+    /// <summary>Since when it is no longer found.</summary>
+    public DateTimeOffset? GoneSince { get; init; }
 }
 
 /// <summary>Alerts of one kind that are sent together.</summary>
@@ -59,7 +85,14 @@ internal sealed record Alert(AlertKind Kind, string Subject, string Namespace, s
 internal sealed record AlertGroup(AlertKind Kind, int Count, IReadOnlyList<Alert> Listed);
 
 /// <param name="Id">The same in each attempt to send it.</param>
-internal sealed record AlertMessage(string Id, IReadOnlyList<AlertGroup> Groups);
+internal sealed record AlertMessage(string Id, IReadOnlyList<AlertGroup> Groups)
+{
+    /// <summary>How often the receiver has answered it with an error.</summary>
+    public int Refusals { get; init; }
+
+    /// <summary>It is sent without the reasons, which may be too long or contain something that the receiver does not accept.</summary>
+    public bool IsShort { get; init; }
+}
 
 /// <summary>What was reported, and what is still to be sent. The leader stores it before it sends, and the next leader continues from it.</summary>
 internal sealed record AlertLedger(string SettingsId)
@@ -68,6 +101,9 @@ internal sealed record AlertLedger(string SettingsId)
 
     /// <summary>The hashed keys of reported findings, each with the Unix time until which it is kept although it is no longer found.</summary>
     public IReadOnlyDictionary<string, long> Reported { get; init; } = new Dictionary<string, long>();
+
+    /// <summary>By hashed incident. Earlier releases stored none.</summary>
+    public IReadOnlyDictionary<string, OpenIncident> Open { get; init => field = value ?? new Dictionary<string, OpenIncident>(); } = new Dictionary<string, OpenIncident>();
 
     public IReadOnlyList<AlertGroup> Waiting { get; init; } = [];
 
@@ -86,6 +122,9 @@ internal sealed record AlertLedger(string SettingsId)
 
     /// <summary>Why the last attempt failed, or "".</summary>
     public string Problem { get; init; } = "";
+
+    /// <summary>The last message that was given up, and why; null: none was.</summary>
+    public string? GivenUp { get; init; }
 
     public static AlertLedger Of(AlertSettings settings, AlertLedger? stored) => stored?.SettingsId == settings.Id ? stored : new AlertLedger(settings.Id);
 }

@@ -3,10 +3,14 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
+using Actors.Contracts.Text;
+using Actors.Machine;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Health;
 using Actors.Server;
 using Actors.Server.Following;
 using Actors.State;
+using Actors.State.Jobs;
 using Actors.Tls;
 
 namespace Actors.Api.Alerts;
@@ -35,6 +39,12 @@ internal sealed record Finding(string Key, Func<Alert> Describe)
 
     /// <summary>It is not in the region's log, so the next leader may find it only later.</summary>
     public bool IsLocal { get; init; }
+
+    /// <summary>The lasting problem that it belongs to. Its end is reported when no finding names it any more. Null: it is a single event.</summary>
+    public string? Incident { get; init; }
+
+    /// <summary>How long the incident must be gone before it is over.</summary>
+    public TimeSpan Settle { get; init; }
 }
 
 internal static class AlertRules
@@ -45,11 +55,37 @@ internal static class AlertRules
     /// <summary>Long enough for an upgrade or a reboot.</summary>
     private static readonly TimeSpan AbsenceDelay = TimeSpan.FromMinutes(10);
 
-    public static IEnumerable<Finding> Find(AlertFacts facts, AlertSettings settings) =>
-        [.. LostServers(facts.Servers), .. LostNodes(facts), .. FailedDeployments(facts.State, settings), .. FailedRuns(facts, settings), .. StuckFolders(facts.Followed), .. Certificates(facts, settings)];
+    /// <summary>Shorter than the 15 s that a crashed task waits by default, and short enough to report a lost node's services within a minute.</summary>
+    private static readonly TimeSpan DownDelay = TimeSpan.FromSeconds(10);
 
-    /// <summary>The keys of local findings that are certainly over.</summary>
-    public static IEnumerable<string> Ended(AlertFacts facts) => facts.Servers.Where(server => server.Status == "alive").Select(KeyOf);
+    /// <summary>Long enough for one instance of several to restart.</summary>
+    private static readonly TimeSpan DegradedDelay = TimeSpan.FromSeconds(25);
+
+    /// <summary>A program that crashes often works for some seconds in between.</summary>
+    private static readonly TimeSpan ServiceSettle = TimeSpan.FromSeconds(15);
+
+    /// <summary>A disk may be just at a limit for long.</summary>
+    private static readonly TimeSpan DiskSettle = TimeSpan.FromMinutes(5);
+
+    public static IEnumerable<Finding> Find(AlertFacts facts, AlertSettings settings) =>
+    [
+        .. LostServers(facts.Servers),
+        .. LostNodes(facts),
+        .. FailingServices(facts),
+        .. FailedDeployments(facts.State, settings),
+        .. FailedRuns(facts, settings),
+        .. PeriodicAlerts.Find(facts),
+        .. StuckFolders(facts.Followed),
+        .. FullDisks(facts),
+        .. Certificates(facts, settings),
+    ];
+
+    /// <summary>The keys and incidents of local findings that are certainly over.</summary>
+    public static IEnumerable<string> Ended(AlertFacts facts) =>
+    [
+        .. facts.Servers.Where(server => server.Status == "alive").Select(KeyOf),
+        .. facts.Followed.Where(followed => followed.State is FollowState.Synced or FollowState.Drifted).Select(IncidentOf),
+    ];
 
     private static string KeyOf(ServerMember server) => $"server {server.Log?.Address ?? server.Name}";
 
@@ -59,7 +95,7 @@ internal static class AlertRules
         var absent = voters.Where(address => servers.All(server => server.Log?.Address != address)).ToList();
         Finding Lost(string key, string name, string reason, TimeSpan delay) => new(key, () => new Alert(
             AlertKind.ServerLost, name, "", $"Server {name} is lost", $"{reason} {servers.Count(server => server.Status == "alive")} of {servers.Count + absent.Count} servers are alive. Details: pbm server members"))
-        { Delay = delay, IsLocal = true };
+        { Delay = delay, IsLocal = true, Incident = key };
 
         return servers.Where(server => server.Status == "failed").Select(server => Lost(KeyOf(server), server.Name, $"It does not answer at {server.RpcAddress}.", FailedServerDelay))
             .Concat(absent.Select(address => Lost($"server {address}", address, "It belongs to the region's log, but does not run.", AbsenceDelay)));
@@ -71,7 +107,34 @@ internal static class AlertRules
         where node is { Status: NodeStatus.Down or NodeStatus.Disconnected } and not { Eligibility: NodeEligibility.Ineligible, LastDrain.Status: DrainStatus.Complete }
         select new Finding($"node {node.Id}", () => new Alert(
             AlertKind.NodeLost, node.Name, "", $"Node {node.Name} is lost",
-            $"Its heartbeats stopped, and it is {Mapping.Wire.Word(node.Status)} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()));
+            $"Its heartbeats stopped, and it is {Mapping.Wire.Word(node.Status)} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()))
+        { Incident = $"node {node.Id}" };
+
+    // A new cause is news. A service that is starting is not reported, but its outage is not over either.
+    private static IEnumerable<Finding> FailingServices(AlertFacts facts) =>
+        from job in facts.State.Jobs
+        where !IsFirstDeployment(facts.State, job)
+        from health in ServiceHealth.Of(facts.State, job.Job, facts.Now)
+        where health.Status != ServiceStatus.Healthy
+        let incident = $"service {job.Id} {health.Group}"
+        select new Finding($"{incident} {health.Status} {(health.IsFailing ? health.Causes[0].Kind : null)}", () => Describe(job.Id, health))
+        {
+            Incident = incident,
+            Settle = ServiceSettle,
+            Delay = health.Status switch { ServiceStatus.Down => DownDelay, ServiceStatus.Degraded => DegradedDelay, _ => TimeSpan.MaxValue },
+        };
+
+    // What never worked is reported as a failed deployment.
+    private static bool IsFirstDeployment(RegionState state, JobState job) =>
+        state.LatestDeployment(job.Id) is { Status: not DeploymentStatus.Successful } && !job.Versions.Any(version => version.Stable == true)
+        && !state.AllocationsOfJob(job.Id).Any(allocation => allocation.Health is { Healthy: true });
+
+    private static Alert Describe(Contracts.JobId job, GroupHealth health) => new(
+        health.Status == ServiceStatus.Down ? AlertKind.ServiceDown : AlertKind.ServiceDegraded,
+        job.Id,
+        job.Namespace,
+        $"Service {health.Group} of job {job.Id}{In(job.Namespace)} is {health.StatusWord}",
+        $"{health.Count}. {health.Reason}\nDetails: pbm why {ShellWord.InNamespace(job.Namespace, job.Id)}");
 
     private static IEnumerable<Finding> FailedDeployments(RegionState state, AlertSettings settings) =>
         from deployment in state.Deployments
@@ -89,14 +152,34 @@ internal static class AlertRules
         select new Finding($"run {run.Id}", () => new Alert(
             AlertKind.PeriodicFailed, run.Job.ParentId, run.Id.Namespace, $"Periodic job {run.Job.ParentId}{In(run.Id.Namespace)} failed", string.Join('\n', Explanations.Of(facts.State, run.Job, facts.Now).Text)));
 
-    // A service that fails after it was registered is reported as a deployment.
+    // A service that fails after it was registered is reported as a deployment. Its folder is reported if other jobs keep waiting for it.
     private static IEnumerable<Finding> StuckFolders(IEnumerable<Followed> all) =>
         from followed in all
-        where followed.State is FollowState.Invalid or FollowState.Unreachable || followed.Status.Jobs.Any(job => job.Phase == JobPhase.Failed && (job.IsRefused || job.Ends))
+        let isRefused = followed.State == FollowState.Invalid || followed.Status.Jobs.Any(job => job.Phase == JobPhase.Failed && (job.IsRefused || job.Ends))
         let isUnreachable = followed.State == FollowState.Unreachable
-        select new Finding($"follow {followed.Source.Id} {(isUnreachable ? "unreachable" : followed.Status.Commit?.Id)}", () => new Alert(
+        let isWaiting = followed.State == FollowState.Applying || (followed.State == FollowState.Failed && followed.Status.Jobs.Any(job => job.Phase == JobPhase.Pending))
+        where isRefused || isUnreachable || isWaiting
+        let isFinal = isRefused && !isUnreachable
+        select new Finding($"{IncidentOf(followed)} {(isUnreachable ? "unreachable" : isRefused ? followed.Status.Commit?.Id : "waiting")}", () => new Alert(
             AlertKind.FollowFailed, followed.Source.Name, followed.Source.Namespace, $"Followed folder {followed.Source.Name} is not applied", followed.Reason))
-        { Delay = isUnreachable ? AbsenceDelay : TimeSpan.Zero, IsLocal = !isUnreachable };
+        { Delay = isFinal ? TimeSpan.Zero : AbsenceDelay, IsLocal = isFinal, Incident = IncidentOf(followed) };
+
+    private static string IncidentOf(Followed followed) => $"follow {followed.Source.Id}";
+
+    // An agent that is a server and a client has one disk, and mostly one name.
+    private static IEnumerable<Finding> FullDisks(AlertFacts facts)
+    {
+        var ofServers = from server in facts.Servers
+                        where server is { Status: "alive", DiskFill: not null }
+                        select (server.Name, Percent: $"{server.DiskFill}");
+        var ofNodes = from node in facts.State.Nodes
+                      where node.Status == NodeStatus.Ready && node.Attributes.ContainsKey(DiskFill.Attribute)
+                      select (node.Name, Percent: node.Attributes[DiskFill.Attribute]);
+        const string Advice = "It is the disk of the agent's data directory. When it is full, tasks and servers cannot write. Free some space, or enlarge it.";
+        return ofServers.Concat(ofNodes).Select(disk => new Finding(
+            $"disk {disk.Name} {disk.Percent}", () => new Alert(AlertKind.DiskFull, disk.Name, "", $"The disk of {disk.Name} is {disk.Percent} % full", Advice))
+        { Incident = $"disk {disk.Name}", Settle = DiskSettle });
+    }
 
     private static IEnumerable<Finding> Certificates(AlertFacts facts, AlertSettings settings)
     {
@@ -112,5 +195,5 @@ internal static class AlertRules
                { IsLocal = true };
     }
 
-    private static string In(string name) => name == Contracts.JobId.DefaultNamespace ? "" : $" in namespace {name}";
+    public static string In(string name) => name == Contracts.JobId.DefaultNamespace ? "" : $" in namespace {name}";
 }

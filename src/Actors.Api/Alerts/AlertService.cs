@@ -17,10 +17,13 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
 
     private static readonly TimeSpan ReadCertificatesEvery = TimeSpan.FromMinutes(1);
 
+    /// <summary>A search reads all allocations. The next one waits so many times as long as it took.</summary>
+    private const int Rest = 10;
+
     private readonly IRegion _region = region;
     private readonly TimeProvider _time = time;
     private Dictionary<string, long> _firstSeen = [];
-    private (ulong Index, long At)? _searched;
+    private (ulong Index, long At, TimeSpan Took)? _searched;
     private (IReadOnlyList<WatchedCertificate> All, long At)? _certificates;
     private string? _delivered;
 
@@ -30,26 +33,34 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
         if (records.Find(state, AlertSettings.Key) is not { } settings) return;
         var stored = AlertLedger.Of(settings, records.Find(state, AlertLedger.Key));
         var now = _time.GetUtcNow();
-        var searches = _searched is not { } last || last.Index != state.Index || _time.GetElapsedTime(last.At) >= SearchAtLeastEvery;
+        var (searches, began) = (IsSearchDue(state), _time.GetTimestamp());
         var ledger = searches ? Search(state, settings, stored, now) : stored;
+        var took = _time.GetElapsedTime(began);
         var attempt = AlertQueue.Attempt(ledger, settings, now, () => Guid.NewGuid().ToString("D"));
 
         // Stored first: of two servers that both believe that they lead, only one sends.
         if (!ReferenceEquals(attempt ?? ledger, stored) && !await records.TryWriteAsync(state, AlertLedger.Key, attempt ?? ledger, cancellationToken)) return;
-        if (searches) _searched = (state.Index, _time.GetTimestamp());
+        if (searches) _searched = (state.Index, _time.GetTimestamp(), took);
         if (attempt?.Sending is not { } message) return;
 
         // The region may have failed to store that this message was delivered.
-        var problem = message.Id == _delivered ? null : await AlertPayloads.SendAsync(settings, _region.Name, message, cancellationToken);
-        if (problem is null) _delivered = message.Id;
-        else if (problem != attempt.Problem) log.LogWarning("Cannot send alerts: {Problem}. Retrying every {Interval}", problem, settings.Interval);
-        await records.ChangeAsync(AlertLedger.Key, known => AlertQueue.Attempted(known ?? attempt, message.Id, problem, _time.GetUtcNow()), cancellationToken);
+        var failure = message.Id == _delivered ? null : await AlertPayloads.SendAsync(settings, _region.Name, message, cancellationToken);
+        if (failure is null) _delivered = message.Id;
+        else if (failure.Text != attempt.Problem) log.LogWarning("Cannot send alerts: {Problem}. For details: pbm alert status", failure.Text);
+        await records.ChangeAsync(AlertLedger.Key, known => AlertQueue.Attempted(known ?? attempt, message.Id, failure, _time.GetUtcNow()), cancellationToken);
     }
 
     protected override Task ResignAsync()
     {
         (_firstSeen, _searched, _certificates) = ([], null, null);
         return Task.CompletedTask;
+    }
+
+    private bool IsSearchDue(RegionState state)
+    {
+        if (_searched is not { } last) return true;
+        var elapsed = _time.GetElapsedTime(last.At);
+        return elapsed >= last.Took * Rest && (last.Index != state.Index || elapsed >= SearchAtLeastEvery);
     }
 
     private AlertLedger Search(RegionState state, AlertSettings settings, AlertLedger ledger, DateTimeOffset now)

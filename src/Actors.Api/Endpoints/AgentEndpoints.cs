@@ -1,11 +1,11 @@
 using System.Globalization;
-using System.Net.NetworkInformation;
 using System.Runtime.InteropServices;
 using Actors.Api.Access;
 using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Api.Monitoring;
 using Actors.Contracts;
+using Actors.Machine;
 using Actors.Server;
 using Actors.Server.Regions;
 using Actors.State.Access;
@@ -310,7 +310,7 @@ internal static class AgentEndpoints
             Os = RuntimeInformation.OSDescription,
             Network =
             [
-                .. NetworkInterface.GetAllNetworkInterfaces()
+                .. HostInterfaces.List()
                     .Select(n => new HostNetworkInterface(n.Name, string.Join(", ", n.GetIPProperties().UnicastAddresses.Select(a => a.Address)))),
             ],
             // Files and variables of the machine may hold secrets, and there are no access tokens yet: names only.

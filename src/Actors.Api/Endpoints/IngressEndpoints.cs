@@ -3,8 +3,12 @@ using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Contracts.Link;
 using Actors.Ingress;
+using Actors.Scheduling.Health;
 using Actors.Server.Certificates;
+using Actors.Server.Ingress;
+using Actors.Server.Variables;
 using Actors.State;
+using Actors.State.Nodes;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Endpoints;
@@ -12,6 +16,8 @@ namespace Actors.Api.Endpoints;
 /// <summary><c>/v1/ingress/…</c>: the public addresses and the stable ports of services.</summary>
 internal static class IngressEndpoints
 {
+    private const int MaxBrokenRoutes = 10;
+
     public static void Map(ApiRoutes routes)
     {
         routes.Group = "Ingress";
@@ -23,9 +29,9 @@ internal static class IngressEndpoints
 
     private static async Task RoutesAsync(ApiRequest request)
     {
-        var (state, index) = await request.ReadAsync(WatchTarget.Services);
+        var (state, index) = await request.ReadAsync(WatchTarget.Services, WatchTarget.Jobs);
         var certificates = (request.Http.RequestServices.GetService<IRegionCertificates>()?.List(state) ?? []).ToDictionary(certificate => certificate.Host);
-        var routes = Table(request, state).Routes.Where(route => IsVisible(request, route.Service)).Select(route => ToModel(route, state) with
+        var routes = Table(request, state).Routes.Where(route => IsVisible(request, route.Service)).Select(route => ToModel(route) with
         {
             Certificate = route is { Conflict.Length: 0, Address.Protocol: IngressProtocol.Https } ? certificates.GetValueOrDefault(route.Address.Host) : null,
         });
@@ -34,9 +40,9 @@ internal static class IngressEndpoints
 
     private static async Task PortsAsync(ApiRequest request)
     {
-        var (state, index) = await request.ReadAsync(WatchTarget.Services);
+        var (state, index) = await request.ReadAsync(WatchTarget.Services, WatchTarget.Jobs);
         var ports = Table(request, state).StablePorts.Where(port => IsVisible(request, port.Service));
-        await request.WriteJsonAsync(ports.Select(port => new IngressPortModel(port.Port, port.Service.Name, port.Service.Namespace, port.Conflict, Instances(port.Service, state))).ToList(), index);
+        await request.WriteJsonAsync(ports.Select(ToModel).ToList(), index);
     }
 
     private static async Task ExplainAsync(ApiRequest request)
@@ -45,19 +51,27 @@ internal static class IngressEndpoints
         if (!Uri.TryCreate(text.Contains("://", StringComparison.Ordinal) ? text : $"http://{text}", UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https"))
             throw ApiException.BadRequest($"url: expected one such as https://shop.example.com/api, found \"{text}\"");
 
-        var (state, index) = await request.ReadAsync(WatchTarget.Services);
+        var (state, index) = await request.ReadAsync(WatchTarget.Services, WatchTarget.Jobs, WatchTarget.Nodes);
         var ports = IngressPorts.Of(state.Nodes, url.Port);
         var found = RouteFinder.Explain(Table(request, state), url, ports);
 
         // The answer is the same whether a service that the caller can't read has the address, or none.
         if (found.Route is null || !request.Sees(found.Route.Service.Namespace))
         {
-            var visible = state.Services.Where(i => request.Sees(i.JobId.Namespace)).ToList();
-            found = new RouteSearch(null, RouteFinder.Explain(IngressRules.Routes(visible, request.Options.IngressTags), url, ports).Reasons);
+            found = new RouteSearch(null, RouteFinder.Explain(Table(request, state, request.Sees), url, ports).Reasons);
             if (state.Services.Any(i => !request.Sees(i.JobId.Namespace))) found = found with { Reasons = [.. found.Reasons, "Services that your token cannot read are left out."] };
         }
 
-        await request.WriteJsonAsync(new IngressExplanation(url.ToString(), found.Reasons, found.Route is { } route ? ToModel(route, state) : null), index);
+        var isClosed = false;
+        if (found.Route is { } matched && IngressHealth.ClosedPort(state, matched.Address, out isClosed) is { } closed)
+            found = found with { Reasons = [.. found.Reasons, $"{closed}."] };
+
+        var instances = found.Route?.Destination.Instances ?? [];
+        var broken = instances.SelectMany(instance => BrokenRoutes.Of(state)[instance.AllocationId].Where(route => route.Service.Port == instance.Service.Port));
+        found = found with { Reasons = [.. found.Reasons, .. broken.Select(route => $"{route.Problem} {route.Advice}").Distinct().Take(MaxBrokenRoutes)] };
+
+        var model = found.Route is { } route ? ToModel(route) : null;
+        await request.WriteJsonAsync(new IngressExplanation(url.ToString(), found.Reasons, model) { IsPortClosed = isClosed }, index);
     }
 
     private static async Task StatisticsAsync(ApiRequest request)
@@ -69,13 +83,28 @@ internal static class IngressEndpoints
         await request.WriteBytesAsync(answer, "application/json");
     }
 
-    private static RouteTable Table(ApiRequest request, RegionState state) => IngressRules.Routes(state.Services, request.Options.IngressTags);
+    /// <param name="includes">The namespaces that count; null: all.</param>
+    private static RouteTable Table(ApiRequest request, RegionState state, Func<string, bool>? includes = null)
+    {
+        var instances = state.Services.Where(instance => includes?.Invoke(instance.JobId.Namespace) != false);
+        var claims = JobMaintenance.ClaimsOf(state, request.Http.RequestServices.GetRequiredService<RegionRecords>()).Where(claim => includes?.Invoke(claim.Namespace) != false);
+        return IngressRules.Routes(instances, request.Options.IngressTags, claims);
+    }
 
     private static bool IsVisible(ApiRequest request, ServiceId service) => request.Query.AllNamespaces ? request.Sees(service.Namespace) : service.Namespace == request.Query.Namespace;
 
-    private static IngressRouteModel ToModel(Route route, RegionState state) => new(
-        route.Address.ToString(), route.Address.Host, route.Address.Port, route.Address.Path, route.Service.Name, route.Service.Namespace, route.Conflict, route.Rule.Problems, Instances(route.Service, state));
+    private static IngressRouteModel ToModel(Route route) => new(
+        route.Address.ToString(), route.Address.Host, route.Address.Port, route.Address.Path, route.Service.Name, route.Service.Namespace, route.Conflict, route.Rule.Problems,
+        Instances(route.Destination))
+    {
+        Jobs = [.. route.Destination.Jobs],
+        RedirectsTo = route.RedirectsTo ?? "",
+        InMaintenance = route.Destination.Maintenance is not null && route.Address.Protocol is IngressProtocol.Http or IngressProtocol.Https,
+    };
 
-    private static List<IngressInstanceModel> Instances(ServiceId service, RegionState state) =>
-        [.. state.InstancesOf(service.Namespace, service.Name).Select(i => new IngressInstanceModel(i.AllocationId.ToString(), i.Service.Address, i.Service.Port, i.Service.Ready, RuleReader.WeightOf(i.Service)))];
+    private static IngressPortModel ToModel(StablePort port) =>
+        new(port.Port, port.Service.Name, port.Service.Namespace, port.Conflict, Instances(port.Destination)) { Jobs = [.. port.Destination.Jobs] };
+
+    private static List<IngressInstanceModel> Instances(Destination destination) =>
+        [.. destination.Instances.Select(i => new IngressInstanceModel(i.AllocationId.ToString(), i.Service.Address, i.Service.Port, i.Service.Ready, RuleReader.WeightOf(i.Service)))];
 }

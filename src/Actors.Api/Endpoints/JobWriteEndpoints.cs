@@ -7,6 +7,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.Server.Admission;
+using Actors.State.Access;
 using Actors.State.Images;
 using Actors.State.Jobs;
 
@@ -49,14 +50,15 @@ internal static class JobWriteEndpoints
         // An image may have been pushed to another server a moment ago.
         if (ImageUse.ImagesOf(job).Any())
             await request.ReadOnceAsync();
-        await ChangeAsync(request, new RegisterJob(
+        var command = new RegisterJob(
             request.NewCommand(),
             id,
             job,
             body.EnforceIndex ? body.JobModifyIndex : null,
             body.PreserveCounts,
             Priority(body.EvalPriority),
-            JobSubmissions.Of(body.Submission)));
+            JobSubmissions.Of(body.Submission));
+        await ChangeAsync(request, request.Caller.Sign(command, request.Region, JobSubmissions.Short(body.Submission?.StartedBy)));
     }
 
     private static async Task ParseAsync(ApiRequest request)
@@ -75,6 +77,10 @@ internal static class JobWriteEndpoints
         var found = request.Admission.Check(request.Region.State, id.Namespace, job);
         if (found.Misplaced is { Kind: RefusalKind.UnknownRegion } elsewhere)
             throw ApiRequest.Refusal(elsewhere);
+
+        // Which images exist is hidden from a caller who may not read their namespace.
+        if (!MessageRequirements.OfImages(id, job).All(requirement => requirement.IsMetBy(request.Caller.Rights)))
+            found = found with { Findings = [.. found.Findings.Where(finding => finding.Code != DiagnosticCodes.UnknownImage)] };
 
         // Nomad's command line takes an error status for an unreachable agent: it then checks the file by itself, and reports success.
         List<string> errors = found.Misplaced is { } misplaced ? [misplaced.Message] : [.. DiagnosticTexts.Of(found.Findings, DiagnosticSeverity.Error)];

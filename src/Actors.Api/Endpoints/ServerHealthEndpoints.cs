@@ -6,6 +6,7 @@ using Actors.Contracts.Operators;
 using Actors.Server;
 using Actors.Server.Backups;
 using Actors.Server.Storage;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Endpoints;
@@ -72,20 +73,26 @@ internal static class ServerHealthEndpoints
     private static async Task SaveAsync(ApiRequest request)
     {
         var operations = request.Http.RequestServices.GetService<IServerOperations>() ?? throw new ApiException(501, "This agent is not a server.");
-        await using var backup = await SaveStateAsync(operations, request.Aborted);
+        var isPlain = IsEarlierPbm(request.Http.Request.Headers);
+        await using var backup = await SaveStateAsync(operations, isPlain, request.Aborted);
         var response = request.Http.Response;
         request.SetIndex(backup.Index);
-        response.ContentType = "application/x-gzip";
+        response.ContentType = isPlain ? "application/octet-stream" : "application/x-gzip";
         response.ContentLength = backup.Content.Length;
         response.Headers["Digest"] = $"sha-256={Convert.ToBase64String(Convert.FromHexString(backup.Sha256))}";
         await backup.Content.CopyToAsync(response.Body, request.Aborted);
     }
 
-    private static async Task<StateBackup> SaveStateAsync(IServerOperations operations, CancellationToken cancellationToken)
+    // The pbm of release fb573ba7 cannot read archives. Unlike Nomad's tools, curl and the present pbm, it sends no User-Agent and no Accept.
+    private static bool IsEarlierPbm(IHeaderDictionary headers) => headers is { UserAgent.Count: 0, Accept.Count: 0, AcceptEncoding.Count: > 0 };
+
+    private static async Task<StateBackup> SaveStateAsync(IServerOperations operations, bool isPlain, CancellationToken cancellationToken)
     {
         try
         {
-            return await operations.SaveStateAsync(cancellationToken);
+            if (!isPlain) return await operations.SaveStateAsync(cancellationToken);
+            await using var archive = await operations.SaveStateAsync(cancellationToken);
+            return await Task.Run(() => StateBackups.WithoutArchive(archive), cancellationToken);
         }
         catch (IOException e)
         {

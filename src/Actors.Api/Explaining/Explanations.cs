@@ -6,8 +6,10 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Periodic;
+using Actors.Contracts.Text;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Health;
 using Actors.Scheduling.Reconciliation;
 using Actors.State;
 using Actors.State.Jobs;
@@ -182,7 +184,8 @@ internal static class Explanations
     private static IEnumerable<string> Lines(RegionState state, Job job, JobId id, DateTimeOffset now)
     {
         yield return $"Job {job.Id} (version {job.Version}, {job.Type}) is {job.Status}{(job.StatusDescription.Length > 0 ? $": {job.StatusDescription}" : "")}.";
-        if (job.Stop == true) yield return $"It was stopped. Start it again: pbm job start {job.Id}";
+        foreach (var health in ServiceHealth.Of(state, job, now).Where(health => health.IsFailing)) yield return health.Text;
+        if (job.Stop == true) yield return $"It was stopped. Start it again: pbm job start {ShellWord.Quote(job.Id)}";
         var live = state.AllocationsOfJob(id).Where(a => !a.Terminal).ToLookup(a => a.TaskGroup, StringComparer.Ordinal);
         var done = state.AllocationsOfJob(id).Where(a => IsDone(job, a)).ToLookup(a => a.TaskGroup, StringComparer.Ordinal);
         var launches = job.Stop == true ? null : Launches(state, job, id, now);
@@ -190,7 +193,7 @@ internal static class Explanations
         if (BlockedLaunches.Find(state, job) is { } blocking)
         {
             yield return $"No more jobs are launched, because {blocking.Id} is still waiting for resources and prohibit_overlap is set.";
-            yield return $"  To fix it: free resources (pbm why {blocking.Id}), or stop that job (pbm job stop {blocking.Id})";
+            yield return $"  To fix it: free resources (pbm why {ShellWord.Quote(blocking.Id)}), or stop that job (pbm job stop {ShellWord.Quote(blocking.Id)})";
         }
 
         foreach (var group in job.Stop == true || launches is not null ? [] : job.TaskGroups)
@@ -200,7 +203,7 @@ internal static class Explanations
             var wanted = job.Type is JobTypes.System or JobTypes.SysBatch ? "one on each node that fits" : $"{group.Count ?? 1}";
             yield return $"Group {group.Name}: {wanted} wanted, {live[group.Name].Count() + complete} placed, {running} running{(complete > 0 ? $", {complete} complete" : "")}{(old > 0 ? $", {old} of an older version" : "")}.";
             if (IsGivenUp(state, job, id, group, live[group.Name].Count()))
-                yield return $"  The others are not placed, because their deployment failed. Try again: pbm job eval {job.Id}";
+                yield return $"  The others are not placed, because their deployment failed. Try again: pbm job eval {ShellWord.Quote(job.Id)}";
         }
 
         foreach (var evaluation in state.EvaluationsOfJob(id).Where(e => e.Status == EvaluationStatus.Pending).OrderBy(e => e.CreateIndex))
@@ -249,7 +252,7 @@ internal static class Explanations
         if (job.Stable == true)
             yield return $"Deployment {deployment.Id.Short} of a higher count failed{(isExplained ? "" : $": {Reason(deployment)}")}. Healthy allocations keep running, and the others are placed as soon as possible.";
         else
-            yield return $"Deployment {deployment.Id.Short} failed{(isExplained ? "" : $": {Reason(deployment)}")}. Fix the job and run it again{(job.Version > 0 ? $", or return to an earlier version: pbm job revert {job.Id} <version>" : "")}.";
+            yield return $"Deployment {deployment.Id.Short} failed{(isExplained ? "" : $": {Reason(deployment)}")}. Fix the job and run it again{(job.Version > 0 ? $", or return to an earlier version: pbm job revert {ShellWord.Quote(job.Id)} <version>" : "")}.";
     }
 
     private static IEnumerable<string> Rollback(RegionState state, Job job, JobId id)

@@ -1,12 +1,9 @@
-using System.Security.Cryptography;
-using System.Text;
 using Actors.Api.Http;
 using Actors.Contracts.Jobs;
 using Actors.Server.Following;
 using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Access;
-using Microsoft.AspNetCore.Http;
 
 namespace Actors.Api.Following;
 
@@ -59,8 +56,7 @@ internal sealed class FollowEndpoints(RegionRecords records)
 
     private static FollowSource Changed(FollowSource known, FollowRequest body)
     {
-        // Credentials were given for one address, and are not sent to another.
-        if (body.Url is { } url && url != known.Url) known = known with { Url = url, Password = "", SshKey = "" };
+        if (body.Url is { } url) known = known.WithUrl(url);
         var number = known.Requests + 1;
         return known with
         {
@@ -104,6 +100,7 @@ internal sealed class FollowEndpoints(RegionRecords records)
         if (!RegionRecords.NamesIn(await request.ReadOnceAsync(), Followed.Prefix).Contains(request.Id)) throw NotFound(request);
         await records.DeleteAsync(Followed.SourceKey(request.Id), request.Aborted);
         await records.DeleteAsync(Followed.StatusKey(request.Id), request.Aborted);
+        await records.DeleteAsync(StatusRecords.ChangesKey(request.Id), request.Aborted);
         request.SetIndex(request.Region.State.Index);
     }
 
@@ -120,19 +117,10 @@ internal sealed class FollowEndpoints(RegionRecords records)
     {
         var secret = records.Find(await request.ReadOnceAsync(), Followed.SourceKey(request.Id))?.WebhookSecret ?? "";
         var body = await request.ReadBodyAsync(MaxWebhookBytes, "a push event");
-        if (secret.Length == 0 || !IsSigned(request.Http.Request.Headers, body.Span, Encoding.UTF8.GetBytes(secret)))
+        if (!WebhookProof.IsValid(request.Http.Request.Headers, body.Span, secret))
             throw new ApiException(403, "Permission denied: the name or the signature is wrong. The webhook needs the secret that was set with pbm follow update -webhook-secret-file");
         await RequestCheckAsync(request, source => source);
         request.Http.Response.StatusCode = 202;
-    }
-
-    // GitHub, Gitea and Forgejo send the first header, and Bitbucket the second. GitLab sends the secret itself.
-    private static bool IsSigned(IHeaderDictionary headers, ReadOnlySpan<byte> body, byte[] secret)
-    {
-        var signature = Encoding.ASCII.GetBytes($"sha256={Convert.ToHexStringLower(HMACSHA256.HashData(secret, body))}");
-        return Has("X-Hub-Signature-256", signature) || Has("X-Hub-Signature", signature) || Has("X-Gitlab-Token", secret);
-
-        bool Has(string header, byte[] expected) => CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(headers[header].ToString()), expected);
     }
 
     private Task<FollowSource> RequestCheckAsync(ApiRequest request, Func<FollowSource, FollowSource> more) =>

@@ -75,12 +75,16 @@ public static class ActorsApiExtensions
         ScalingEndpoints.Map(routes);
         NodePoolEndpoints.Map(routes);
         NodeEndpoints.Map(routes);
+        DoctorEndpoints.Map(routes);
         AllocationEndpoints.Map(routes);
         EvaluationEndpoints.Map(routes);
         DeploymentEndpoints.Map(routes);
         ServiceEndpoints.Map(routes);
         IngressEndpoints.Map(routes);
+        new MaintenanceEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         ExplainEndpoints.Map(routes);
+        HealthEndpoints.Map(routes);
+        ProbeEndpoints.Map(routes);
         AgentEndpoints.Map(routes);
         RegionEndpoints.Map(routes);
         NamespaceEndpoints.Map(routes);

@@ -1,7 +1,9 @@
 using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Contracts.Images;
+using Actors.Server.Images;
 using Actors.State.Images;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Images;
 
@@ -18,9 +20,10 @@ internal static class ImageEndpoints
     {
         var state = await request.ReadOnceAsync();
         var needs = ImageNeeds.Of(state);
+        var store = request.Http.RequestServices.GetService<ImageStore>();
         var images = state.Operator.Images.Images.Values
             .Where(image => (request.Query.AllNamespaces || image.Namespace == request.Query.Namespace) && request.Sees(image.Namespace) && image.Name.StartsWith(request.Query.Prefix, StringComparison.Ordinal))
-            .Select(image => ToModel(request, state.Operator.Images, image, needs))
+            .Select(image => ToModel(request, state.Operator.Images, image, needs) with { Incomplete = store?.IsIncomplete(image) == true })
             .ToList();
         await request.WriteJsonAsync(images, state.Operator.ModifyIndex);
     }

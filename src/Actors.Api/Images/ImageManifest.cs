@@ -18,6 +18,15 @@ internal sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> 
 
     private static readonly HashSet<string> Indexes = ["application/vnd.oci.image.index.v1+json", "application/vnd.docker.distribution.manifest.list.v2+json"];
 
+    /// <summary>The digest of the manifest that it is attached to, or null.</summary>
+    public string? Subject { get; private init; }
+
+    /// <summary>Its own, or else the media type of its configuration, or null.</summary>
+    public string? ArtifactType { get; private init; }
+
+    /// <summary>The annotations as JSON text, or null if the manifest has none.</summary>
+    public string? Annotations { get; private init; }
+
     /// <summary>Reads a manifest.</summary>
     /// <param name="contentType">The content type with which it was sent.</param>
     /// <exception cref="RegistryException">It is invalid, or has an unknown format.</exception>
@@ -29,17 +38,27 @@ internal sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> 
             var root = document.RootElement;
             var own = root.TryGetProperty("mediaType", out var said) ? said.GetString() : null;
             var type = own ?? contentType.Split(';')[0].Trim();
-            if (Images.Contains(type))
-                return new ImageManifest(type, [Descriptor(root.GetProperty("config")), .. Descriptors(root, "layers")], []);
-            if (Indexes.Contains(type))
-                return new ImageManifest(type, [], [.. Descriptors(root, "manifests")]);
-            throw Invalid($"has the format \"{type}\". Expected {string.Join(", ", Images.Concat(Indexes))}");
+            var manifest = Images.Contains(type) ? new ImageManifest(type, [Descriptor(root.GetProperty("config")), .. Descriptors(root, "layers")], [])
+                : Indexes.Contains(type) ? new ImageManifest(type, [], [.. Descriptors(root, "manifests")])
+                : throw Invalid($"has the format \"{type}\". Expected {string.Join(", ", Images.Concat(Indexes))}");
+            return manifest with
+            {
+                Subject = Text(Member(root, "subject"), "digest") is { } subject && RegionImage.IsDigest(subject) ? subject : null,
+                ArtifactType = Text(root, "artifactType") ?? Text(Member(root, "config"), "mediaType"),
+                Annotations = Member(root, "annotations") is { ValueKind: JsonValueKind.Object } annotations ? annotations.GetRawText() : null,
+            };
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or KeyNotFoundException or FormatException)
         {
             throw Invalid($"cannot be read: {e.Message}");
         }
     }
+
+    private static JsonElement Member(JsonElement owner, string name) =>
+        owner.ValueKind == JsonValueKind.Object && owner.TryGetProperty(name, out var member) ? member : default;
+
+    private static string? Text(JsonElement owner, string name) =>
+        Member(owner, name) is { ValueKind: JsonValueKind.String } member && member.GetString() is { Length: > 0 } text ? text : null;
 
     private static IEnumerable<ImageBlob> Descriptors(JsonElement root, string name)
     {

@@ -4,6 +4,7 @@ using Actors.Contracts.Images;
 using Actors.Server.Images;
 using Actors.State;
 using Actors.State.Access;
+using Actors.State.Operators;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Api.Images;
@@ -58,6 +59,7 @@ internal sealed partial class RegistryEndpoints
 
     private async Task StartUploadAsync(ApiRequest request, RegistryPath path)
     {
+        await ThrowIfHomelessAsync(request, path);
         var (mount, digest) = (request.Parameter("mount"), request.Parameter("digest"));
         if (RegionImage.IsDigest(mount) && MayMount(request, path, mount))
         {
@@ -66,7 +68,7 @@ internal sealed partial class RegistryEndpoints
             return;
         }
 
-        var id = store.StartUpload();
+        var id = store.StartUpload(path.Namespace, region.State.Operator.Images).Id;
         if (digest.Length > 0)
         {
             await FinishAsync(request, path, id, digest);
@@ -74,6 +76,13 @@ internal sealed partial class RegistryEndpoints
         }
 
         AnswerProgress(request, path, id, 0, 202);
+    }
+
+    // The namespace may have been created on another server a moment ago.
+    private async Task ThrowIfHomelessAsync(ApiRequest request, RegistryPath path)
+    {
+        if (region.State.Operator.FindNamespace(path.Namespace) is null && (await request.ReadOnceAsync()).Operator.FindNamespace(path.Namespace) is null)
+            throw new RegistryException(404, "NAME_UNKNOWN", OperatorState.MissingNamespace(path.Namespace));
     }
 
     /// <summary>A layer of another image need not be uploaded again if the caller may read that image.</summary>
@@ -85,11 +94,12 @@ internal sealed partial class RegistryEndpoints
 
     private Task DescribeUploadAsync(ApiRequest request, RegistryPath path)
     {
-        AnswerProgress(request, path, path.Item, store.LengthOf(path.Item), 204);
+        AnswerProgress(request, path, path.Item, store.LengthOf(new Upload(path.Namespace, path.Item)), 204);
         return Task.CompletedTask;
     }
 
-    private async Task ContinueUploadAsync(ApiRequest request, RegistryPath path) => AnswerProgress(request, path, path.Item, await AppendAsync(request, path.Item), 202);
+    private async Task ContinueUploadAsync(ApiRequest request, RegistryPath path) =>
+        AnswerProgress(request, path, path.Item, await AppendAsync(request, new Upload(path.Namespace, path.Item)), 202);
 
     private async Task FinishUploadAsync(ApiRequest request, RegistryPath path)
     {
@@ -100,19 +110,20 @@ internal sealed partial class RegistryEndpoints
 
     private Task CancelUploadAsync(ApiRequest request, RegistryPath path)
     {
-        store.CancelUpload(path.Item);
+        store.CancelUpload(new Upload(path.Namespace, path.Item));
         request.Http.Response.StatusCode = 204;
         return Task.CompletedTask;
     }
 
     private async Task FinishAsync(ApiRequest request, RegistryPath path, string id, string digest)
     {
-        await AppendAsync(request, id);
-        await store.FinishAsync(id, path.Namespace, digest, request.Aborted);
+        var upload = new Upload(path.Namespace, id);
+        await AppendAsync(request, upload);
+        await store.FinishAsync(upload, digest, request.Aborted);
         AnswerCreated(request, path, digest);
     }
 
-    private Task<long> AppendAsync(ApiRequest request, string id)
+    private Task<long> AppendAsync(ApiRequest request, Upload upload)
     {
         AllowBody(request.Http, store.Options.MaxImageBytes);
         var range = request.Http.Request.Headers.ContentRange.ToString();
@@ -124,7 +135,7 @@ internal sealed partial class RegistryEndpoints
                 : throw new RegistryException(416, "BLOB_UPLOAD_INVALID", $"Content-Range: expected <first>-<last>, found \"{range}\"");
         }
 
-        return store.AppendAsync(id, request.Http.Request.Body, start, request.Http.Request.ContentLength, request.Aborted);
+        return store.AppendAsync(upload, request.Http.Request.Body, start, request.Http.Request.ContentLength, region.State.Operator.Images, request.Aborted);
     }
 
     private void AnswerProgress(ApiRequest request, RegistryPath path, string id, long length, int status)

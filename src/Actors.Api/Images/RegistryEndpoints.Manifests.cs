@@ -14,12 +14,16 @@ internal sealed partial class RegistryEndpoints
         // What a tag means may have changed. What a digest means cannot.
         var image = RegionImage.IsDigest(path.Item) ? region.State.Operator.Images.Find(path.Repository, path.Item) : null;
         image ??= (await request.ReadOnceAsync()).Operator.Images.Find(path.Repository, path.Item) ?? throw RegistryException.UnknownManifest(path.Repository, path.Item);
-        var file = (await transfers.FetchAsync(path.Namespace, image.Digest, request.Aborted) ? store.Find(image.Digest) : null) ?? throw RegistryException.MissingPart(path.Repository, image.Digest);
-        await SendAsync(request, file, image.Digest, image.MediaType);
+        await SendAsync(request, await FetchManifestAsync(request, path, image.Digest), image.Digest, image.MediaType);
     }
+
+    private async Task<FileInfo> FetchManifestAsync(ApiRequest request, RegistryPath path, string digest) =>
+        (await transfers.FetchAsync(path.Namespace, digest, request.Aborted) ? store.Find(digest) : null)
+        ?? throw RegistryException.MissingPart(path.Repository, digest);
 
     private async Task WriteManifestAsync(ApiRequest request, RegistryPath path)
     {
+        await ThrowIfHomelessAsync(request, path);
         var json = await ReadBodyAsync(request);
         var digest = $"sha256:{Convert.ToHexStringLower(SHA256.HashData(json))}";
         var isTag = !RegionImage.IsDigest(path.Item);
@@ -27,10 +31,14 @@ internal sealed partial class RegistryEndpoints
             throw new RegistryException(400, "DIGEST_INVALID", $"The manifest has the digest {digest}, not {path.Item}");
         var manifest = ImageManifest.Read(json, request.Http.Request.ContentType ?? "");
         var image = await DescribeAsync(request, path, manifest, digest, json.Length);
+        if (!IsVisible(region.State, path.Namespace, digest))
+            store.ThrowIfExceeded(path.Namespace, region.State.Operator.Images, usage => usage with { LooseBytes = usage.LooseBytes + json.Length });
         using (var bytes = new MemoryStream(json))
             await store.AddAsync(path.Namespace, digest, bytes, request.Aborted);
         await transfers.SpreadAsync(path.Namespace, [.. image.Blobs.Select(blob => blob.Digest)], request.Aborted);
         await request.SendAsync<CommandAccepted>(new PushImage(request.NewCommand(), image, isTag ? path.Item : ""));
+        if (image.Subject is not null)
+            request.Http.Response.Headers["OCI-Subject"] = image.Subject;
         AnswerCreated(request, path, digest, "manifests");
     }
 
@@ -49,13 +57,15 @@ internal sealed partial class RegistryEndpoints
             MediaType = manifest.MediaType,
             Blobs = blobs.Append(new ImageBlob(digest, size)).Concat(platforms.SelectMany(part => part.Blobs)).DistinctBy(blob => blob.Digest).ToEquatableList(),
             Platforms = manifest.Platforms.Select(part => part.Digest).ToEquatableList(),
+            Subject = region.Supports(ReferrersFeature) ? manifest.Subject : null,
             PushedBy = request.Caller.Name,
         };
         foreach (var blob in image.Blobs)
             store.KeepRecent(path.Namespace, blob.Digest);
         if (image.Size > store.Options.MaxImageBytes)
             throw new RegistryException(413, "SIZE_INVALID", $"Image {path.Repository} has {image.Size >> 20} MiB. The limit is {store.Options.MaxImageBytes >> 20} MiB");
-        var all = images.Images.Values.Where(other => other.Namespace == path.Namespace).Append(image).SelectMany(other => other.Blobs).DistinctBy(blob => blob.Digest).Sum(blob => blob.Size);
+        var stored = images.PartsOf(path.Namespace);
+        var all = stored.Values.Sum() + image.Blobs.Where(blob => !stored.ContainsKey(blob.Digest)).Sum(blob => blob.Size);
         return all <= store.Options.MaxNamespaceBytes
             ? image
             : throw new RegistryException(413, "SIZE_INVALID", $"With image {path.Repository}, namespace {path.Namespace} would have {all >> 20} MiB of images. The limit is {store.Options.MaxNamespaceBytes >> 20} MiB");

@@ -119,17 +119,9 @@ internal sealed partial class RegistryEndpoints(IRegion region, ApiOptions optio
         ("PUT", "uploads") => FinishUploadAsync(request, path),
         ("DELETE", "uploads") => CancelUploadAsync(request, path),
         ("GET", "tags") => ListTagsAsync(request, path),
-        ("GET", "referrers") => WriteJsonAsync(request, WriteEmptyIndex, "application/vnd.oci.image.index.v1+json"),
+        ("GET", "referrers") => ListReferrersAsync(request, path),
         _ => throw new RegistryException(405, "UNSUPPORTED", "The region deletes images by itself when no job needs them anymore. This operation is not supported"),
     };
-
-    private static void WriteEmptyIndex(Utf8JsonWriter json)
-    {
-        json.WriteNumber("schemaVersion", 2);
-        json.WriteString("mediaType", "application/vnd.oci.image.index.v1+json");
-        json.WriteStartArray("manifests");
-        json.WriteEndArray();
-    }
 
     private async Task ListTagsAsync(ApiRequest request, RegistryPath path)
     {
@@ -188,6 +180,7 @@ internal sealed partial class RegistryEndpoints(IRegion region, ApiOptions optio
                 {
                     ImageProblem.UnknownUpload => (404, "BLOB_UPLOAD_UNKNOWN", e.Message),
                     ImageProblem.WrongRange => (416, "BLOB_UPLOAD_INVALID", e.Message),
+                    ImageProblem.TooManyUploads => (429, "TOOMANYREQUESTS", e.Message),
                     ImageProblem.WrongDigest => (400, "DIGEST_INVALID", e.Message),
                     ImageProblem.TooFewServers or ImageProblem.BucketUnavailable => (409, "UNAVAILABLE", e.Message),
 

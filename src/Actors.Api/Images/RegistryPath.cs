@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Actors.Contracts.Images;
 using Actors.Server.Images;
+using Actors.State.Operators;
 
 namespace Actors.Api.Images;
 
@@ -23,6 +24,8 @@ internal sealed partial record RegistryPath(string Namespace, string Name, strin
         if (slash < 0)
             throw new RegistryException(400, "NAME_INVALID", $"The image \"{repository}\" has no namespace. Name it <namespace>/{repository}, such as default/{repository}");
         var path = new RegistryPath(repository[..slash], repository[(slash + 1)..], kind == "blobs/uploads" ? "uploads" : kind == "tags/list" ? "tags" : kind, item);
+        if (!OperatorDecisions.IsName(path.Namespace))
+            throw new RegistryException(400, "NAME_INVALID", $"The namespace \"{path.Namespace}\" is invalid. Expected 1 to 128 letters, digits, - and _");
         if (!RegionImage.IsName(path.Name))
             throw new RegistryException(400, "NAME_INVALID", $"The image name \"{path.Name}\" is invalid. Expected lower-case letters, digits and single separators");
         if (path.Kind is "blobs" or "referrers" or ImageTransfers.CopyPath && !RegionImage.IsDigest(item))

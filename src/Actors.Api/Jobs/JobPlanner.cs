@@ -30,6 +30,9 @@ internal static class JobPlanner
     /// <exception cref="ApiException">It could not be registered: as registering would answer.</exception>
     public static async Task<JobPlanResponse> PlanAsync(ApiRequest request, JobId id, Job job, bool withDiff)
     {
+        // A plan shows whether an image exists, and its digest.
+        foreach (var requirement in MessageRequirements.OfImages(id, job))
+            request.Demand(requirement);
         var resolved = await request.Region.ResolveImagesAsync(id, job, request.Aborted);
         var state = await request.Region.Replica.ReadConsistentAsync(request.Aborted);
         var admitted = request.Admission.Admit(state, id, resolved.Job);

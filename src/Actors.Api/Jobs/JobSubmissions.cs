@@ -1,6 +1,7 @@
 using Actors.Api.Models;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Server.Following;
 
 namespace Actors.Api.Jobs;
 
@@ -27,13 +28,16 @@ internal static class JobSubmissions
         Format = submission.Format,
         VariableFlags = submission.VariableFlags.Count == 0 ? null : submission.VariableFlags.ToDictionary(v => v.Key, v => v.Value),
         Variables = submission.Variables,
-        Commit = submission.Commit,
-        SubmittedBy = submission.SubmittedBy,
+        Commit = Line(submission.Commit),
+        SubmittedBy = Line(submission.SubmittedBy),
         Namespace = version.Namespace,
         JobId = version.Id,
         Version = version.Version,
         JobModifyIndex = version.JobModifyIndex,
     };
 
-    private static string? Short(string? text) => text is null or "" ? null : text.Length <= MaxName ? text : text[..MaxName];
+    public static string? Short(string? text) => text is null or "" ? null : text.Length <= MaxName ? text : text[..MaxName];
+
+    // Earlier releases and .NET services store these texts as they come, and programs print them.
+    private static string? Line(string? text) => text is null ? null : ForeignText.Line(text);
 }

@@ -23,6 +23,7 @@ internal static class NodeMapping
         SchedulingEligibility = Wire.Word(node.Eligibility),
         Status = Wire.Word(node.Status),
         StatusDescription = node.StatusDescription,
+        CopiedTo = node.Attributes.GetValueOrDefault(NodeAttributes.CopiedTo),
         ClockOffset = node.Attributes.GetValueOrDefault(NodeAttributes.ClockOffset),
         Drivers = Drivers(node),
         HostVolumes = HostVolumes(node),
@@ -150,6 +151,6 @@ internal static class NodeMapping
     private static string Host(string address)
     {
         var colon = address.LastIndexOf(':');
-        return colon > 0 ? address[..colon] : address;
+        return colon > 0 ? address[..colon].Trim('[', ']') : address;
     }
 }

@@ -34,6 +34,10 @@ internal sealed record NodeListStub
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ClockOffset { get; init; }
 
+    /// <summary>An agent that runs on a copy of its data directory, and is rejected; absent while there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CopiedTo { get; init; }
+
     public required IReadOnlyDictionary<string, DriverInfoModel> Drivers { get; init; }
 
     public required IReadOnlyDictionary<string, HostVolumeModel>? HostVolumes { get; init; }

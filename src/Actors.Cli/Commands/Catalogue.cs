@@ -15,6 +15,7 @@ using Actors.Cli.Commands.Operators;
 using Actors.Cli.Commands.Regions;
 using Actors.Cli.Commands.Services;
 using Actors.Cli.Commands.Tls;
+using Actors.Cli.Commands.Upgrades;
 using Actors.Cli.Commands.Variables;
 using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Quickstart;
@@ -42,6 +43,7 @@ internal static class Catalogue
         new("plan", "Preview the changes of a job file", JobPlanCommand.Make),
         new("status", "List jobs, or show any object by its ID", StatusCommand.Make),
         new("why", "Explain placements, failures and updates", WhyCommand.Make),
+        new("doctor", "Find problems of machines and their network", DoctorCommand.Make),
         new("ui", "Open the web UI", UiCommand.Make),
         new("stop", "Stop a job", JobStopCommand.Make),
         new("validate", "Validate a job file", JobValidateCommand.Make),
@@ -115,6 +117,7 @@ internal static class Catalogue
         new("deployment unblock", "Unblock a deployment that is waiting for other regions", DeploymentUnblockCommand.Make),
         new("deployment resume", "Resume a paused deployment", DeploymentResumeCommand.Make),
         new("image list", "List the images stored in the region", ImageListCommand.Make),
+        new("ingress maintenance", "Show a maintenance page at the addresses of a job", IngressMaintenanceCommand.Make),
         new("ingress status", "List public addresses and stable ports", IngressStatusCommand.Make),
         new("ingress why", "Explain where a request to a URL is sent", IngressWhyCommand.Make),
         new("monitor", "Stream the logs of an agent", MonitorCommand.Make),
@@ -139,6 +142,7 @@ internal static class Catalogue
         new("operator snapshot inspect", "Verify a snapshot", SnapshotCommands.MakeInspect),
         new("operator snapshot restore", "Restore a snapshot", SnapshotCommands.MakeRestore),
         new("operator snapshot list", "List scheduled backups", SnapshotCommands.MakeList),
+        new("operator upgrade check", "Show the jobs and settings that an upgrade treats differently", UpgradeCheckCommand.Make),
         new("operator storage migrate", "Migrate the log of a single server from SQLite to Raft", SnapshotCommands.MakeMigrate),
         new("namespace list", "List namespaces", NamedThings.Namespaces.MakeList),
         new("namespace status", "Show a namespace", () => NamedThings.Namespaces.MakeStatus("status")),

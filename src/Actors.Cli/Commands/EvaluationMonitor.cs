@@ -20,7 +20,7 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     /// <summary>Follows an evaluation and its deployment.</summary>
     /// <param name="done">Told at the end when no deployment follows.</param>
     /// <param name="cancellation">Ends the watching, not the evaluation.</param>
-    /// <returns>0; 1 when one of them failed; 2 when allocations could not be placed.</returns>
+    /// <returns>0; 1 when one of them failed, or the deployment was cancelled; 2 when allocations could not be placed.</returns>
     public async Task<int> FollowAsync(string evaluationId, string done, CancellationToken cancellation)
     {
         var evaluation = await WatchAsync(evaluationId, cancellation).ConfigureAwait(false);
@@ -42,7 +42,13 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
         }
 
         if (await DeploymentAsync(evaluation, cancellation).ConfigureAwait(false) is { } deployment)
-            return await new DeploymentMonitor(api, cli, wholeIds).FollowAsync(deployment, cancellation).ConfigureAwait(false) == "failed" ? 1 : 0;
+        {
+            // Whoever stops a job wants its deployment to be cancelled.
+            var end = await new DeploymentMonitor(api, cli, wholeIds).FollowAsync(deployment, cancellation).ConfigureAwait(false);
+            var deploys = evaluation.Text("TriggeredBy") is EvaluationTriggers.JobRegister or EvaluationTriggers.Scaling;
+            return end == "failed" || (end == "cancelled" && deploys) ? 1 : 0;
+        }
+
         Output.Say(cli, done);
         return 0;
     }
@@ -68,9 +74,11 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     // A stopped allocation belongs to the deployment that started it. If that ended long ago, its outcome says nothing about the replacement.
     private async Task<bool> IsNewsAsync(string deploymentId, JsonElement evaluation, CancellationToken cancellation)
     {
-        if (evaluation.Text("TriggeredBy") == EvaluationTriggers.JobRegister)
-            return true;
         var deployment = (await api.GetAsync($"/v1/deployment/{deploymentId}", cancellation).ConfigureAwait(false)).Body;
+
+        // A version that failed is still a failure when it is registered again. An old success says nothing about now.
+        if (evaluation.Text("TriggeredBy") == EvaluationTriggers.JobRegister && deployment.Text("Status") == "failed")
+            return true;
         return deployment.Text("Status") is not ("successful" or "failed" or "cancelled") || deployment.Number("ModifyIndex") >= evaluation.Number("CreateIndex");
     }
 

@@ -46,14 +46,19 @@ internal static class FormatCommand
                 var full = invocation.Cli.FullPath(file);
                 if (new FileInfo(full).Length > MaxBytes)
                     throw new CommandFailedException($"{file} is larger than {MaxBytes} bytes");
-                var text = TextFile.Read(full, file);
+                var text = TextFile.Read(full, file, hasComments: true);
                 var formatted = await FormattedAsync(invocation, file, text).ConfigureAwait(false);
                 if (formatted == text)
                     continue;
                 changed++;
+
+                // Writing would destroy the letters of a comment in another encoding.
+                var writes = !check && (invocation.Flags.Choice("write") ?? true);
+                if (writes)
+                    _ = TextFile.Read(full, file);
                 if (invocation.Flags.Choice("list") ?? true)
                     await invocation.Cli.Out.WriteLineAsync(file).ConfigureAwait(false);
-                if (!check && (invocation.Flags.Choice("write") ?? true))
+                if (writes)
                     await File.WriteAllTextAsync(full, formatted, invocation.Cancellation).ConfigureAwait(false);
             }
         }

@@ -5,7 +5,7 @@ internal static class HelpTopics
 {
     private static readonly (string Title, string[] Names)[] Topics =
     [
-        ("Common commands", ["quickstart", "up", "run", "plan", "status", "logs", "why", "exec", "stop", "ui"]),
+        ("Common commands", ["quickstart", "up", "run", "plan", "status", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
         ("Services and storage", ["service", "ingress", "var", "volume", "image"]),
         ("Cluster", ["agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
@@ -29,7 +29,7 @@ internal static class HelpTopics
         ["image"] = "Show the images stored in the region",
         ["node"] = "Manage nodes and node pools",
         ["server"] = "Manage servers and connections between regions",
-        ["operator"] = "Manage snapshots, keys, Raft and the scheduler",
+        ["operator"] = "Manage snapshots, upgrades, keys, Raft and the scheduler",
         ["system"] = "Run garbage collection",
         ["config"] = "Convert an agent configuration of Nomad",
         ["acl"] = "Manage tokens, policies, roles and sign-in",

@@ -1,32 +1,60 @@
 using System.Text.Json;
 using Actors.Agent.Hocon;
+using Actors.Cli.CommandLine;
 using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands;
 
-/// <summary>Rejects unknown keys in the files of commands: a limit or a restriction with a mistyped name would silently be missing.</summary>
-internal static class KnownKeys
+/// <summary>
+/// The keys of a block in the file of a command. A mistyped or misplaced key is an error, because its limit or restriction would be missing.
+/// Any other unknown key is ignored with a warning.
+/// </summary>
+internal sealed record KnownKeys(params string[] Keys)
 {
-    /// <exception cref="HoconException">The block has another key.</exception>
-    public static void Check(HoconObject? block, params string[] keys)
+    /// <summary>Keys of Nomad that have no effect here.</summary>
+    public string[] OfNomad { get; init; } = [];
+
+    /// <summary>The keys of the blocks inside this one.</summary>
+    public string[] Inner { get; init; } = [];
+
+    /// <summary>The block has only limits or restrictions, so every unknown key is an error.</summary>
+    public bool IsClosed { get; init; }
+
+    /// <summary>Warns of keys that <see cref="FindIgnored(HoconObject?)"/> found.</summary>
+    public static async Task WarnAsync(Invocation invocation, string file, IEnumerable<string> ignored)
     {
-        foreach (var (key, member) in block?.Members ?? [])
-        {
-            if (!keys.Contains(key)) throw new HoconException(member.KeyPlace, Describe(key, keys));
-        }
+        foreach (var key in ignored)
+            await invocation.Cli.Error.WriteLineAsync($"Warning: {key} in {file} has no effect").ConfigureAwait(false);
     }
 
-    /// <summary>Ignores the case of names, as the API does.</summary>
-    /// <exception cref="JsonException">The object has another member.</exception>
-    public static void Check(JsonElement? json, params string[] keys)
+    /// <exception cref="HoconException">A key is an error.</exception>
+    public IReadOnlyList<string> FindIgnored(HoconObject? block)
     {
-        if (json is not { ValueKind: JsonValueKind.Object } members) return;
-        foreach (var member in members.EnumerateObject())
+        var others = (block?.Members ?? []).Where(member => !Keys.Contains(member.Key)).ToList();
+        foreach (var (key, member) in others)
         {
-            if (!keys.Contains(member.Name, StringComparer.OrdinalIgnoreCase)) throw new JsonException(Describe(member.Name, keys));
+            if (FindProblem(key) is { } problem) throw new HoconException(member.KeyPlace, problem);
         }
+
+        return [.. others.Select(member => member.Key)];
     }
 
-    private static string Describe(string key, string[] keys) =>
-        $"unknown key \"{key}\"; {(NearestName.Find(key, keys) is { } nearest ? $"did you mean \"{nearest}\"?" : $"there are {string.Join(", ", keys)}")}";
+    /// <summary>Ignores the case of names, as the API does, and members without a value, which Nomad's tools write for all that is unset.</summary>
+    /// <exception cref="JsonException">A member is an error.</exception>
+    public IReadOnlyList<string> FindIgnored(JsonElement? json)
+    {
+        if (json is not { ValueKind: JsonValueKind.Object } members) return [];
+        List<string> others = [.. members.EnumerateObject()
+            .Where(member => member.Value.ValueKind != JsonValueKind.Null && !Keys.Contains(member.Name, StringComparer.OrdinalIgnoreCase))
+            .Select(member => member.Name)];
+        return others.Select(FindProblem).OfType<string>().FirstOrDefault() is { } problem ? throw new JsonException(problem) : others;
+    }
+
+    private string? FindProblem(string key)
+    {
+        if (OfNomad.Contains(key, StringComparer.OrdinalIgnoreCase)) return null;
+        if (Inner.Contains(key, StringComparer.OrdinalIgnoreCase)) return $"\"{key}\" belongs in an inner block; here there are {string.Join(", ", Keys)}";
+        if (NearestName.Suggest(key, Keys) is { } suggestion) return $"unknown key \"{key}\"; {suggestion}";
+        return IsClosed ? $"unknown key \"{key}\"; there are {string.Join(", ", Keys)}" : null;
+    }
 }

@@ -14,11 +14,11 @@ internal sealed partial class LiveBlock(CliContext cli)
     {
         var (width, height) = cli.TerminalSize();
         var text = Erase(width);
-        _shown = [.. lines.Take(Math.Max(1, height - 1)).Select(line => Cut(line, width - 1))];
+        _shown = [.. lines.Take(Math.Max(1, height - 1)).Select(line => Cut(Printable.Of(line, keepsColors: true), width - 1))];
         foreach (var line in _shown)
             text.Append(line).Append('\n');
-        cli.Out.Write(text);
-        cli.Out.Flush();
+        cli.Screen.Write(text);
+        cli.Screen.Flush();
     }
 
     /// <summary>Removes the lines.</summary>

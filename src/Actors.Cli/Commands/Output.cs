@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Text;
 using Actors.Templates;
 
 namespace Actors.Cli.Commands;
@@ -23,7 +24,7 @@ internal static class Output
     public static string JobArgument(JsonElement owner) => JobArgument(owner.Text("Namespace"), owner.Text("JobID"));
 
     /// <summary>A job as a command's argument, with its namespace where that is needed.</summary>
-    public static string JobArgument(string ns, string id) => ns is "" or "default" ? id : $"-namespace {ns} {id}";
+    public static string JobArgument(string ns, string id) => ShellWord.InNamespace(ns, id);
 
     /// <summary>An id as long as wanted.</summary>
     public static string Id(string id, bool whole) => whole || id.Length <= ShortId ? id : id[..ShortId];

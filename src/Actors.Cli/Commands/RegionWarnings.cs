@@ -25,6 +25,14 @@ internal static class RegionWarnings
             await cli.Error.WriteLineAsync($"\nWarning: the clock of {name} is {offset[1..]} {(offset[0] == '-' ? "behind" : "ahead of")} that of {reference}. Synchronize the clocks (NTP).").ConfigureAwait(false);
     }
 
+    /// <param name="copy">The agent that runs on a copy of the node's data directory; "": none does.</param>
+    public static async Task WriteCopyAsync(CliContext cli, string name, string copy)
+    {
+        const string Remedy = "Stop that agent, delete the folders alloc, client and tls in its data directory, and let it join again.";
+        if (copy.Length > 0)
+            await cli.Error.WriteLineAsync($"\nWarning: the data directory of node {name} was copied to {copy}, which is rejected and runs nothing. {Remedy}").ConfigureAwait(false);
+    }
+
     // An agent that is not healthy answers 500 with the same body; one without this route has nothing to say.
     private static async Task<JsonElement?> HealthAsync(ApiClient api, CancellationToken cancellation)
     {

@@ -80,6 +80,9 @@ internal sealed class ApiClient : IDisposable
             BaseAddress = Address.Scheme == UnixScheme ? new Uri("http://localhost") : Address,
             Timeout = Timeout.InfiniteTimeSpan,
             MaxResponseContentBufferSize = MaxAnswerBytes,
+
+            // Agents take a caller without a name for an earlier pbm, and send it backups in the earlier form.
+            DefaultRequestHeaders = { UserAgent = { new ProductInfoHeaderValue("pbm", null) } },
         };
         // A token that was read from a file of Windows ends with a carriage return.
         if (token?.Trim() is { Length: > 0 } secret)

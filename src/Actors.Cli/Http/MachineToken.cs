@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.NetworkInformation;
 using Actors.Machine;
 
 namespace Actors.Cli.Http;
@@ -52,6 +51,8 @@ internal static class MachineToken
             return IPAddress.Loopback;
         if (!IPAddress.TryParse(agent.Host.Trim('[', ']'), out var address))
             return null;
-        return IPAddress.IsLoopback(address) || NetworkInterface.GetAllNetworkInterfaces().Any(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address))) ? address : null;
+        var isOwn = IPAddress.IsLoopback(address)
+            || HostInterfaces.List().Any(card => card.GetIPProperties().UnicastAddresses.Any(own => own.Address.Equals(address)));
+        return isOwn ? address : null;
     }
 }

@@ -62,9 +62,9 @@ internal sealed class LineEditor(CliContext cli, string prompt, IReadOnlyList<st
 
     private void Draw(StringBuilder text, int cursor)
     {
-        cli.Out.Write($"\r\e[K{cli.Paint(Paint.Cyan, prompt)}{text}");
+        cli.Screen.Write($"\r\e[K{cli.Paint(Paint.Cyan, prompt)}{text}");
         if (cursor < text.Length)
-            cli.Out.Write($"\e[{text.Length - cursor}D");
+            cli.Screen.Write($"\e[{text.Length - cursor}D");
         cli.Out.Flush();
     }
 }

@@ -9,6 +9,9 @@ internal sealed class CliContext
     /// <summary>Standard output.</summary>
     public required TextWriter Out { get; init; }
 
+    /// <summary>Standard output for sequences that move the cursor, which <see cref="Out"/> does not pass on to a terminal.</summary>
+    public TextWriter Screen { get => field ?? Out; init; }
+
     /// <summary>Standard error.</summary>
     public required TextWriter Error { get; init; }
 
@@ -65,8 +68,9 @@ internal sealed class CliContext
         var isTerminal = !Console.IsOutputRedirected && (!OperatingSystem.IsWindows() || WindowsConsole.AllowEscapes());
         return new CliContext
         {
-            Out = Console.Out,
-            Error = Console.Error,
+            Out = Console.IsOutputRedirected ? Console.Out : Printable.Guard(Console.Out),
+            Screen = Console.Out,
+            Error = Console.IsErrorRedirected ? Console.Error : Printable.Guard(Console.Error),
             In = Console.In,
             Variable = Environment.GetEnvironmentVariable,
             Telemetry = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()

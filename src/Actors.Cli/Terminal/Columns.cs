@@ -8,7 +8,7 @@ internal static class Columns
     /// <summary>Rows in columns that are two spaces apart; an empty cell shows as <c>&lt;none&gt;</c>. No line break at the end.</summary>
     public static string Table(IEnumerable<IReadOnlyList<string>> rows)
     {
-        var list = rows.Select(row => row.Select(cell => cell.Length == 0 ? "<none>" : cell).ToArray()).ToList();
+        var list = rows.Select(row => row.Select(cell => cell.Length == 0 ? "<none>" : Printable.Of(cell)).ToArray()).ToList();
         if (list.Count == 0)
             return "";
         var widths = new int[list.Max(row => row.Length)];
@@ -35,6 +35,6 @@ internal static class Columns
     {
         var list = pairs.ToList();
         var width = list.Count == 0 ? 0 : list.Max(pair => pair.Name.Length);
-        return string.Join('\n', list.Select(pair => $"{pair.Name.PadRight(width)} = {(pair.Value.Length == 0 ? "<none>" : pair.Value)}"));
+        return Printable.Of(string.Join('\n', list.Select(pair => $"{pair.Name.PadRight(width)} = {(pair.Value.Length == 0 ? "<none>" : pair.Value)}")));
     }
 }

@@ -8,8 +8,8 @@ internal static class StandardInput
 {
     /// <exception cref="CommandFailedException">It is too large.</exception>
     /// <exception cref="IOException">It has another encoding than a file may have.</exception>
-    public static async Task<string> ReadTextAsync(Invocation invocation, long maxBytes) =>
-        TextFile.Decode(await ReadBytesAsync(invocation, maxBytes).ConfigureAwait(false), "standard input");
+    public static async Task<string> ReadTextAsync(Invocation invocation, long maxBytes, bool hasComments = false) =>
+        TextFile.Decode(await ReadBytesAsync(invocation, maxBytes).ConfigureAwait(false), "standard input", hasComments);
 
     /// <exception cref="CommandFailedException">It is too large.</exception>
     public static async Task<byte[]> ReadBytesAsync(Invocation invocation, long maxBytes)

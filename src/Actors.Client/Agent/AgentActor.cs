@@ -4,6 +4,7 @@ using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
 using Actors.Client.Leftovers;
 using Actors.Client.Link;
+using Actors.Client.Reachability;
 using Actors.Client.Services;
 using Actors.Client.State;
 using Actors.Client.Streams;
@@ -20,7 +21,7 @@ using Google.Protobuf;
 namespace Actors.Client.Agent;
 
 /// <summary>The root of the client: registers the node, converges to the desired set, tells the servers what is.</summary>
-internal sealed class AgentActor : ReceiveActor, IWithTimers
+internal sealed partial class AgentActor : ReceiveActor, IWithTimers
 {
     private static readonly TimeSpan SilenceInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan FingerprintWithin = TimeSpan.FromSeconds(5);
@@ -36,10 +37,12 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
     private readonly NodeFacts _facts;
     private readonly NetworkFingerprint _networks;
     private readonly Dictionary<AllocationId, AllocationEntry> _allocations = [];
+    private readonly AllocationFootprints _footprints;
     private readonly JobsTold _jobs = new();
     private readonly IActorRef _link;
     private readonly IActorRef _reports;
     private readonly IActorRef _services;
+    private readonly IActorRef _networkWatch;
     private readonly List<IActorRef> _waitForEmpty = [];
     private bool _leaving;
     private IReadOnlyList<AllocationRecord> _remembered;
@@ -48,6 +51,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
     private bool _changedSinceHello;
     private DateTimeOffset? _silentSince;
     private bool _told;
+    private Task _looking = Task.CompletedTask;
     private readonly LeftoverCollector _leftovers;
     private readonly HashSet<AllocationId> _leftoversGoing = [];
     private HashSet<AllocationId> _listed = [];
@@ -58,16 +62,25 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         (_context, _status, _host, _remembered) = (context, status, host, remembered);
         _leftovers = new LeftoverCollector(context, status.NodeId!.Value, context.Directories.Root);
         _networks = new NetworkFingerprint(context.Options.Networks);
-        _facts = new NodeFacts(status.NodeId!.Value, secret, context.Options, context.Volumes, context.Metadata, context.Drivers.Count);
+        _footprints = new AllocationFootprints(context.Directories.PathOf);
+        _instance = MachineInstance.Read(context.Store, context.Options.DataDir);
+        _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Metadata, context.Drivers.Count);
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(_link, context.Store)), "reports");
         _services = context.Options.Services.Enabled ? Context.ActorOf(Props.Create(() => new ServiceFollowerActor(context.Services, _link, context.Proxy != null)), "services") : ActorRefs.Nobody;
+        _networkWatch = Context.ActorOf(Props.Create(() => new NetworkWatchActor(context.Firewall, context.Services, status.NodeId!.Value)), "network");
+        _facts.Take(new NetworkFound(context.Firewall.Attributes));
         streams.Agent = Self;
+        var self = Self;
+        context.Proxy?.Findings.Follow(attributes => self.Tell(new IngressFound(attributes)));
 
+        ReceiveCopyMessages();
         Receive<HostFound>(found => { _facts.Take(found.Facts); _host.MhzPerCore = (double)found.Facts.CpuMhz / found.Facts.Cores; Compose(); });
         Receive<HostNotFound>(failed => { _log.Error(failed.Cause, "Cannot fingerprint this machine"); _status.Failed(failed.Cause); });
         Receive<CloudFound>(found => { _facts.Take(found.Attributes); Compose(); });
         Receive<VaultFound>(found => { _facts.Take(found); Compose(); });
+        Receive<NetworkFound>(found => { _facts.Take(found); Compose(); });
+        Receive<IngressFound>(found => { _facts.Take(found); Compose(); });
         Receive<ClockCompared>(compared => { _facts.Take(compared.Offset); Compose(); });
         Receive<DriverFound>(OnDriver);
         Receive<FingerprintDeadline>(_ => Compose(waitForDrivers: false));
@@ -75,7 +88,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         Receive<VolumesChanged>(_ => Compose());
         Receive<MetadataChanged>(_ => Compose());
         Receive<LinkUp>(_ => SayHello());
-        Receive<LinkDown>(_ => { _connected = false; _status.ConnectedServer = ""; _reports.Tell(new ServersReachable(false)); CountSilence(); });
+        Receive<LinkDown>(_ => { Restore(); _connected = false; _status.ConnectedServer = ""; _reports.Tell(new ServersReachable(false)); CountSilence(); });
         Receive<SilenceDue>(_ => StopCutOff());
         Receive<LinkFrame>(frame => OnFrame(frame.Frame));
         Receive<AllocationChanged>(OnChanged);
@@ -100,7 +113,8 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         LookAtHost();
         AskCloudAsync(_context.Options.CloudMetadata, _life.Token).PipeTo(Self, success: found => new CloudFound(found));
         AskVault();
-        foreach (var driver in _context.Drivers.Values) DriverWatch.Begin(driver, Self, _life.Token);
+        foreach (var driver in _context.Drivers.Values)
+            DriverWatch.Begin(driver, _context.Options.DriverOptions.GetValueOrDefault(driver.Name), Self, _life.Token);
         Timers.StartSingleTimer(nameof(FingerprintDeadline), new FingerprintDeadline(), FingerprintWithin);
         Timers.StartPeriodicTimer(nameof(FingerprintDue), new FingerprintDue(), _context.Options.FingerprintInterval);
         Timers.StartPeriodicTimer(nameof(CollectDue), new CollectDue(), _context.Options.CollectInterval);
@@ -120,8 +134,11 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
 
     private void LookAtHost()
     {
-        var options = _context.Options;
-        Task.Run(() => HostFingerprint.TakeAsync(options, _networks, _life.Token)).PipeTo(Self, success: facts => new HostFound(facts), failure: e => new HostNotFound(e));
+        if (!_looking.IsCompleted) return;
+        var (options, live) = (_context.Options, _allocations.Values.Where(entry => entry.EndedAt is null).Select(entry => entry.Allocation).ToList());
+        var looking = Task.Run(() => HostFingerprint.TakeAsync(options, _networks, _footprints, live, _life.Token));
+        _looking = looking;
+        looking.PipeTo(Self, success: facts => new HostFound(facts), failure: e => new HostNotFound(e));
     }
 
     private void OnDriver(DriverFound found)
@@ -138,7 +155,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         (_status.Node, _changedSinceHello) = (_facts.Node, true);
         if (first)
         {
-            Restore();
+            RestoreUnlessCopied();
             _link.Tell(new ConnectLink());
         }
         else if (_connected)
@@ -149,6 +166,8 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
 
     private void Restore()
     {
+        if (_remembered.Count == 0) return;
+
         // All of them first: what waits must find what it waits for.
         foreach (var record in _remembered) _context.Claims.Add(ResourceClaim.Of(record.Allocation, record.Job, started: record.Tasks.Count > 0));
         foreach (var record in _remembered)
@@ -158,6 +177,9 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         }
 
         _remembered = [];
+
+        // The first look did not wait for their files to be counted.
+        LookAtHost();
     }
 
     private void SayHello()
@@ -168,11 +190,15 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
             NodeJson = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(node, ContractsJson.Default.Node)),
 
             ReadsCompressedJobs = true,
+            FollowsNodeAddresses = true,
+            AsksForFirewallDefault = _context.Firewall.Mode.IsUndecided,
+            IsCopy = _isCopy,
 
             // What the servers list and is not here can't be told as removed: then a full set is needed.
             Resumes = _told && _listed.All(_allocations.ContainsKey),
         };
         foreach (var (id, entry) in _allocations) hello.KnownAllocations.Add(id.ToString(), entry.Allocation.AllocModifyIndex);
+        foreach (var record in _remembered) hello.KnownAllocations.Add(record.Allocation.Id.ToString(), record.Allocation.AllocModifyIndex);
         _link.Tell(new SendFrame(new ClientFrame { Hello = hello }));
         _changedSinceHello = false;
     }
@@ -183,12 +209,15 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
         {
             case ServerFrame.BodyOneofCase.Welcome:
                 (_connected, _region, _status.ConnectedServer, _status.Servers) = (true, frame.Welcome.Region, frame.Welcome.ServerName, [.. frame.Welcome.Servers]);
+                ConfirmInstance();
                 _status.LastHeartbeat = _context.Time.GetUtcNow();
+                if (_context.Firewall.Mode.IsUndecided) _context.Firewall.Mode.DecideAsync(frame.Welcome.FirewallIsDefault).PipeTo(Self);
                 _status.BecameReady();
                 _silentSince = null;
                 Timers.Cancel(nameof(SilenceDue));
                 _reports.Tell(new ServersReachable(true));
                 _services.Tell(new ServerWelcomed());
+                if (!frame.Welcome.SendsClaims) _context.Proxy?.Take(claims: null);
                 _deletedVolumes = [.. frame.Welcome.DeletedVolumes];
                 RemoveDeletedVolumes();
 
@@ -206,6 +235,12 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
                 break;
             case ServerFrame.BodyOneofCase.Certificates:
                 _context.Proxy?.Take(frame.Certificates);
+                break;
+            case ServerFrame.BodyOneofCase.Claims:
+                _context.Proxy?.Take(frame.Claims);
+                break;
+            case ServerFrame.BodyOneofCase.NodeAddresses:
+                _networkWatch.Tell(frame.NodeAddresses);
                 break;
             case ServerFrame.BodyOneofCase.ReportsAck:
                 _reports.Tell(frame.ReportsAck);
@@ -243,7 +278,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
     private void Converge(Desired desired)
     {
         // What it is told to begin while it removes everything would outlive it.
-        if (_leaving) return;
+        if (_leaving || _isCopy) return;
 
         try
         {
@@ -374,6 +409,7 @@ internal sealed class AgentActor : ReceiveActor, IWithTimers
 
     private void RemoveAll()
     {
+        if (_facts.Node is not null) Restore();
         _leaving = true;
         _waitForEmpty.Add(Sender);
         foreach (var id in _allocations.Keys.ToList()) Remove(id, keepLogs: false);

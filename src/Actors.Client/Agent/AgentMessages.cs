@@ -28,6 +28,12 @@ internal sealed record CloudFound(IReadOnlyDictionary<string, string> Attributes
 /// <summary>Vault was asked for its version; null: it did not answer.</summary>
 internal sealed record VaultFound(string? Version) : IAgentEvent;
 
+/// <summary>The firewall, or the connections to other nodes, have changed.</summary>
+internal sealed record NetworkFound(IReadOnlyDictionary<string, string> Attributes) : IAgentEvent;
+
+/// <summary>What the proxy finds wrong has changed.</summary>
+internal sealed record IngressFound(IReadOnlyDictionary<string, string> Attributes) : IAgentEvent;
+
 /// <summary>A driver was looked at.</summary>
 internal sealed record DriverFound(string Driver, DriverFingerprint Found) : IAgentEvent;
 

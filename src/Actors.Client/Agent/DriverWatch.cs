@@ -1,5 +1,7 @@
+using System.Text.Json.Nodes;
 using Actors.Contracts.Collections;
 using Actors.Drivers;
+using Actors.Drivers.Plugins;
 using Akka.Actor;
 
 namespace Actors.Client.Agent;
@@ -10,7 +12,17 @@ internal static class DriverWatch
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(10);
 
     /// <summary>Begins to follow; each fingerprint goes to the agent's actor.</summary>
-    public static void Begin(ITaskDriver driver, IActorRef agent, CancellationToken cancellationToken) => _ = Task.Run(async () =>
+    /// <param name="options">The driver's own. A disabled driver gets no new tasks, but still finds and stops those that it has.</param>
+    public static void Begin(ITaskDriver driver, JsonObject? options, IActorRef agent, CancellationToken cancellationToken)
+    {
+        // A plugin decides for itself what its options mean.
+        if (driver is not PluginDriver && options?["enabled"]?.ToString().ToLowerInvariant() is "false" or "0")
+            agent.Tell(new DriverFound(driver.Name, new DriverFingerprint(false, false, "disabled by the agent's configuration", EquatableMap<string>.Empty)));
+        else
+            Follow(driver, agent, cancellationToken);
+    }
+
+    private static void Follow(ITaskDriver driver, IActorRef agent, CancellationToken cancellationToken) => _ = Task.Run(async () =>
     {
         while (!cancellationToken.IsCancellationRequested)
         {

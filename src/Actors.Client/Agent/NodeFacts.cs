@@ -11,16 +11,20 @@ using Actors.Drivers;
 namespace Actors.Client.Agent;
 
 /// <summary>Gathers what is known of the node, and tells when that makes another node of it.</summary>
+/// <param name="instance">See <see cref="MachineInstance"/>.</param>
 /// <param name="options">How it is set up.</param>
 /// <param name="volumes">Its host volumes.</param>
 /// <param name="expectedDrivers">How many drivers will be heard of.</param>
-internal sealed class NodeFacts(NodeId id, string secret, ClientOptions options, NodeVolumes volumes, NodeMetadata metadata, int expectedDrivers)
+internal sealed class NodeFacts(NodeId id, string secret, string instance, ClientOptions options, NodeVolumes volumes, NodeMetadata metadata, int expectedDrivers)
 {
     private readonly Dictionary<string, (DriverFingerprint Found, DateTimeOffset At)> _drivers = [];
     private HostFacts? _host;
     private IReadOnlyDictionary<string, string> _cloud = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _vault = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _clock = new Dictionary<string, string>();
+    private IReadOnlyDictionary<string, string> _ingress = new Dictionary<string, string>();
+    private IReadOnlyDictionary<string, string> _network = new Dictionary<string, string>();
+    private readonly Dictionary<string, string> _identity = new() { [NodeAttributes.Instance] = instance };
 
     /// <summary>The node as it was last composed, or null.</summary>
     public Node? Node { get; private set; }
@@ -36,10 +40,21 @@ internal sealed class NodeFacts(NodeId id, string secret, ClientOptions options,
         ? new Dictionary<string, string>()
         : new Dictionary<string, string> { [NodeAttributes.ClockOffset] = clockOffset.TotalSeconds.ToString("+0;-0", CultureInfo.InvariantCulture) + "s" };
 
+    public void Take(IngressFound found) => _ingress = found.Attributes;
+
+    public void Take(NetworkFound found) => _network = found.Attributes;
+
     /// <summary>Vault was asked. A node that had it keeps it while it is away: its tasks wait.</summary>
     public void Take(VaultFound found)
     {
         if (found.Version is { } version) _vault = new Dictionary<string, string> { ["vault.version"] = version, ["vault.accessible"] = "true" };
+    }
+
+    /// <summary>Another agent runs on a copy of the data directory; null: none does any more.</summary>
+    public void TakeCopy(string? agent)
+    {
+        if (agent is null) _identity.Remove(NodeAttributes.CopiedTo);
+        else _identity[NodeAttributes.CopiedTo] = agent;
     }
 
     /// <summary>A driver was looked at; true when its health changed.</summary>
@@ -55,7 +70,8 @@ internal sealed class NodeFacts(NodeId id, string secret, ClientOptions options,
     public bool Compose(bool waitForDrivers)
     {
         if (_host is null || (waitForDrivers && Node is null && _drivers.Count < expectedDrivers)) return false;
-        var host = _cloud.Count + _vault.Count + _clock.Count == 0 ? _host : _host with { Attributes = _host.Attributes.Concat(_cloud).Concat(_vault).Concat(_clock).GroupBy(a => a.Key).ToDictionary(a => a.Key, a => a.First().Value) };
+        var attributes = _host.Attributes.Concat(_cloud).Concat(_vault).Concat(_clock).Concat(_network).Concat(_ingress).Concat(_identity);
+        var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
         var node = NodeComposer.Compose(id, secret, options, host, _drivers) with { HostVolumes = volumes.Shown, Meta = metadata.Current };
         if (Node is not null && Json(Node).AsSpan().SequenceEqual(Json(node))) return false;
         Node = node;

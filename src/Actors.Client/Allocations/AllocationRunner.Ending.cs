@@ -12,13 +12,14 @@ internal sealed partial class AllocationRunner
     // All proxies of a large region have heard of it after this time.
     private static readonly TimeSpan LastProxy = TimeSpan.FromMilliseconds(200);
 
-    // What was sent to the instance before that wants to be answered.
-    private static readonly TimeSpan LastRequests = TimeSpan.FromSeconds(3);
+    /// <summary>The group's <c>shutdown_delay</c> has passed.</summary>
+    /// <param name="Next">What follows when the last requests are answered.</param>
+    private sealed record ShutdownDelayOver(object Next);
 
     private void StopAll()
     {
         if (_runners.Count == 0) _unwanted.Cancel();
-        if (_stopAsked && Allocation.NoShutdownDelay && Timers.IsTimerActive(nameof(StopTasksNow)))
+        if (_stopAsked && Allocation.NoShutdownDelay)
         {
             Timers.Cancel(nameof(StopTasksNow));
             Self.Tell(new StopTasksNow());
@@ -30,23 +31,29 @@ internal sealed partial class AllocationRunner
         AfterShutdownDelay(new StopTasksNow());
     }
 
-    /// <summary>Waits as long as the group wants between the end of its services and the end of its tasks, or until no caller is sent to them any more.</summary>
+    /// <summary>Waits as long as the group wants between the end of its services and the end of its tasks, and until they have no callers any more.</summary>
     private void AfterShutdownDelay(object message)
     {
         if (Allocation.NoShutdownDelay) Self.Tell(message);
-        else if (Group.ShutdownDelay is { } delay && delay > TimeSpan.Zero && IsRunning) Timers.StartSingleTimer(message.GetType().Name, message, delay);
-        else if (IsRunning && _services.Names is { Count: > 0 } names && _context.Services.Known.IsCompleted)
+        else if (Group.ShutdownDelay is { } delay && delay > TimeSpan.Zero && IsRunning) Timers.StartSingleTimer(message.GetType().Name, new ShutdownDelayOver(message), delay);
+        else AfterLastRequests(message);
+    }
+
+    private void AfterLastRequests(object message)
+    {
+        if (IsRunning && _services.Names is { Count: > 0 } names && _context.Services.Known.IsCompleted)
             UntilUnusedAsync(names).PipeTo(Self, success: () => message, failure: _ => message);
         else Self.Tell(message);
     }
 
     private async Task UntilUnusedAsync(IReadOnlyCollection<string> names)
     {
-        var (network, ports) = (_scope.Facts.Network?.Namespace ?? "", _services.PublicPorts(_scope));
+        var (network, ports) = (_scope.Facts.Network?.Namespace ?? "", _services.PortsToDrain(_scope));
         await _context.Services.UntilLeftAsync(Allocation.Id, names, _context.Time, _life.Token).ConfigureAwait(false);
         if (ports.Count == 0) return;
         await Task.Delay(LastProxy, _context.Time, _life.Token).ConfigureAwait(false);
-        await OpenConnections.UntilNoneAsync(network, ports, LastRequests, _context.Time, _life.Token).ConfigureAwait(false);
+        var waits = ports.GroupBy(port => port.Within, port => port.Port).Select(alike => OpenConnections.UntilNoneAsync(network, [.. alike], alike.Key, _context.Time, _life.Token));
+        await Task.WhenAll(waits).ConfigureAwait(false);
     }
 
     private void StopTasks(KillTask kill)

@@ -77,6 +77,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         Receive<RestartAllocation>(RestartTasks);
         Receive<HoldTasksNow>(_ => HoldNextWave());
         Receive<SignalAllocation>(signal => ForTasks(signal.Task, runner => runner.Forward(new SignalTask(signal.Signal))));
+        Receive<ShutdownDelayOver>(over => AfterLastRequests(over.Next));
         Receive<StopTasksNow>(_ => StopTasks(new KillTask(TaskEventTypes.Killing, "The allocation is stopped")));
         Receive<StopCutOff>(cutOff =>
         {
@@ -143,7 +144,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
 
     private void Ready()
     {
-        _registered.IsBlocked = false;
+        (_registered.IsBlocked, _services.IsPrepared) = (false, true);
 
         // The time in which others ended does not count against its health.
         if (_waited) _health.Restart(_context.Time.GetUtcNow());
@@ -237,8 +238,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
 
     private void Unhealthy(CheckFails failing)
     {
-        // Once the verdict is known, checks are only for those who ask for them.
-        if (_health.Verdict is not null) return;
+        if (IsStopping) return;
         _isToldUnhealthy = true;
         Told(new AllocationTold(new TaskEvent(TaskEventTypes.AllocUnhealthy, _context.Time.GetUtcNow(), failing.Problem, new Dictionary<string, string> { ["check_error"] = failing.Problem })));
     }

@@ -43,7 +43,7 @@ internal sealed class CheckMonitor : IDisposable
     /// <summary>Begins to check.</summary>
     /// <param name="running">The allocation's running tasks, as they are at each moment.</param>
     /// <param name="changed">Told whether all pass, whenever the verdict on a check changes.</param>
-    /// <param name="failing">Told why a check fails that health depends on, when it fails twice in a row.</param>
+    /// <param name="failing">Told why a check fails that health depends on, when it stops passing, or fails twice before it ever passed.</param>
     /// <param name="probed">Told each answer to a check with a <c>check_restart</c> block.</param>
     /// <param name="time">The clock.</param>
     public CheckMonitor(IReadOnlyList<ResolvedCheck> checks, IReadOnlyDictionary<string, IDriverTask> running, Action<bool> changed, Action<string> failing, Action<ResolvedCheck, ProbeAnswer> probed, TimeProvider time)
@@ -132,7 +132,7 @@ internal sealed class CheckMonitor : IDisposable
     {
         var stop = _stop.Token;
         var interval = check.Check.Interval > TimeSpan.Zero ? check.Check.Interval : TimeSpan.FromSeconds(10);
-        var (successes, failures) = (0, 0);
+        var (successes, failures, hasPassed) = (0, 0, false);
         var answer = await ProbeAsync(check, stop).ConfigureAwait(false);
         for (var isFirst = true; !stop.IsCancellationRequested; isFirst = false)
         {
@@ -151,7 +151,9 @@ internal sealed class CheckMonitor : IDisposable
                 if (check.Check.CheckRestart is { Limit: > 0 }) _probed(check, answer);
 
                 // The first failure is normal: a program needs a moment until it listens.
-                if (failures == 2 && check.Counts) _failing(Problem(check.Check, answer));
+                hasPassed |= answer.Passes && passes;
+                var beginsToFail = hasPassed ? isNews && !passes : failures == 2;
+                if (beginsToFail && check.Counts) _failing(Problem(check.Check, answer));
             }
 
             answer = await ProbeNextAsync(check, interval, isStarting: isFirst && !answer.Passes && check.Check.Type != "script", stop).ConfigureAwait(false);

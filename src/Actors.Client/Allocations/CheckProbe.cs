@@ -72,7 +72,8 @@ internal static class CheckProbe
 
     private static HttpClient NewClient(SslClientAuthenticationOptions tls) => new(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(30), SslOptions = tls })
     {
-        DefaultRequestHeaders = { UserAgent = { UserAgent.Value } },
+        // An instance that is to stop would take a kept connection for a request, and wait for it.
+        DefaultRequestHeaders = { UserAgent = { UserAgent.Value }, ConnectionClose = true },
     };
 
     private static string From(ResolvedCheck check) => check.Check.Type == "script" ? "" : $" from {check.Host()}:{check.Port}";

@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Reflection;
 using System.Runtime.InteropServices;
 using Actors.Client.Hosting;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
@@ -19,17 +20,23 @@ internal static class HostFingerprint
     // Where neither the kernel nor the processor tells a frequency, as on some virtual machines.
     private const double AssumedMhz = 2000;
 
+    private const long Mib = 1024 * 1024;
+    private const long SmallDisk = 8 * 1024 * Mib;
+
     /// <summary>Looks now.</summary>
-    public static async Task<HostFacts> TakeAsync(ClientOptions options, NetworkFingerprint own, CancellationToken cancellationToken)
+    /// <param name="live">The allocations that have not ended.</param>
+    public static async Task<HostFacts> TakeAsync(ClientOptions options, NetworkFingerprint own, AllocationFootprints footprints, IReadOnlyList<Allocation> live, CancellationToken cancellationToken)
     {
         var attributes = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var (mhz, cores) = Cpu(attributes, options);
         var memory = Memory(attributes, options);
         Kernel(attributes);
         CertificateFingerprint.Take(attributes, options);
+        if (Machine.DiskFill.Of(options.DataDir) is { } percent) attributes[Machine.DiskFill.Attribute] = Text(percent);
         OperatingSystemRelease(attributes);
-        var disk = Storage(attributes, options.DataDir);
+        var disk = Storage(attributes, options.DataDir, free => footprints.Written(live, free));
         IReadOnlyList<NodeNetwork> networks = [.. Networks(attributes, options), .. await own.TakeAsync(attributes, cancellationToken).ConfigureAwait(false)];
+        if (AllocationFootprints.LostAddresses(live, networks) is { Count: > 0 } lost) attributes[NodeAttributes.LostAddresses] = string.Join(',', lost);
         attributes["unique.hostname"] = Environment.MachineName;
         attributes["nomad.version"] = NomadVersion;
         if (Revision is { Length: > 0 } revision) attributes["nomad.revision"] = revision;
@@ -129,33 +136,43 @@ internal static class HostFingerprint
         }
     }
 
-    private static int Storage(SortedDictionary<string, string> attributes, string dataDir)
+    /// <param name="written">What allocations have written, for the free space.</param>
+    private static int Storage(SortedDictionary<string, string> attributes, string dataDir, Func<long, long> written)
     {
         Directory.CreateDirectory(dataDir);
         var drive = new DriveInfo(Path.GetFullPath(dataDir));
         attributes["unique.storage.volume"] = MountTable.Of(drive.Name).Device;
         attributes["unique.storage.bytestotal"] = Text(drive.TotalSize);
         // Rounded, so that the node is not registered again for every file that is written.
-        var freeMb = (int)Math.Min(int.MaxValue, drive.AvailableFreeSpace / 1024 / 1024 / 1024 * 1024);
-        attributes["unique.storage.bytesfree"] = Text(freeMb * 1024L * 1024);
-        return freeMb;
+        var free = drive.AvailableFreeSpace;
+        var step = free < SmallDisk ? 256 * Mib : 1024 * Mib;
+        var rounded = free / step * step;
+        attributes["unique.storage.bytesfree"] = Text(rounded);
+        return (int)Math.Min(int.MaxValue, (free + written(rounded)) / step * step / Mib);
     }
 
     private static IReadOnlyList<NodeNetwork> Networks(SortedDictionary<string, string> attributes, ClientOptions options)
     {
-        var interfaces = NetworkInterface.GetAllNetworkInterfaces();
+        var interfaces = HostInterfaces.List();
         var name = options.NetworkInterface.Length > 0 ? options.NetworkInterface : DefaultRouteInterface();
         var chosen = interfaces.FirstOrDefault(i => i.Name == name)
             ?? (options.NetworkInterface.Length > 0
                 ? throw new InvalidOperationException($"network_interface: this machine has no interface \"{name}\"; it has {string.Join(", ", interfaces.Select(i => i.Name))}")
-                : interfaces.FirstOrDefault(i => i.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(OwnAddress(options))))
+                : interfaces.FirstOrDefault(i => i.NetworkInterfaceType != NetworkInterfaceType.Loopback && i.GetIPProperties().UnicastAddresses.Any(a => a.Address.Equals(OwnAddress(options))))
+                    ?? interfaces.FirstOrDefault(i => i.Name == Ipv6Addresses.FindDefaultInterface())
                     ?? interfaces.FirstOrDefault(i => i.NetworkInterfaceType == NetworkInterfaceType.Loopback));
-        var address = chosen?.GetIPProperties().UnicastAddresses.FirstOrDefault(a => a.Address.AddressFamily == AddressFamily.InterNetwork);
-        var ip = options.NetworkIp.Length > 0 ? options.NetworkIp : address?.Address.ToString() ?? "127.0.0.1";
+        var (address, prefixLength) = AddressOf(chosen);
+        var ip = options.NetworkIp.Length > 0 ? options.NetworkIp : address.ToString();
         attributes["unique.network.ip-address"] = ip;
         var speed = chosen is { Speed: > 0 } ? (int)Math.Min(int.MaxValue, chosen.Speed / 1_000_000) : 1000;
-        return [new NodeNetwork("host", chosen?.Name ?? "lo", ip, $"{ip}/{address?.PrefixLength ?? 32}", speed), .. HostNetworks(interfaces, options)];
+        return [new NodeNetwork("host", chosen?.Name ?? "lo", ip, $"{ip}/{prefixLength}", speed), .. HostNetworks(interfaces, options)];
     }
+
+    /// <summary>IPv6 counts only where there is no IPv4.</summary>
+    private static (IPAddress Address, int PrefixLength) AddressOf(NetworkInterface? card) =>
+        card?.GetIPProperties().UnicastAddresses.FirstOrDefault(a => a.Address.AddressFamily == AddressFamily.InterNetwork) is { } v4 ? (v4.Address, v4.PrefixLength)
+        : Ipv6Addresses.Find().FirstOrDefault(own => own.Interface == card?.Name) is { } v6 ? (v6.Address, v6.PrefixLength)
+        : (IPAddress.Loopback, 32);
 
     /// <summary>The host's networks that have names of their own: every address of an interface, or within a block, that the operator named.</summary>
     private static IEnumerable<NodeNetwork> HostNetworks(NetworkInterface[] interfaces, ClientOptions options) =>

@@ -2,6 +2,7 @@ using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Dns;
 using Actors.Client.Fingerprints;
+using Actors.Client.Firewall;
 using Actors.Client.Identity;
 using Actors.Client.Images;
 using Actors.Client.Ingress;
@@ -54,11 +55,15 @@ internal sealed class ClientService(
         var data = Path.GetFullPath(options.DataDir);
         _store = ClientStore.Open(Path.Combine(data, "client", "state.db"));
         var remembered = _store.ReadAllocations();
+        var peers = new PeerAddresses(_store);
+        var firewallMode = await FirewallMode.LoadAsync(_store, options.Networks.Firewall, isNewNode: _store.ReadFact(NodeFact) is null).ConfigureAwait(false);
         status.NodeId = NodeId.From(Guid.Parse(await RememberAsync(_store, NodeFact, options.FirstNodeId).ConfigureAwait(false)));
         var secret = await RememberAsync(_store, SecretFact).ConfigureAwait(false);
 
         _plugins = await DriverPlugins.LoadAsync(options, time, logger, cancellationToken).ConfigureAwait(false);
         var offered = DriverPlugins.Offered(options, drivers, _plugins);
+        foreach (var (setting, advice) in IneffectiveDriverOptions.Find(options, drivers, _plugins))
+            logger.LogWarning("{Setting} has no effect. {Advice}", setting, advice);
         var registry = new AllocationRegistry();
         var volumes = new NodeVolumes(options, options.HostVolumesDir.Length > 0 ? Path.GetFullPath(options.HostVolumesDir) : Path.Combine(data, "host_volumes"), _store, registry);
         volumes.RemoveUnremembered();
@@ -70,6 +75,7 @@ internal sealed class ClientService(
         {
             var settings = ingress.Proxy with { NodeId = status.NodeId.Value.ToString(), Datacenter = options.Datacenter };
             _proxy = new ProxySupervisor(ingress, settings, Path.Combine(data, "client", "ingress"), services, new GroupNetworks(networks, registry, remembered).Current, time, logger);
+            _proxy.Load();
             status.Ingress = () => _proxy?.Status;
         }
 
@@ -82,6 +88,7 @@ internal sealed class ClientService(
             KeptLogs = new KeptLogs(Path.Combine(data, "logs"), options.KeepLogsFor, options.KeepLogsBytes, time),
             Registry = registry,
             Networks = networks,
+            Firewall = new NodeFirewall(options.Networks, status.NodeId.Value, networks, firewallMode, peers, remembered),
             Proxy = _proxy,
             Services = services,
             Variables = _variables = new VariableReader(status, options, secret),

@@ -22,6 +22,20 @@ internal sealed class ImageSource(ClientOptions options, NodeId node, string sec
     /// <summary>With an operator's own certificates, an agent takes no plain HTTP, and its certificate names another host.</summary>
     private readonly bool _usesTls = options.Tls is { Options: { Http: true, AllowsLocalHttp: false } };
 
+    private string Root => $"{(_usesTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp)}://{_address}/";
+
+    /// <summary>Which of the region's images a task may run, whatever name its engine knows them by.</summary>
+    public RegionImageAccess AccessOf(TaskOrigin origin) => new(Root, NamespacesOf(origin));
+
+    /// <summary>Refuses an image of a namespace that only a reference names.</summary>
+    /// <inheritdoc cref="Resolve(EquatableMap{ConfigValue})" path="/param"/>
+    /// <exception cref="InvalidTaskException">The job may not use the image.</exception>
+    public static void ThrowIfForeign(EquatableMap<ConfigValue> config, TaskOrigin origin)
+    {
+        if (RegionImage.Parse(config.GetValueOrDefault("image")?.AsString() ?? "") is { } image)
+            ThrowIfForeign("image", image.Repository, origin);
+    }
+
     /// <summary>Replaces the name of an image of the region by one that an engine of this node can pull.</summary>
     /// <param name="config">The configuration of a task, with nothing left to interpolate.</param>
     /// <exception cref="InvalidTaskException">The name is invalid.</exception>
@@ -36,17 +50,29 @@ internal sealed class ImageSource(ClientOptions options, NodeId node, string sec
     }
 
     /// <summary>Replaces the address of a layer of the region's images, and adds the node's credentials. Other artifacts stay as they are.</summary>
-    public ArtifactRequest Resolve(ArtifactRequest request)
+    /// <exception cref="InvalidTaskException">The job may not use the layer.</exception>
+    public ArtifactRequest Resolve(ArtifactRequest request, TaskOrigin origin)
     {
         if (RegionImage.ParseBlob(request.Source) is not { } blob)
             return request;
+        ThrowIfForeign("artifact.source", blob.Repository, origin);
         return request with
         {
-            Source = request.Source.Replace($"http://{RegionImage.Host}/", $"{(_usesTls ? "https" : "http")}://{_address}/", StringComparison.Ordinal),
+            Source = request.Source.Replace($"http://{RegionImage.Host}/", Root, StringComparison.Ordinal),
             Insecure = request.Insecure || _usesTls,
             Options = [.. request.Options, KeyValuePair.Create("checksum", blob.Digest)],
             Headers = new Dictionary<string, string>(request.Headers, StringComparer.OrdinalIgnoreCase) { ["Authorization"] = NewPass().ToHeader() },
         };
+    }
+
+    // The servers checked the rights of whoever registered the job on the namespaces that it writes out. The node's pass opens those of all its jobs.
+    private static EquatableList<string> NamespacesOf(TaskOrigin origin) => RegionImage.NamespacesOf(origin.Job).Prepend(origin.Allocation.JobId.Namespace).ToEquatableList();
+
+    private static void ThrowIfForeign(string place, string repository, TaskOrigin origin)
+    {
+        var home = repository.Split('/')[0];
+        if (!NamespacesOf(origin).Contains(home))
+            throw new InvalidTaskException($"{place}: a reference leads to {repository}, an image of another namespace. {RegionImageAccess.Advice(home)}");
     }
 
     private static string AddressOn(string httpAddress)

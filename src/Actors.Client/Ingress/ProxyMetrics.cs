@@ -1,4 +1,5 @@
 using System.Diagnostics.Metrics;
+using System.Numerics;
 using Actors.Ingress;
 
 namespace Actors.Client.Ingress;
@@ -15,8 +16,10 @@ internal sealed class ProxyMetrics : IDisposable
         _meter.CreateObservableCounter("actors.ingress.seconds", () => Read(s => s.Seconds), "s", "Total duration of requests and TCP connections.");
         _meter.CreateObservableGauge("actors.ingress.open", () => Read(s => s.Open), description: "Open requests and TCP connections.");
 
-        IEnumerable<Measurement<T>> Read<T>(Func<ServiceStatistics, T> value) where T : struct =>
-            (status()?.Services ?? []).Select(service => new Measurement<T>(value(service), new KeyValuePair<string, object?>("namespace", service.Namespace), new KeyValuePair<string, object?>("service", service.Name)));
+        // Jobs may have services of the same name.
+        IEnumerable<Measurement<T>> Read<T>(Func<ServiceStatistics, T> value) where T : struct, INumber<T> => (status()?.Services ?? [])
+            .GroupBy(service => (service.Namespace, service.Name), value)
+            .Select(same => new Measurement<T>(same.Aggregate((sum, next) => sum + next), new("namespace", same.Key.Namespace), new("service", same.Key.Name)));
     }
 
     public void Dispose() => _meter.Dispose();

@@ -32,6 +32,7 @@ internal sealed partial class ProxySupervisor(
 
     private readonly ServiceSelection _selection = new(settings.Tags);
     private readonly CertificateWriter _certificates = new(directory, time, log);
+    private readonly ClaimStore _claims = new(directory + ".claims", log);
     private readonly CancellationTokenSource _stop = new();
     private Task _running = Task.CompletedTask;
     private volatile TaskCompletionSource _wake = New();
@@ -40,10 +41,25 @@ internal sealed partial class ProxySupervisor(
     /// <summary>How the proxy was a moment ago; null: there is none.</summary>
     public ProxyStatus? Status { get => field is { } status ? status with { Challenges = _certificates.Challenges } : null; private set; }
 
+    public ProxyFindings Findings { get; } = new(time);
+
     /// <summary>Gives the proxy certificates that the servers have ordered.</summary>
     public void Take(HostCertificates certificates) => _certificates.Take(certificates, _stop.Token);
 
+    /// <summary>Gives the proxy the addresses that jobs ask for.</summary>
+    /// <param name="claims">Null: the servers send none.</param>
+    public void Take(IngressClaims? claims)
+    {
+        _claims.Take(claims?.ClaimsDeflated.ToByteArray() ?? JobClaim.Pack([]));
+        _wake.TrySetResult();
+    }
+
+    /// <summary>Reads what an earlier agent knew. It must be called before the servers are.</summary>
+    public void Load() => _claims.Load();
+
     public void Start() => _running = Task.Run(RunAsync);
+
+    private bool IsNeeded => _selection.IsNeeded || _claims.Current.Any(claim => claim.Services.Any(service => RuleReader.Asks(service.Meta, service.Tags, settings.Tags)));
 
     /// <summary>Opens the stable ports in a network that was just made, before its tasks start.</summary>
     /// <param name="isNeeded">The group asked for ports of its own: where no proxy runs, one is started for them.</param>
@@ -89,7 +105,7 @@ internal sealed partial class ProxySupervisor(
             {
                 var (changed, wake) = (table.Changed, _wake.Task);
                 _selection.Update(table.Current, networks().Upstreams);
-                if (!_selection.IsNeeded)
+                if (!IsNeeded)
                 {
                     await Task.WhenAny(changed, wake).WaitAsync(_stop.Token).ConfigureAwait(false);
                     if (wake.IsCompleted) _wake = New();
@@ -109,6 +125,7 @@ internal sealed partial class ProxySupervisor(
                 }
 
                 Status = null;
+                Findings.Observe(null);
             }
         }
         catch (OperationCanceledException) when (_stop.IsCancellationRequested)
@@ -168,7 +185,7 @@ internal sealed partial class ProxySupervisor(
     /// <returns>Another one has taken over.</returns>
     private async Task<bool> TellAsync(ProxyClient proxy)
     {
-        var told = ProxyNetworks.None;
+        var (told, toldClaims) = (ProxyNetworks.None, (IReadOnlyList<JobClaim>?)null);
         var (isWhole, unneededSince) = (true, (long?)null);
         var problems = "";
         while (true)
@@ -177,20 +194,22 @@ internal sealed partial class ProxySupervisor(
             var (changed, wake, applied) = (table.Changed, _wake.Task, Interlocked.Exchange(ref _applied, New()));
             var current = networks();
             var services = _selection.Update(table.Current, current.Upstreams);
-            var update = isWhole || services.Count > 0 || !current.IsSame(told)
-                ? new ProxyUpdate(isWhole, isWhole ? _selection.All : services, settings, current.Paths) { Upstreams = current.Upstreams }
+            var claims = _claims.Current is var latest && !ReferenceEquals(latest, toldClaims) ? latest : null;
+            var update = isWhole || services.Count > 0 || claims is not null || !current.IsSame(told)
+                ? new ProxyUpdate(isWhole, isWhole ? _selection.All : services, settings, current.Paths) { Upstreams = current.Upstreams, Claims = claims }
                 : null;
-            (isWhole, told) = (false, current);
+            (isWhole, told, toldClaims) = (false, current, latest);
             var reply = await proxy.AskAsync(new ProxyRequest { Update = update, Status = true }, _stop.Token).ConfigureAwait(false);
             if (reply.HasLeft) return true;
             Status = reply.Status;
+            Findings.Observe(reply.Status);
             applied.TrySetResult();
 
             var now = string.Join(' ', reply.Status?.Ports.Select(port => port.Problem).Where(problem => problem.Length > 0) ?? []);
             if (now != problems && now.Length > 0) LogPorts(now);
             problems = now;
 
-            unneededSince = _selection.IsNeeded ? null : unneededSince ?? time.GetTimestamp();
+            unneededSince = IsNeeded ? null : unneededSince ?? time.GetTimestamp();
             if (unneededSince is { } since && time.GetElapsedTime(since) > Unneeded)
             {
                 await proxy.AskAsync(new ProxyRequest { Stop = true }, _stop.Token).ConfigureAwait(false);

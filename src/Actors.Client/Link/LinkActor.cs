@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Client.Agent;
 using Actors.Client.Hosting;
 using Actors.Client.Streams;
 using Actors.Contracts.Link;
@@ -84,6 +85,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
                 ScheduleHeartbeat(frame.HeartbeatAck.TtlMs);
                 break;
             case ServerFrame.BodyOneofCase.Rejected:
+                if (frame.Rejected.IsCopy) Context.Parent.Tell(new RejectedAsCopy());
                 Lost($"{_connection!.Server} rejected this node: {frame.Rejected.Reason}", TimeSpan.FromMilliseconds(frame.Rejected.RetryAfterMs));
                 break;
             case ServerFrame.BodyOneofCase.StreamOpen or ServerFrame.BodyOneofCase.StreamData

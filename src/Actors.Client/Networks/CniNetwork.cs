@@ -8,7 +8,7 @@ namespace Actors.Client.Networks;
 /// <param name="Plugins">Their configurations, in order.</param>
 internal sealed record CniNetwork(string Name, string Version, IReadOnlyList<JsonObject> Plugins)
 {
-    /// <summary>The chain of which the filter rules of this agent's bridge are an operator's to extend.</summary>
+    /// <summary>The iptables chain that packets for the bridge pass first. It has the agent's rule for published ports, and those of the operator.</summary>
     public const string AdminChain = "NOMAD-ADMIN";
 
     private const string OwnVersion = "0.4.0";
@@ -35,6 +35,15 @@ internal sealed record CniNetwork(string Name, string Version, IReadOnlyList<Jso
         new JsonObject { ["type"] = "firewall", ["backend"] = "iptables", ["iptablesAdminChainName"] = AdminChain },
         new JsonObject { ["type"] = "portmap", ["capabilities"] = new JsonObject { ["portMappings"] = true }, ["snat"] = true },
     ]);
+
+    /// <summary>The plugins of <see cref="Bridge"/> that only write firewall rules, and so can run again for a connected group.</summary>
+    public static CniNetwork BridgeRules(NetworkOptions options)
+    {
+        var bridge = Bridge(options);
+        return bridge with { Plugins = [.. bridge.Plugins.Where(WritesOnlyRules)] };
+    }
+
+    public static bool WritesOnlyRules(JsonObject plugin) => Text(plugin, "type") is "firewall" or "portmap";
 
     /// <summary>The network of groups in mode <c>none</c>: the loopback alone.</summary>
     public static CniNetwork Loopback { get; } = new("loopback", OwnVersion, [new JsonObject { ["type"] = "loopback" }]);

@@ -16,15 +16,19 @@ internal sealed class CniRunner(string path)
 {
     private const string Interface = "eth0";
 
+    // Each of the shared chains can make one attempt fail.
+    private const int AttemptsForRules = 6;
+
     /// <summary>Connects a namespace to a network.</summary>
+    /// <param name="previous">The result of an earlier run, for plugins that only add to it.</param>
     /// <returns>The last plugin's answer.</returns>
     /// <exception cref="IOException">A plugin is missing, or failed.</exception>
-    public async Task<JsonNode?> AddAsync(CniNetwork network, CniAttachment to, CancellationToken cancellationToken)
+    public async Task<JsonNode?> AddAsync(CniNetwork network, CniAttachment to, CancellationToken cancellationToken, JsonNode? previous = null)
     {
-        JsonNode? result = null;
+        var result = previous;
         for (var i = 0; i < network.Plugins.Count; i++)
         {
-            var answer = await RunAsync("ADD", network, i, to, result, cancellationToken).ConfigureAwait(false);
+            var answer = await AddPluginAsync(network, i, to, result, cancellationToken).ConfigureAwait(false);
             // The loopback's answer is of no use to the others, and is in the way of some.
             if (TypeOf(network, i) != "loopback" || network.Plugins.Count == 1) result = answer;
         }
@@ -57,6 +61,25 @@ internal sealed class CniRunner(string path)
     public string? Find(string plugin) => path.Split(':', StringSplitOptions.RemoveEmptyEntries).Select(folder => Path.Combine(folder, plugin)).FirstOrDefault(File.Exists);
 
     private static string TypeOf(CniNetwork network, int plugin) => network.Plugins[plugin]["type"]!.GetValue<string>();
+
+    /// <summary>
+    /// The first groups of a machine create the chains that all share. If two do that at once, iptables fails for one of them ("File exists").
+    /// These plugins only add what is missing, so they can run again.
+    /// </summary>
+    private async Task<JsonNode?> AddPluginAsync(CniNetwork network, int plugin, CniAttachment to, JsonNode? previous, CancellationToken cancellationToken)
+    {
+        for (var attempt = 1; ; attempt++)
+        {
+            try
+            {
+                return await RunAsync("ADD", network, plugin, to, previous, cancellationToken).ConfigureAwait(false);
+            }
+            catch (IOException) when (attempt < AttemptsForRules && CniNetwork.WritesOnlyRules(network.Plugins[plugin]))
+            {
+                continue;
+            }
+        }
+    }
 
     private async Task<JsonNode?> RunAsync(string command, CniNetwork network, int plugin, CniAttachment attachment, JsonNode? previous, CancellationToken cancellationToken)
     {

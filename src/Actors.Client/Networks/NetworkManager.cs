@@ -60,6 +60,29 @@ internal sealed class NetworkManager(NetworkOptions options, NodeId node, IReadO
     public async Task<AllocationNetwork?> FindAsync(AllocationScope scope, CancellationToken cancellationToken) =>
         Read(FileOf(scope.Directory)) is { } made && await IsThereAsync(scope, made, cancellationToken).ConfigureAwait(false) ? made : null;
 
+    /// <summary>Whether iptables still has the rules of a group in mode <c>bridge</c>. A firewall that restarts may remove all rules of the machine.</summary>
+    /// <param name="saved">The output of <c>iptables-save</c>.</param>
+    public bool HasRules(AllocationScope scope, string saved) => scope.Facts.Network?.Status is not { } status
+        || OwnedRules.AreComplete(saved, _name.Of(scope.Allocation.Id), status.Address, hasPorts: Ports(scope.Allocation).Count > 0);
+
+    /// <summary>Writes the rules of a running group in mode <c>bridge</c> again.</summary>
+    /// <exception cref="IOException">A plugin failed.</exception>
+    public async Task RestoreRulesAsync(AllocationScope scope, CancellationToken cancellationToken)
+    {
+        // Whoever holds the gate is making or removing the network. The next check sees the result.
+        if (!await scope.Facts.NetworkGate.WaitAsync(TimeSpan.Zero, cancellationToken).ConfigureAwait(false)) return;
+        try
+        {
+            if (Read(FileOf(scope.Directory)) is not { } made || !File.Exists(made.Namespace)) return;
+            var attachment = new CniAttachment(_name.Of(scope.Allocation.Id), made.Namespace, Ports(scope.Allocation), new Dictionary<string, string>());
+            await _cni.AddAsync(CniNetwork.BridgeRules(options), attachment, cancellationToken, made.Result).ConfigureAwait(false);
+        }
+        finally
+        {
+            scope.Facts.NetworkGate.Release();
+        }
+    }
+
     /// <summary>Removes all of an allocation's network, however much of it there is.</summary>
     /// <param name="directory">Its directory; it may be gone.</param>
     /// <param name="cancellationToken">Give up.</param>

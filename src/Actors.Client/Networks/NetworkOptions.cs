@@ -1,3 +1,5 @@
+using System.Net;
+
 namespace Actors.Client.Networks;
 
 /// <summary>How groups' networks are made on this machine.</summary>
@@ -17,4 +19,10 @@ public sealed record NetworkOptions
 
     /// <summary>Whether what is connected to the bridge can reach itself by a mapped port of the host.</summary>
     public bool BridgeHairpin { get; init; }
+
+    /// <summary>Whether dynamic ports admit only the region's nodes and <see cref="AllowFrom"/>; null: the region's default.</summary>
+    public bool? Firewall { get; init; }
+
+    /// <summary>Addresses outside the region that dynamic ports admit.</summary>
+    public IReadOnlyList<IPNetwork> AllowFrom { get; init; } = [];
 }

@@ -11,6 +11,17 @@ internal static partial class OwnedRules
     /// <summary>The ids in the comments of a table's rules.</summary>
     public static IReadOnlySet<string> Ids(string table) => Id().Matches(table).Select(m => m.Groups["id"].Value).ToHashSet(StringComparer.Ordinal);
 
+    /// <summary>Whether the rules that forward a group's packets and translate its ports are there.</summary>
+    /// <param name="saved">What <c>iptables-save</c> shows of all tables.</param>
+    public static bool AreComplete(string saved, string id, string address, bool hasPorts)
+    {
+        var rules = saved.Split('\n');
+        var isForwarded = Has("-A FORWARD ", "-j CNI-FORWARD") && Has("-A CNI-FORWARD ", $"-s {address}/32 ");
+        return isForwarded && (!hasPorts || (Has("-A PREROUTING ", "-j CNI-HOSTPORT-DNAT") && Has("-A CNI-HOSTPORT-DNAT ", id)));
+
+        bool Has(string chain, string text) => Array.Exists(rules, rule => rule.StartsWith(chain, StringComparison.Ordinal) && rule.Contains(text, StringComparison.Ordinal));
+    }
+
     /// <summary>The arguments of <c>iptables</c> that remove what belongs to an id: rules that lead to its chains first, then the chains.</summary>
     /// <param name="table">What <c>iptables-save</c> shows.</param>
     /// <param name="addresses">Its addresses: rules of CNI's forwarding chain know nothing else.</param>

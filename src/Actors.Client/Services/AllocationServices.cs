@@ -11,7 +11,7 @@ using Actors.Ingress;
 namespace Actors.Client.Services;
 
 /// <summary>
-/// The services that an allocation offers now. A group's services are registered from the start of its first task until the allocation stops, a task's
+/// The services that an allocation offers now. A group's services are registered from before the start of its first task until the allocation stops, a task's
 /// services while the task runs. What is about to be stopped is deregistered first.
 /// </summary>
 /// <param name="facts">Has the addresses that drivers gave its tasks.</param>
@@ -31,14 +31,21 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
 
     public IReadOnlyCollection<string> Names => [.. _resolved.Select(r => r.Instance.Name).Distinct()];
 
-    /// <summary>The ports, in the network of its tasks, at which proxies reach its services with public addresses or host names.</summary>
-    public IReadOnlyCollection<int> PublicPorts(AllocationScope scope) =>
-    [
-        .. _resolved.Where(r => r.Service.Meta.ContainsKey(RuleReader.AddressKey) && RuleReader.Read(r.Service.Meta).Protocol is InstanceProtocol.Http or InstanceProtocol.Https or InstanceProtocol.H2C)
-            .Select(r => scope.Facts.Network is not null && scope.Allocation.Resources.FindPort(r.Service.PortLabel, r.Task) is { To: > 0 } port ? port.To : r.Instance.Port)
-            .Concat(JobNames.Of(scope.Job).Where(name => name.Group == scope.Group.Name && name.Port > 0).Select(name => name.Port))
-            .Distinct(),
-    ];
+    /// <summary>The ports, in the network of its tasks, at which proxies reach its services with public addresses or host names, and how long their callers are waited for.</summary>
+    public IReadOnlyList<(int Port, TimeSpan Within)> PortsToDrain(AllocationScope scope)
+    {
+        var ports = JobNames.Of(scope.Job).Where(name => name.Group == scope.Group.Name && name.Port > 0).Select(name => (name.Port, DrainRules.Brief)).ToList();
+        foreach (var (service, task, instance) in _resolved)
+        {
+            if (DrainRules.Of(RuleReader.Read(service.Meta, service.Tags, scope.Client.Options.Services.Ingress.Proxy.Tags), scope.Group) is not { } within) continue;
+            ports.Add((scope.Facts.Network is not null && scope.Allocation.Resources.FindPort(service.PortLabel, task) is { To: > 0 } port ? port.To : instance.Port, within));
+        }
+
+        return ports;
+    }
+
+    /// <summary>Its network is made, so its group's services have their addresses. Templates of its tasks may need them.</summary>
+    public bool IsPrepared { get; set; }
 
     /// <summary>A task is about to be stopped or restarted.</summary>
     public void TaskStops(string task) => _stopping.Add(task);
@@ -78,7 +85,7 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
 
     private bool IsRegistered(Resolved service, IReadOnlyDictionary<string, TaskState> states) => service.Task.Length > 0
         ? states.GetValueOrDefault(service.Task)?.State == TaskRunState.Running && !_stopping.Contains(service.Task)
-        : states.Values.Any(s => s.StartedAt is not null);
+        : IsPrepared || states.Values.Any(s => s.StartedAt is not null);
 
     private bool IsUp(TaskGroup group, Resolved service, IReadOnlyDictionary<string, TaskState> states)
     {
@@ -94,8 +101,12 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
         var own = checks.Where(c => c.Check.Service == service.Service.Name && c.Check.Task == service.Task).ToList();
         return own.Exists(c => c.Passes == false) ? false
             : own.Count > 0 && own.TrueForAll(c => c.Passes == true) ? true
-            : _last?.FirstOrDefault(service.Instance.IsSameService)?.Ready == true;
+            : (_last?.FirstOrDefault(service.Instance.IsSameService) ?? FormerNameOf(service.Instance))?.Ready == true;
     }
+
+    /// <summary>The service that a new version of the job has renamed in place.</summary>
+    private ServiceInstance? FormerNameOf(ServiceInstance renamed) =>
+        _last?.FirstOrDefault(known => known.Owner == renamed.Owner && known.Port == renamed.Port && !_resolved.Exists(r => r.Instance.IsSameService(known)));
 
     private void Resolve(AllocationScope scope)
     {

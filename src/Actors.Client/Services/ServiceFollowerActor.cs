@@ -21,15 +21,15 @@ internal sealed class ServiceFollowerActor : ReceiveActor, IWithTimers
 
     private readonly ServiceTable _table;
     private readonly IActorRef _link;
-    private readonly bool _withCertificates;
+    private readonly bool _hasIngress;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private bool _askedForWhole;
     private TimeSpan _saveAfter = SaveAfter;
 
-    /// <param name="withCertificates">The node has an ingress, which needs the region's automatic certificates.</param>
-    public ServiceFollowerActor(ServiceTable table, IActorRef link, bool withCertificates)
+    /// <param name="hasIngress">The node has an ingress, which needs the region's automatic certificates and the addresses of jobs.</param>
+    public ServiceFollowerActor(ServiceTable table, IActorRef link, bool hasIngress)
     {
-        (_table, _link, _withCertificates) = (table, link, withCertificates);
+        (_table, _link, _hasIngress) = (table, link, hasIngress);
         Receive<ServerWelcomed>(_ => { _askedForWhole = false; Follow(_table.Current.Index, _table.Current.Digest); });
         Receive<Contracts.Link.Services>(Take);
         Receive<OtherServices>(_table.ApplyOthers);
@@ -72,5 +72,9 @@ internal sealed class ServiceFollowerActor : ReceiveActor, IWithTimers
         Follow(0, 0);
     }
 
-    private void Follow(ulong index, ulong digest) => _link.Tell(new SendFrame(new ClientFrame { FollowServices = new FollowServices { Index = index, Digest = digest, WithCertificates = _withCertificates } }));
+    private void Follow(ulong index, ulong digest)
+    {
+        var follow = new FollowServices { Index = index, Digest = digest, WithCertificates = _hasIngress, WithClaims = _hasIngress };
+        _link.Tell(new SendFrame(new ClientFrame { FollowServices = follow }));
+    }
 }

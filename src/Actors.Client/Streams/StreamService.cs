@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Client.Allocations;
 using Actors.Client.Fingerprints;
+using Actors.Client.Reachability;
 using Actors.Client.Tasks;
 using Actors.Contracts;
 using Actors.Contracts.Link;
@@ -52,6 +53,8 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         StreamMethods.IngressStats => write(context.Proxy?.Status is { } proxy ? JsonSerializer.SerializeToUtf8Bytes(proxy, ProxyJson.Default.ProxyStatus) : "{}"u8.ToArray(), cancellationToken),
         StreamMethods.Monitor => MonitorAsync(Read(arguments, StreamJson.Default.MonitorArguments), write, cancellationToken),
         StreamMethods.NodeMetadata => MetadataAsync(Read(arguments, StreamJson.Default.NodeMetadataArguments).Changes, write, cancellationToken),
+        StreamMethods.CopyFound => CopyFoundAsync(Read(arguments, StreamJson.Default.CopyArguments), write, cancellationToken),
+        StreamMethods.ProbePorts => ProbeAsync(Read(arguments, StreamJson.Default.ProbeArguments), write, cancellationToken),
         StreamMethods.HostStats => write(host.Measure(Now), cancellationToken),
         _ => throw new StreamException(400, $"this client has no method \"{method}\""),
     };
@@ -68,6 +71,18 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
             kept ?? allocation!.Directory, kept ?? Path.Combine(allocation!.Directory, "alloc", "logs"), "alloc/logs", $"{arguments.Task}.{arguments.Type}",
             NotNegative(arguments.Offset), FromEnd(arguments.Origin), () => arguments.Follow && allocation is { Ended: false }, cancellationToken);
         await SendAsync(pieces, arguments.Plain, write, cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task CopyFoundAsync(CopyArguments copy, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        Agent.Tell(copy);
+        return write(Nothing, cancellationToken);
+    }
+
+    private async Task ProbeAsync(ProbeArguments arguments, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var results = await PortProbe.ProbeAsync(arguments.Targets, context.Firewall.Peers.Current, cancellationToken).ConfigureAwait(false);
+        await write(JsonSerializer.SerializeToUtf8Bytes(results, StreamJson.Default.ProbeResultArray), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task MonitorAsync(MonitorArguments arguments, AnswerWriter write, CancellationToken cancellationToken)

@@ -8,29 +8,39 @@ namespace Actors.Client.Tasks;
 /// <summary>Reads what a program said last before it failed: mostly the reason.</summary>
 internal static partial class ErrorOutput
 {
-    private const int MaxLength = 200;
-    private const int TailBytes = 4096;
+    private const int MaxLength = 300;
 
-    /// <summary>The last line of a task's stderr that is not empty; null when there is none.</summary>
-    public static string? LastLine(string logs, string task)
+    /// <summary>Frameworks write stack traces of hundreds of lines.</summary>
+    private const int TailBytes = 64 * 1024;
+
+    /// <summary>The exception of a final stack trace, or else the last line of stderr; null when there is neither.</summary>
+    public static string? FindReason(string logs, string task)
+    {
+        var errors = ReadTail(logs, task + ".stderr");
+
+        // Logging frameworks and containers with a terminal write their stack traces to stdout.
+        var reason = errors.Length > 0 ? StackTraces.FindException(errors) ?? errors[^1].Trim() : StackTraces.FindException(ReadTail(logs, task + ".stdout"));
+        return reason is not { Length: > MaxLength } ? reason : reason[..(char.IsHighSurrogate(reason[MaxLength - 2]) ? MaxLength - 2 : MaxLength - 1)] + "…";
+    }
+
+    private static string[] ReadTail(string logs, string name)
     {
         try
         {
-            var name = task + ".stderr";
             using var directory = HeldDirectory.Open(Path.GetDirectoryName(logs)!, logs, out _);
-            if (directory is null || RotatedLog.Indexes(directory.Path, name) is not [.., var latest]) return null;
+            if (directory is null || RotatedLog.Indexes(directory.Path, name) is not [.., var latest]) return [];
             using var file = PlainFiles.OpenToRead(directory.At(string.Create(CultureInfo.InvariantCulture, $"{name}.{latest}")));
-            if (file is null) return null;
+            if (file is null) return [];
             var length = RandomAccess.GetLength(file);
             var tail = new byte[Math.Min(length, TailBytes)];
             var read = RandomAccess.Read(file, tail, length - tail.Length);
-            var lines = Escapes().Replace(Encoding.UTF8.GetString(tail, 0, read), "").Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-            return lines is not [.., var last] ? null : last.Length <= MaxLength ? last : last[..(MaxLength - 1)] + "…";
+            var text = Escapes().Replace(Encoding.UTF8.GetString(tail, 0, read).Replace('\t', ' '), "");
+            return [.. text.Split('\n').Select(line => line.TrimEnd()).Where(line => line.Length > 0)];
         }
         catch (IOException)
         {
             // The directory is being removed: the exit code has to do.
-            return null;
+            return [];
         }
     }
 

@@ -47,6 +47,6 @@ internal static class TaskStarter
         return await StartTrace.StepAsync(
             $"driver {origin.Task.Driver}",
             activity?.Id,
-            async () => new StartedTask(start, await start.Driver.StartAsync(start.ToConfig(), control.Driver, cancellationToken).ConfigureAwait(false), Recovered: false)).ConfigureAwait(false);
+            async () => new StartedTask(start, await start.Driver.StartAsync(start.ToCheckedConfig(), control.Driver, cancellationToken).ConfigureAwait(false), Recovered: false)).ConfigureAwait(false);
     }
 }

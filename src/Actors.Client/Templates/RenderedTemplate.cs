@@ -42,6 +42,12 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     /// <summary>It was made from services.</summary>
     public bool UsesServices => _services?.IsUsed == true;
 
+    /// <inheritdoc cref="ServiceFunctions.IsTooEarly"/>
+    public bool IsTooEarly => _services?.IsTooEarly == true;
+
+    /// <inheritdoc cref="ServiceFunctions.Misses"/>
+    public bool Misses(string service) => _services?.Misses(service) == true;
+
     /// <summary>A file or a service that it was made from is another one now.</summary>
     public bool Outdated => _services?.IsOutdated == true || (_variables is { } version && version != variables.Version) || _files.Any(f => FileStamp.Of(f.Key) != f.Value);
 
@@ -115,6 +121,9 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
         var text = _text ?? (new FileInfo(_destination) is { Exists: true, LinkTarget: null } ? File.ReadAllText(_destination) : "");
         return VariableLines.Parse(text, template.Destination);
     }
+
+    /// <summary>The names of its variables that lose quotes. Their values may be secrets.</summary>
+    public IReadOnlyList<string> FindLostQuotes() => template.Env == true ? VariableQuotes.FindLosses(_text ?? "") : [];
 
     private UnixFileMode Mode(string perms)
     {

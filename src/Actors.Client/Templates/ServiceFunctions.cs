@@ -16,13 +16,22 @@ internal sealed partial class ServiceFunctions(TaskStart start)
 {
     public static readonly string[] Names = ["nomadService", "nomadServices", "readyService", "service", "services", "serviceUrl"];
 
+    // Read before the snapshot: services that arrive during the rendering are not in it.
+    private readonly bool _isKnown = start.Client.Services.Known.IsCompleted;
+
     // What one template shows belongs together.
     private readonly ServiceSnapshot _services = start.Client.Services.Current;
     private readonly Dictionary<string, ImmutableArray<ServiceRegistration>> _seen = [];
     private bool _sawAll;
 
+    /// <summary>A service was looked for before the servers had said which ones there are.</summary>
+    public bool IsTooEarly => IsUsed && !_isKnown;
+
     /// <summary>Any service was looked for.</summary>
     public bool IsUsed => _sawAll || _seen.Count > 0;
+
+    /// <summary>Whether it looked for a service and did not find the task's own allocation among the instances.</summary>
+    public bool Misses(string service) => (_sawAll || _seen.ContainsKey(service)) && !_services.InstancesOf(service).Any(i => i.AllocationId == start.Origin.Allocation.Id);
 
     /// <summary>Whether something that was looked at has changed since.</summary>
     public bool IsOutdated => start.Client.Services.Current is var now && now != _services && (_sawAll || _seen.Any(s => now.InstancesOf(s.Key) != s.Value));
@@ -51,7 +60,11 @@ internal sealed partial class ServiceFunctions(TaskStart start)
     private string Url(TemplateArguments given)
     {
         if (start.Client.Options.Services.Ingress is not { Enabled: true, Proxy: var ingress }) throw given.Wrong("needs the ingress, which is switched off on this node (client.ingress.enabled)");
-        return Find(given, 0) is { Count: > 0 } instances
+
+        // Another environment of the application may have a service of the same name.
+        var all = Find(given, 0);
+        var own = all.FindAll(i => i.JobId == start.Origin.Allocation.JobId);
+        return (own.Count > 0 ? own : all) is { Count: > 0 } instances
             ? IngressRules.Of(instances, ingress.Tags).Addresses.Select(address => address.ToUrl(ingress, instances[0].NodeAddress)).FirstOrDefault(url => url is not null) ?? ""
             : "";
     }
@@ -89,7 +102,7 @@ internal sealed partial class ServiceFunctions(TaskStart start)
     private void CheckRegion(TemplateArguments given, string region)
     {
         // A node that has just started knows no services yet: the template is rendered again when it does.
-        if (region.Length > 0 && region != start.Origin.Region && start.Client.Services.Known.IsCompleted) throw given.Wrong($"finds no region or datacenter \"{region}\"; this node is in the region \"{start.Origin.Region}\"");
+        if (region.Length > 0 && region != start.Origin.Region && _isKnown) throw given.Wrong($"finds no region or datacenter \"{region}\"; this node is in the region \"{start.Origin.Region}\"");
     }
 
     private bool IsOwn(ServiceRegistration instance) => instance.JobId.Namespace == start.Origin.Allocation.JobId.Namespace;

@@ -4,6 +4,7 @@ using Actors.Client.Variables;
 using Actors.Client.Vault;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
+using Actors.Contracts.Text;
 using Actors.Contracts.Variables;
 
 namespace Actors.Client.Templates;
@@ -107,7 +108,7 @@ internal sealed class TemplateVariables(TaskStart start)
 }
 
 /// <summary>A template needs variables that were not read yet.</summary>
-internal sealed class MissingVariablesException(VariablesQuery query) : Exception($"Missing: nomad.var.block({query.Path}@{query.Namespace}). To create it: pbm var put {(query.Namespace == "default" ? "" : $"-namespace {query.Namespace} ")}{query.Path} name=value")
+internal sealed class MissingVariablesException(VariablesQuery query) : Exception($"Missing: nomad.var.block({query.Path}@{query.Namespace}). To create it: pbm var put {ShellWord.InNamespace(query.Namespace, query.Path)} name=value")
 {
     public VariablesQuery Query { get; } = query;
 

@@ -11,7 +11,7 @@ public static class RootCause
     public static string? Of(Allocation allocation)
     {
         if (allocation.ClientStatus == AllocationClientStatus.Complete || IsWell(allocation)) return null;
-        foreach (var (name, task) in allocation.TaskStates.OrderByDescending(t => t.Value.Failed).ThenBy(t => t.Key, StringComparer.Ordinal))
+        foreach (var (name, task) in allocation.TaskStates.OrderByDescending(t => t.Value.Failed).ThenBy(t => !IsRestarting(t.Value)).ThenBy(t => t.Key, StringComparer.Ordinal))
         {
             if (task.Successful || Of(task, allocation.Resources.Tasks.GetValueOrDefault(name)) is not { } cause) continue;
             return allocation.TaskStates.Count == 1 ? cause : $"Task {name}: {cause}";
@@ -22,25 +22,33 @@ public static class RootCause
 
     // Every list of allocations asks: most of them run and never had a problem.
     private static bool IsWell(Allocation allocation) =>
-        allocation is { ClientStatus: AllocationClientStatus.Running, Health.Healthy: true } && allocation.TaskStates.Values.All(t => t.State == TaskRunState.Running || t.Successful);
+        allocation is { ClientStatus: AllocationClientStatus.Running, Health: { Healthy: true } health }
+        && allocation.TaskStates.Values.All(t => (t.State == TaskRunState.Running && !FailsCheckSince(t, health.At)) || t.Successful);
+
+    private static bool FailsCheckSince(TaskState task, DateTimeOffset time) => task.Events is [.., { Type: TaskEventTypes.AllocUnhealthy } last] && last.At > time;
+
+    private static bool IsRestarting(TaskState task) => task is { State: TaskRunState.Pending, Restarts: > 0 };
 
     private static string? Of(TaskState task, AllocatedTaskResources? resources)
     {
         string? cause = null;
         string? check = null;
-        var (stopping, runs) = (false, 0);
+        var (stopping, hasExited) = (false, false);
         foreach (var happened in task.Events)
         {
             switch (happened.Type)
             {
                 case TaskEventTypes.Started:
-                    (stopping, runs) = (false, runs + 1);
+                    (stopping, hasExited) = (false, false);
                     break;
                 case TaskEventTypes.Killing or TaskEventTypes.RestartSignaled:
                     stopping = true;
                     break;
                 case TaskEventTypes.Terminated when !stopping:
-                    cause = Exit(happened, resources);
+                    (cause, hasExited) = (Exit(happened, resources), true);
+                    break;
+                case TaskEventTypes.AllocUnhealthy when hasExited:
+                    // The check fails because the program has ended.
                     break;
                 case TaskEventTypes.Template when task.State == TaskRunState.Pending:
                 case TaskEventTypes.DiskExceeded:

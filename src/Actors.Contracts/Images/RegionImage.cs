@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Contracts.Images;
 
@@ -46,6 +47,15 @@ public sealed partial record RegionImage(string Namespace, string Name, string T
         source.StartsWith(BlobAddress, StringComparison.Ordinal) && Blob().Match(source[BlobAddress.Length..].Split('?')[0]) is { Success: true } match
             ? (match.Groups["repository"].Value, match.Groups["digest"].Value)
             : null;
+
+    /// <summary>The namespaces that a job writes out in the names of its images and layers. Servers check the rights for these, and nodes give the job no others.</summary>
+    public static IEnumerable<string> NamespacesOf(Job job)
+    {
+        var tasks = job.TaskGroups.SelectMany(group => group.Tasks).ToList();
+        var images = tasks.Select(task => task.Config.GetValueOrDefault("image")?.AsString() ?? "").Where(IsOfRegion).Select(image => image[(Host.Length + 1)..]);
+        var layers = tasks.SelectMany(task => task.Artifacts).Select(artifact => ParseBlob(artifact.Source)?.Repository).OfType<string>();
+        return images.Concat(layers).Select(name => name.Split('/')[0]).Distinct();
+    }
 
     /// <summary>Whether a text is the digest of a blob.</summary>
     public static bool IsDigest(string text) => DigestText().IsMatch(text);

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Images;
 
@@ -23,6 +24,11 @@ public sealed record StoredImage
 
     /// <summary>The digests of the images for several platforms that it consists of; empty for an image of one platform.</summary>
     public EquatableList<string> Platforms { get; init => field = value ?? []; } = [];
+
+    /// <summary>The digest of the manifest that it is attached to, as a signature or an SBOM is; null: none.</summary>
+    [Feature("image-referrers")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Subject { get; init; }
 
     /// <summary>When it was last pushed.</summary>
     public DateTimeOffset PushedAt { get; init; }

@@ -12,16 +12,24 @@ public static class GroupOrder
     /// <summary>The names of the groups and services that a group waits for.</summary>
     public static IReadOnlyList<string> NamesOf(Job job, TaskGroup group)
     {
-        if (group.Meta.TryGetValue(MetaKey, out var own)) return Split(own);
-        var inherited = job.Meta.TryGetValue(MetaKey, out var text) ? Split(text) : [];
-        return inherited.Any(name => FindGroup(job, name)?.Name == group.Name) ? [] : inherited;
+        if (IsFreeText(job, group)) return [];
+        var names = Split(TextOf(job, group));
+        return !group.Meta.ContainsKey(MetaKey) && names.Any(name => FindGroup(job, name)?.Name == group.Name) ? [] : names;
     }
+
+    /// <summary>Whether the key has a value such as a date, which names no group and no service. Jobs for Nomad and for earlier releases may use it so.</summary>
+    public static bool IsFreeText(Job job, TaskGroup group) => Split(TextOf(job, group)).Any(name => !CanNameService(name) && FindGroup(job, name) is null);
 
     /// <summary>Finds the group that has a name, or else a service with that name.</summary>
     /// <returns>Null: the name is that of a service of another job.</returns>
     public static TaskGroup? FindGroup(Job job, string name) =>
         job.TaskGroups.FirstOrDefault(group => group.Name == name)
         ?? job.TaskGroups.FirstOrDefault(group => group.Services.Concat(group.Tasks.SelectMany(task => task.Services)).Any(service => service.Name == name));
+
+    private static string TextOf(Job job, TaskGroup group) => group.Meta.GetValueOrDefault(MetaKey) ?? job.Meta.GetValueOrDefault(MetaKey) ?? "";
+
+    // Names that are filled in on the node may have underscores and dots as well.
+    private static bool CanNameService(string name) => name.Any(char.IsAsciiLetter) && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '-' or '_' or '.');
 
     private static string[] Split(string names) => names.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 }

@@ -75,6 +75,12 @@ public static class StreamMethods
     /// <summary>What the client's machine uses (no arguments): Nomad's host statistics as JSON.</summary>
     public const string HostStats = "client.stats";
 
+    /// <summary>Another agent has the node's ID (<see cref="CopyArguments"/>). Any answer shows that this one still runs.</summary>
+    public const string CopyFound = "client.copied";
+
+    /// <summary>Connects to ports of the region's nodes (<see cref="ProbeArguments"/>): a JSON array with a <see cref="ProbeResult"/> for each.</summary>
+    public const string ProbePorts = "network.probe";
+
     /// <summary>Reads the node's metadata, after changing it (<see cref="NodeMetadataArguments"/>): Nomad's <c>{"Meta","Dynamic","Static"}</c> as JSON.</summary>
     public const string NodeMetadata = "client.metadata";
 
@@ -178,6 +184,39 @@ public sealed record VolumeArguments
     public required HostVolume Volume { get; init; }
 }
 
+/// <summary>Arguments of <see cref="StreamMethods.ProbePorts"/>.</summary>
+public sealed record ProbeArguments
+{
+    /// <summary>IP addresses with their ports.</summary>
+    [JsonPropertyName("targets")]
+    public required IReadOnlyList<string> Targets { get; init; }
+}
+
+/// <summary>What a node found when it connected to a port.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<ProbeResult>))]
+public enum ProbeResult
+{
+    /// <summary>The address belongs to no node of the region.</summary>
+    Skipped,
+
+    /// <summary>A program listens.</summary>
+    Open,
+
+    /// <summary>The packets arrived, but nothing listens for TCP.</summary>
+    Refused,
+
+    /// <summary>The packets did not arrive.</summary>
+    Unreachable,
+}
+
+/// <summary>Arguments of <see cref="StreamMethods.CopyFound"/>.</summary>
+public sealed record CopyArguments
+{
+    /// <summary>The name and the address of the other agent.</summary>
+    [JsonPropertyName("agent")]
+    public required string Agent { get; init; }
+}
+
 /// <summary>Arguments of <see cref="StreamMethods.NodeMetadata"/>.</summary>
 public sealed record NodeMetadataArguments
 {
@@ -240,6 +279,9 @@ public sealed record ExecArguments
 [JsonSerializable(typeof(VolumeArguments))]
 [JsonSerializable(typeof(MonitorArguments))]
 [JsonSerializable(typeof(NodeMetadataArguments))]
+[JsonSerializable(typeof(CopyArguments))]
+[JsonSerializable(typeof(ProbeArguments))]
+[JsonSerializable(typeof(ProbeResult[]))]
 [JsonSerializable(typeof(Jobs.Constraint))]
 [JsonSerializable(typeof(HostVolumeCapability))]
 [JsonSerializable(typeof(Collections.EquatableMap<string>))]

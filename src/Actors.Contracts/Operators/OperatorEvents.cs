@@ -1,4 +1,7 @@
+using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Scheduling;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Operators;
 
@@ -25,7 +28,13 @@ public sealed record NamespaceApplied(Namespace Namespace, string RequestId, Dat
 /// <param name="Name">Its name.</param>
 /// <param name="RequestId">The request that made it.</param>
 /// <param name="At">When.</param>
-public sealed record NamespaceDeleted(string Name, string RequestId, DateTimeOffset At) : IOperatorEvent;
+public sealed record NamespaceDeleted(string Name, string RequestId, DateTimeOffset At) : IOperatorEvent
+{
+    /// <summary>The images that are deleted with it, each as <c>namespace/name@digest</c>; null: none.</summary>
+    [Feature("namespace-images")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EquatableList<string>? Images { get; init; }
+}
 
 /// <summary>A node pool is new, or changed.</summary>
 /// <param name="Pool">As it is from now on.</param>

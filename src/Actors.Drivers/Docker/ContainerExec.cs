@@ -11,7 +11,7 @@ namespace Actors.Drivers.Docker;
 internal sealed class ContainerExec : IDriverExec
 {
     private const int PieceSize = 32 * 1024;
-    private static readonly TimeSpan EndTold = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan EndTold = TimeSpan.FromSeconds(20);
 
     // What shells use for a command that can't be run.
     private const int CannotRun = 126;
@@ -140,9 +140,9 @@ internal sealed class ContainerExec : IDriverExec
         {
             var began = _time.GetTimestamp();
             var inspected = await _engine.Exec.InspectContainerExecAsync(_id, CancellationToken.None).ConfigureAwait(false);
-            while (inspected is { Running: true, Pid: 0 } && _time.GetElapsedTime(began) < EndTold)
+            while (inspected is { Pid: 0 } and ({ Running: true } or { ExitCode: null }) && !_exited.Task.IsCompleted && _time.GetElapsedTime(began) < EndTold)
             {
-                // It is being started, and runs before the engine knows its process.
+                // It is being started: Docker answers before it counts as running, and it runs before the engine knows its process.
                 await Task.Delay(TimeSpan.FromMilliseconds(5), _time).ConfigureAwait(false);
                 inspected = await _engine.Exec.InspectContainerExecAsync(_id, CancellationToken.None).ConfigureAwait(false);
             }

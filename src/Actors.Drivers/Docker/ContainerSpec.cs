@@ -187,7 +187,8 @@ internal static class ContainerSpec
 
     private static List<string> Binds(TaskConfig task, ConfigReader config, DockerOptions options)
     {
-        var binds = new List<string> { $"{task.Paths.Shared}:/alloc", $"{task.Paths.Local}:/local", $"{task.Paths.Secrets}:/secrets" };
+        (string Host, string Inside)[] own = [(task.Paths.Shared, "/alloc"), (task.Paths.Local, "/local"), (task.Paths.Secrets, "/secrets")];
+        var binds = own.Select(directory => Bind(directory.Host, directory.Inside, "", options)).ToList();
         foreach (var mount in task.Mounts)
         {
             var propagation = mount.Propagation switch { "host-to-task" => "rslave", "bidirectional" => "rshared", _ => "rprivate" };
@@ -199,10 +200,18 @@ internal static class ContainerSpec
             var parts = volume.Split(':');
             if (parts.Length is < 2 or > 3) throw Refused("volumes", $"expected \"host-path:container-path[:mode]\", found \"{volume}\"");
             parts[0] = HostPath(task, options, parts[0], named: !string.IsNullOrEmpty(config.Text("volume_driver")), "volumes");
-            binds.Add(string.Join(':', parts));
+            binds.Add(Bind(parts[0], parts[1], parts.ElementAtOrDefault(2) ?? "", options));
         }
 
         return binds;
+    }
+
+    /// <summary>A bind with the operator's SELinux label, unless its mode has one.</summary>
+    private static string Bind(string host, string inside, string mode, DockerOptions options)
+    {
+        var label = mode.Split(',').Any(part => part is "z" or "Z") ? "" : options.SeLinuxLabel;
+        var modes = $"{mode},{label}".Trim(',');
+        return modes.Length > 0 ? $"{host}:{inside}:{modes}" : $"{host}:{inside}";
     }
 
     private static List<Mount>? Mounts(TaskConfig task, ConfigReader config, DockerOptions options)

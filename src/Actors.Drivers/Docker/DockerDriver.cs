@@ -208,7 +208,7 @@ public sealed partial class DockerDriver : ITaskDriver
         }
         catch (Exception e) when (e is DockerApiException or OperationCanceledException || EngineErrors.IsOutage(e))
         {
-            var why = e is OperationCanceledException ? $"the engine at {_options.Endpoint} did not answer within {AnswerWithin.TotalSeconds:0} s" : $"the engine at {_options.Endpoint} does not answer: {e.Message}";
+            var why = e is OperationCanceledException ? $"the engine at {_options.Endpoint} did not answer within {AnswerWithin.TotalSeconds:0} s" : $"the engine at {_options.Endpoint} does not answer: {e.GetBaseException().Message}";
             return new DriverFingerprint(seen, false, why, EquatableMap<string>.Empty);
         }
     }

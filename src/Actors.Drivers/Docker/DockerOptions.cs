@@ -18,6 +18,9 @@ public sealed record DockerOptions
     /// <summary>Tasks may mount any path of the host and named volumes; default false.</summary>
     public bool VolumesEnabled { get; init; }
 
+    /// <summary>Relabels the task's directories and its <c>volumes</c> for SELinux: <c>z</c> or <c>Z</c>; "" for none.</summary>
+    internal string SeLinuxLabel { get; init; } = "";
+
     /// <summary>Capabilities that tasks may add; "all" allows all. Default: those that Docker gives anyway.</summary>
     public IReadOnlyList<string> AllowCapabilities { get; init; } = Capabilities.Default;
 
@@ -95,11 +98,14 @@ public sealed record DockerOptions
         var defaults = new DockerOptions();
         var (auth, logging, collection) = (keys.Block("auth", "config", "helper"), keys.Block("logging", "type", "config"), keys.Block("gc", "image", "image_delay", "container", "dangling_containers"));
         var modes = keys.Block("allowed_modes", "pid", "ipc", "uts", "userns");
+        var volumes = keys.Block("volumes", "enabled", "selinuxlabel");
+        var dangling = collection.Block("dangling_containers", "enabled", "dry_run", "period", "creation_grace");
         return defaults with
         {
             Endpoint = keys.Text("endpoint") ?? defaults.Endpoint,
             AllowPrivileged = keys.Flag("allow_privileged") ?? defaults.AllowPrivileged,
-            VolumesEnabled = keys.Block("volumes", "enabled", "selinuxlabel").Flag("enabled") ?? defaults.VolumesEnabled,
+            VolumesEnabled = volumes.Flag("enabled") ?? defaults.VolumesEnabled,
+            SeLinuxLabel = volumes.Text("selinuxlabel") ?? defaults.SeLinuxLabel,
             AllowCapabilities = keys.Texts("allow_caps") ?? defaults.AllowCapabilities,
             AllowRuntimes = keys.Texts("allow_runtimes") ?? (keys.Text("nvidia_runtime") is { } nvidia ? [.. defaults.AllowRuntimes, nvidia] : defaults.AllowRuntimes),
             AuthConfigFile = auth.Text("config") ?? defaults.AuthConfigFile,
@@ -115,7 +121,7 @@ public sealed record DockerOptions
             RemoveContainers = collection.Flag("container") ?? defaults.RemoveContainers,
             RemoveImages = collection.Flag("image") ?? defaults.RemoveImages,
             ImageDelay = collection.Duration("image_delay") ?? defaults.ImageDelay,
-            RemoveDangling = collection.Block("dangling_containers", "enabled", "dry_run", "period", "creation_grace").Flag("enabled") ?? defaults.RemoveDangling,
+            RemoveDangling = dangling.Flag("dry_run") != true && (dangling.Flag("enabled") ?? defaults.RemoveDangling),
             InfraImage = keys.Text("infra_image") ?? defaults.InfraImage,
             AllowedModes = ((string[])["pid", "ipc", "uts", "userns"]).Where(kind => modes.Texts(kind) is not null).ToDictionary(kind => kind, kind => modes.Texts(kind)!),
         };

@@ -16,7 +16,7 @@ internal static class EngineErrors
     /// <summary>The engine's own message.</summary>
     public static string Message(Exception cause)
     {
-        if (cause is not DockerApiException api) return IsOutage(cause) ? $"the Docker engine does not answer: {cause.Message}" : cause.Message;
+        if (cause is not DockerApiException api) return IsOutage(cause) ? $"the Docker engine does not answer: {cause.GetBaseException().Message}" : cause.Message;
         try
         {
             using var body = JsonDocument.Parse(api.ResponseBody ?? "");

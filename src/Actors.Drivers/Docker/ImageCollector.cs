@@ -46,7 +46,7 @@ internal sealed class ImageCollector(DockerClient engine, DockerOptions options,
     /// <summary>Remembers, on the image itself, that it was pulled for a node's tasks.</summary>
     public async Task MarkAsync(ImageReference image, NodeId node, CancellationToken cancellationToken)
     {
-        if (!options.RemoveImages) return;
+        if (!options.RemoveImages && !await NeedsMarkToBeRenewedAsync(image, node, cancellationToken).ConfigureAwait(false)) return;
         var (repository, tag) = ImageMark.Of(image, node);
         await engine.Images.TagImageAsync(image.ToString(), new ImageTagParameters { RepositoryName = repository, Tag = tag }, cancellationToken).ConfigureAwait(false);
     }
@@ -56,7 +56,7 @@ internal sealed class ImageCollector(DockerClient engine, DockerOptions options,
     {
         var marked = ImageMark.Of(image, node);
         if (!options.RemoveImages || old.RepoTags?.Contains($"{marked.Repository}:{marked.Tag}") != true) return;
-        var digest = old.RepoDigests?.Select(known => ImageReference.Parse(known)).FirstOrDefault(known => known.FamiliarName == image.FamiliarName)?.Tag ?? old.ID;
+        var digest = ImageOrigin.DigestsOf(image, old).FirstOrDefault(old.ID);
         var (repository, tag) = ImageMark.Of(image with { Tag = digest }, node);
         await engine.Images.TagImageAsync(old.ID, new ImageTagParameters { RepositoryName = repository, Tag = tag }, cancellationToken).ConfigureAwait(false);
     }
@@ -123,23 +123,28 @@ internal sealed class ImageCollector(DockerClient engine, DockerOptions options,
     private async Task RemoveAsync(string image, NodeId node, CancellationToken cancellationToken)
     {
         var (repository, tag) = ImageMark.Of(ImageReference.Parse(image), node);
-        if (!await HasAsync($"{repository}:{tag}", cancellationToken).ConfigureAwait(false)) return;
-        if (await HasAsync(image, cancellationToken).ConfigureAwait(false))
+        if (await FindAsync($"{repository}:{tag}", cancellationToken).ConfigureAwait(false) is not { } marked) return;
+
+        // An image that was built on the node may have taken the name since.
+        if ((await FindAsync(image, cancellationToken).ConfigureAwait(false))?.ID == marked.ID)
             await engine.Images.DeleteImageAsync(image, new ImageDeleteParameters(), cancellationToken).ConfigureAwait(false);
-        if (await HasAsync($"{repository}:{tag}", cancellationToken).ConfigureAwait(false))
+        if (await FindAsync($"{repository}:{tag}", cancellationToken).ConfigureAwait(false) is not null)
             await engine.Images.DeleteImageAsync($"{repository}:{tag}", new ImageDeleteParameters(), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<bool> HasAsync(string name, CancellationToken cancellationToken)
+    private async Task<bool> NeedsMarkToBeRenewedAsync(ImageReference image, NodeId node, CancellationToken cancellationToken) =>
+        options.RenewsLatest && image is { Registry: "docker.io", Tag: "latest" }
+        && await FindAsync(image.ToString(), cancellationToken).ConfigureAwait(false) is { } pulled && !ImageOrigin.WasPulled(image, pulled, node);
+
+    private async Task<ImageInspectResponse?> FindAsync(string name, CancellationToken cancellationToken)
     {
         try
         {
-            await engine.Images.InspectImageAsync(name, cancellationToken).ConfigureAwait(false);
-            return true;
+            return await engine.Images.InspectImageAsync(name, cancellationToken).ConfigureAwait(false);
         }
         catch (DockerApiException e) when (e.StatusCode == HttpStatusCode.NotFound)
         {
-            return false;
+            return null;
         }
     }
 }

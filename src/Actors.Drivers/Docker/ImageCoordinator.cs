@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Actors.Contracts;
 using Actors.Drivers.Config;
 using Docker.DotNet;
 using Docker.DotNet.Models;
@@ -35,6 +36,12 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
         try
         {
             await HaveAsync(task, config, image, events, cancellationToken).ConfigureAwait(false);
+            if (task is { RegionImages: not null, ImageRegistry: null })
+            {
+                var local = await FindAsync(image, cancellationToken).ConfigureAwait(false);
+                await CachedImageGuard.CheckAsync(task, task.RegionImages, image, local, name => RegistryAuth.Find(name, config, options), cancellationToken).ConfigureAwait(false);
+            }
+
             return image;
         }
         catch
@@ -48,7 +55,7 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     private async Task<ImageReference> ChooseAsync(ConfigReader config, CancellationToken cancellationToken)
     {
         var image = ImageReference.Parse(config.Text("image")!);
-        if (image.NamesRegistry || RegistryAuth.Address(config) is not { } registry || registry == image.Registry) return image;
+        if (image.NamesRegistry || RegistryAuth.Address(config) is not { } registry || image.IsAt(registry)) return image;
         var there = image.At(registry);
         var isPlain = config.Flag("force_pull") != true && await FindAsync(there, cancellationToken).ConfigureAwait(false) is null && await FindAsync(image, cancellationToken).ConfigureAwait(false) is not null;
         return isPlain ? image : there;
@@ -58,7 +65,7 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     {
         if (config.Text("load") is { Length: > 0 } archive) await LoadAsync(task, archive, events, cancellationToken).ConfigureAwait(false);
         var local = config.Flag("force_pull") == true ? null : await FindAsync(image, cancellationToken).ConfigureAwait(false);
-        if (local is not null && !IsRenewed(image, config, local)) return;
+        if (local is not null && !IsRenewed(image, config, local, task.NodeId)) return;
 
         // A helper is another program, and may take its time.
         var auth = task.ImageRegistry is { } region
@@ -86,8 +93,8 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     }
 
     /// <summary>Whether the registry may have a newer image. One that was built here and never named a registry is in none: Docker Hub may have a stranger's image of that name.</summary>
-    private bool IsRenewed(ImageReference image, ConfigReader config, ImageInspectResponse local) =>
-        options.RenewsLatest && image.Tag == "latest" && config.Text("load") is not { Length: > 0 } && (image.Registry != "docker.io" || local.RepoDigests?.Any(known => ImageReference.Parse(known).FamiliarName == image.FamiliarName) == true);
+    private bool IsRenewed(ImageReference image, ConfigReader config, ImageInspectResponse local, NodeId node) =>
+        options.RenewsLatest && image.Tag == "latest" && config.Text("load") is not { Length: > 0 } && (image.Registry != "docker.io" || ImageOrigin.WasPulled(image, local, node));
 
     private Task<ImageInspectResponse?> FindAsync(ImageReference image, CancellationToken cancellationToken) => EngineErrors.AskAsync($"could not look for image {image}", async () =>
     {
@@ -248,7 +255,7 @@ internal static class RegistryAuth
     {
         var own = config.Blocks("auth", DockerSchema.Auth).FirstOrDefault();
         // Credentials of one registry are not told to another.
-        if (own?.Text("username") is { Length: > 0 } user && (Address(config) ?? image.Registry) == image.Registry)
+        if (own?.Text("username") is { Length: > 0 } user && image.IsAt(Address(config) ?? image.Registry))
             return new AuthConfig { Username = user, Password = own.Text("password"), ServerAddress = image.Registry };
 
         return (options.AuthHelper.Length > 0 ? AuthHelper.Ask(options.AuthHelper, image.Registry) : null) ?? FromFile(image, options);
@@ -264,12 +271,12 @@ internal static class RegistryAuth
         try
         {
             using var file = JsonDocument.Parse(File.ReadAllText(options.AuthConfigFile));
-            if (Helper(file.RootElement, image.Registry) is { } helper && AuthHelper.Ask(helper, image.Registry) is { } told) return told;
+            if (Helper(file.RootElement, image) is { } helper && AuthHelper.Ask(helper, image.Registry) is { } told) return told;
             if (!file.RootElement.TryGetProperty("auths", out var auths)) return null;
             foreach (var entry in auths.EnumerateObject())
             {
                 var host = entry.Name.Replace("https://", "", StringComparison.Ordinal).Split('/')[0];
-                if (host != image.Registry && !(image.Registry == "docker.io" && host == "index.docker.io")) continue;
+                if (!image.IsAt(host) && !(image.Registry == "docker.io" && host == "index.docker.io")) continue;
                 if (entry.Value.TryGetProperty("identitytoken", out var token) && token.GetString() is { Length: > 0 } identity) return new AuthConfig { IdentityToken = identity, ServerAddress = host };
                 if (!entry.Value.TryGetProperty("auth", out var encoded)) continue;
                 var pair = Encoding.UTF8.GetString(Convert.FromBase64String(encoded.GetString() ?? "")).Split(':', 2);
@@ -285,8 +292,9 @@ internal static class RegistryAuth
     }
 
     /// <summary>The program that the file names for a registry, or for all.</summary>
-    private static string? Helper(JsonElement file, string registry) =>
-        file.TryGetProperty("credHelpers", out var helpers) && helpers.TryGetProperty(registry, out var one) ? one.GetString()
-        : file.TryGetProperty("credsStore", out var store) ? store.GetString()
-        : null;
+    private static string? Helper(JsonElement file, ImageReference image)
+    {
+        var own = file.TryGetProperty("credHelpers", out var helpers) ? helpers.EnumerateObject().Where(entry => image.IsAt(entry.Name)).ToList() : [];
+        return own.Count > 0 ? own[0].Value.GetString() : file.TryGetProperty("credsStore", out var store) ? store.GetString() : null;
+    }
 }

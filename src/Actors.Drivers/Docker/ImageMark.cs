@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Contracts;
 
@@ -12,6 +13,7 @@ internal static partial class ImageMark
     private const string Prefix = "actors/pulled/";
     private const string Named = "r";
     private const string Unnamed = "h";
+    private const string Encoded = "x";
     private const string Digest = "sha256-";
 
     /// <summary>The mark of an image, as repository and tag.</summary>
@@ -20,6 +22,10 @@ internal static partial class ImageMark
         // A registry's port has a colon, which no repository may have.
         var explicitly = image.Registry != "docker.io" || image.Repository.StartsWith("docker.io/", StringComparison.Ordinal);
         var path = explicitly ? $"{Named}/{Port().Replace(image.Repository, "_$1/", 1)}" : $"{Unnamed}/{image.Repository}";
+
+        // Nor may it have capitals or an IPv6 address. Engines tell spellings of a host apart, so the mark keeps the spelling.
+        if (image.Registry.Any(letter => letter == '[' || char.IsAsciiLetterUpper(letter)))
+            path = $"{Encoded}/{Convert.ToHexStringLower(Encoding.UTF8.GetBytes(image.Registry))}{image.Repository[image.Registry.Length..]}";
         return ($"{Prefix}{node}/{path}", image.Tag.Replace("sha256:", Digest, StringComparison.Ordinal));
     }
 
@@ -31,8 +37,20 @@ internal static partial class ImageMark
         var (path, tag) = (name[prefix.Length..colon], name[(colon + 1)..]);
         var repository = path[2..];
         if (path.StartsWith(Named + "/", StringComparison.Ordinal)) repository = MarkedPort().Replace(repository, ":$1/", 1);
+        if (path.StartsWith(Encoded + "/", StringComparison.Ordinal))
+            repository = EncodedHost().Replace(repository, host => Encoding.UTF8.GetString(Convert.FromHexString(host.Value)));
         return tag.StartsWith(Digest, StringComparison.Ordinal) ? $"{repository}@sha256:{tag[Digest.Length..]}" : $"{repository}:{tag}";
     }
+
+    /// <summary>The image's own name for a mark of the node, also as Podman lists it. Other names stay as they are.</summary>
+    public static ImageReference Unmark(ImageReference name, NodeId node)
+    {
+        var start = name.Repository.IndexOf($"{Prefix}{node}/{Named}/", StringComparison.Ordinal);
+        return start >= 0 && Read($"{name.Repository[start..]}:latest", node) is { } own ? ImageReference.Parse(own) with { Tag = name.Tag } : name;
+    }
+
+    [GeneratedRegex("^([0-9a-f]{2})+(?=/)")]
+    private static partial Regex EncodedHost();
 
     [GeneratedRegex("(?<=^[^/]*):([0-9]+)/")]
     private static partial Regex Port();

@@ -18,9 +18,14 @@ internal sealed record ImageReference(string Registry, string Repository, string
         if (name.LastIndexOf(':') is > 0 and var colon && colon > name.LastIndexOf('/')) (name, tag) = (name[..colon], tag.Contains(':', StringComparison.Ordinal) ? tag : name[(colon + 1)..]);
         var slash = name.IndexOf('/', StringComparison.Ordinal);
         var first = slash > 0 ? name[..slash] : "";
-        var registry = first.Contains('.', StringComparison.Ordinal) || first.Contains(':', StringComparison.Ordinal) || first == "localhost" ? first : DockerHub;
-        return new ImageReference(registry, name, tag);
+        return new ImageReference(IsHost(first) ? first : DockerHub, name, tag);
     }
+
+    /// <summary>Whether the first part of a name is a registry. Only a host may have capitals.</summary>
+    public static bool IsHost(string part) => part == "localhost" || part.Any(letter => letter is '.' or ':' || char.IsAsciiLetterUpper(letter));
+
+    /// <summary>Whether a host is its registry, in any spelling.</summary>
+    public bool IsAt(string host) => Registry.Equals(host, StringComparison.OrdinalIgnoreCase);
 
     /// <summary>Whether the name itself says which registry it is of.</summary>
     public bool NamesRegistry => Registry != DockerHub || Repository.StartsWith(DockerHub + "/", StringComparison.Ordinal);

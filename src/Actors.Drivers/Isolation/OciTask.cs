@@ -49,7 +49,7 @@ internal sealed class OciTask : SupervisedTask
         // What shells say of a command that there is not.
         private const int NotFound = 127;
 
-        private const int PidLooks = 500;
+        private const int PidLooks = 2000;
         private static readonly TimeSpan PidInterval = TimeSpan.FromMilliseconds(10);
 
         public Task<int> Exited { get; } = TellAsync(outer, pidFile);

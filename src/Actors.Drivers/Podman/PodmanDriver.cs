@@ -26,7 +26,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
     public PodmanDriver(JsonObject? options, TimeProvider time)
     {
         var keys = new PluginOptions(DriverName, options, "enabled", "socket_path", "volumes", "gc", "recover_stopped", "disable_log_collection", "allow_privileged", "allow_caps", "image_pull_timeout", "pids_limit");
-        var defaults = new DockerOptions();
+        var (defaults, volumes) = (new DockerOptions(), keys.Block("volumes", "enabled", "selinuxlabel"));
         var endpoint = keys.Text("socket_path") is { Length: > 0 } socket ? socket.Contains("://", StringComparison.Ordinal) ? socket : "unix://" + socket : "unix:///run/podman/podman.sock";
         _engine = new DockerDriver(
             DriverName,
@@ -34,7 +34,8 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
             {
                 Endpoint = endpoint,
                 InsecurePull = (image, credentials, cancellationToken) => PodmanPull.PullAsync(endpoint, image, credentials, cancellationToken),
-                VolumesEnabled = keys.Block("volumes", "enabled", "selinuxlabel").Flag("enabled") ?? true,
+                VolumesEnabled = volumes.Flag("enabled") ?? true,
+                SeLinuxLabel = volumes.Text("selinuxlabel") ?? defaults.SeLinuxLabel,
                 RemoveContainers = keys.Block("gc", "container").Flag("container") ?? true,
                 RemoveImages = false,
                 FiltersEvents = false,
@@ -91,7 +92,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
 
         var slash = name.IndexOf('/', StringComparison.Ordinal);
         var first = slash > 0 ? name[..slash] : "";
-        if (first == "localhost" || first.Contains('.', StringComparison.Ordinal) || first.Contains(':', StringComparison.Ordinal)) return name;
+        if (ImageReference.IsHost(first)) return name;
         return slash > 0 ? $"docker.io/{name}" : $"docker.io/library/{name}";
     }
 

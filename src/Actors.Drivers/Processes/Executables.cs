@@ -112,7 +112,7 @@ internal static class Executables
         const string Reset = "--default-signal=INT,QUIT,PIPE";
         if (Find("env", AgentPath) is not { } env) return [];
         using var probe = Process.Start(new ProcessStartInfo(env, [Reset, "true"]) { RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true });
-        return probe is not null && probe.WaitForExit(TimeSpan.FromSeconds(5)) && probe.ExitCode == 0 ? [env, Reset] : [];
+        return probe is not null && probe.WaitForExit(TimeSpan.FromSeconds(30)) && probe.ExitCode == 0 ? [env, Reset] : [];
     }
 
     private static bool IsExecutable(string path) => (File.GetUnixFileMode(path) & AnyExecute) != 0;

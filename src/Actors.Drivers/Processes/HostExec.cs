@@ -151,7 +151,10 @@ internal sealed class HostExec : IDriverExec
     private async Task CompleteAsync()
     {
         await _exited.Task.ConfigureAwait(false);
-        await Task.WhenAny(_reading, Task.Delay(Linger)).ConfigureAwait(false);
+
+        // In steps: after this process stood still, a single timer could fire before the last output is read.
+        for (var waited = TimeSpan.Zero; waited < Linger && !_reading.IsCompleted; waited += Look)
+            await Task.WhenAny(_reading, Task.Delay(Look)).ConfigureAwait(false);
         // Readers that still wait for what the command left running are not waited for; who reads slowly still gets everything.
         while (!_reading.IsCompleted && _output.Reader.Count > 0) await Task.Delay(Look).ConfigureAwait(false);
         _output.Writer.TryComplete();

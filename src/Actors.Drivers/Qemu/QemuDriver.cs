@@ -35,7 +35,7 @@ public sealed class QemuDriver : ITaskDriver
     /// <exception cref="FormatException">A key has the wrong shape.</exception>
     public QemuDriver(JsonObject? options, TimeProvider time)
     {
-        var keys = new PluginOptions(DriverName, options, "image_paths", "args_allowlist", "emulators_allowlist");
+        var keys = new PluginOptions(DriverName, options, "enabled", "image_paths", "args_allowlist", "emulators_allowlist");
         _time = time;
         _imagePaths = keys.Texts("image_paths") ?? [];
         _argsAllowed = keys.Texts("args_allowlist");

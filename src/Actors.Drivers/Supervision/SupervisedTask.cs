@@ -115,6 +115,7 @@ internal abstract class SupervisedTask : IDriverTask
 
         // What came between the last copy and the end.
         if (_output?.Collect() == true) return true;
+        _watch.Guard.Remove(Task);
         if (Process.ReadExit() is { } code) _exited.TrySetResult(Exit(code) with { Interrupted = Process.WasTerminated });
         else _ = LoseAsync();
         return false;
@@ -137,7 +138,11 @@ internal abstract class SupervisedTask : IDriverTask
     }
 
     /// <summary>Begins to watch: last in the constructor of what derives from this.</summary>
-    protected void Watch() => _watch.Add(this, Process.Supervisor);
+    protected void Watch()
+    {
+        if (_output is not null) _watch.Guard.Add(Task, Process.Supervisor);
+        _watch.Add(this, Process.Supervisor);
+    }
 
     /// <summary>What the supervisor's exit code means.</summary>
     protected virtual TaskExit Exit(int code) => new(code, code is > 128 and <= 128 + 64 ? code - 128 : 0);

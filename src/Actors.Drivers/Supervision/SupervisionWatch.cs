@@ -30,6 +30,9 @@ internal sealed class SupervisionWatch : IDisposable
         _thread.Start();
     }
 
+    /// <summary>Takes over the output of tasks when this watch ends.</summary>
+    public SpoolGuard Guard { get; } = new();
+
     public void Add(SupervisedTask task, int supervisor)
     {
         _tasks[task] = new Watched(new ProcessWatch(supervisor));
@@ -48,6 +51,7 @@ internal sealed class SupervisionWatch : IDisposable
         if (Thread.CurrentThread != _thread) _thread.Join();
         foreach (var task in _tasks.Keys) Remove(task);
         _wake.Dispose();
+        Guard.Dispose();
     }
 
     private void Watch()

@@ -1,3 +1,5 @@
+using Actors.Contracts.Collections;
+
 namespace Actors.JobSpec.Decoding;
 
 /// <summary>The settings of <c>pbm up</c>.</summary>
@@ -12,6 +14,7 @@ internal static class DeployDecoder
         Name = b.Text("name"),
         Namespace = b.Text("namespace"),
         Variables = b.TextMap("variables"),
+        Build = b.One("build", "Build", BuildSettings.Decode),
         Services = b.ByLabel("service", "Services", Service),
     };
 
@@ -19,13 +22,70 @@ internal static class DeployDecoder
     {
         Count = Within(b, "count", 0, int.MaxValue),
         Address = b.Text("address"),
+        Redirect = b.Text("redirect"),
+        Drain = UpToAnHour(b, "drain"),
         Health = Path(b),
         Port = Within(b, "port", 1, MaxPort),
         Cpu = Within(b, "cpu", 1, int.MaxValue),
         Memory = Within(b, "memory", 10, int.MaxValue),
         Env = b.TextMap("env"),
-        Secrets = b.Texts("secrets"),
+        Secrets = Secrets(b),
+        Sticky = Sticky(b),
+        Protocol = OneOf(b, "protocol", "http", "h2c", "https", "tcp"),
+        StopTimeout = UpToAnHour(b, "stop_timeout"),
+        KeyRing = b.Flag("key_ring"),
+        Discovery = b.Flag("discovery"),
+        Migrate = b.Flag("migrate"),
+        LocalPort = Within(b, "local_port", 1, MaxPort),
+        Run = OneOf(b, "run", ServiceSettings.Always, ServiceSettings.Once),
+        Volume = Volume(b),
+        Image = b.Text("image"),
+        Connection = VariableName(b, "connection", b.Text("connection")),
     };
+
+    private static EquatableList<string> Secrets(BlockReader b)
+    {
+        var names = b.Texts("secrets");
+        if (names.Contains(""))
+            Expected(b, "secrets", "the name of an environment variable", "");
+        return names.Map(name => VariableName(b, "secrets", name));
+    }
+
+    // It is written into a file of NAME=value lines, through a template.
+    private static string VariableName(BlockReader b, string key, string name)
+    {
+        if (name.StartsWith('#') || name.Any(c => c is '=' or '{' || char.IsWhiteSpace(c) || char.IsControl(c)))
+            Expected(b, key, "a name without blanks, = and {, that does not begin with #", name);
+        return name;
+    }
+
+    private static string Sticky(BlockReader b)
+    {
+        var sticky = b.Text("sticky");
+        if (sticky is not ("" or "cookie" or "ip" or ServiceSettings.NotSticky) && sticky.Split(':') is not ["header", not ""])
+            Expected(b, "sticky", "cookie, ip, header:<name> or none", sticky);
+        return sticky;
+    }
+
+    private static string Volume(BlockReader b)
+    {
+        var written = b.Text("volume");
+        var parts = written.Split('/', '\\').Where(part => part is not ("" or ".")).ToList();
+        if (parts.Contains("..") || written.AsSpan().ContainsAny(':', '$') || (parts.Count == 0 && written.StartsWith('/')))
+            Expected(b, "volume", "a folder such as \"Data\", \".\" or \"/var/data\"", written);
+        return parts.Count == 0 && written.Length > 0 ? "." : (written.StartsWith('/') ? "/" : "") + string.Join('/', parts);
+    }
+
+    private static string OneOf(BlockReader b, string key, params string[] values)
+    {
+        var text = b.Text(key);
+        if (text.Length > 0 && !values.Contains(text))
+            Expected(b, key, $"{string.Join(", ", values[..^1])} or {values[^1]}", text);
+        return text;
+    }
+
+    private static void Expected(BlockReader b, string key, string expected, string found) =>
+        b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf(key), $"{key}: expected {expected}, found \"{found}\"");
 
     private static string Path(BlockReader b)
     {
@@ -33,6 +93,14 @@ internal static class DeployDecoder
         if (path.Length > 0 && path[0] != '/')
             b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf("health"), $"health: expected a path such as /health, found \"{path}\"");
         return path;
+    }
+
+    private static TimeSpan? UpToAnHour(BlockReader b, string key)
+    {
+        var time = b.Duration(key);
+        if (time < TimeSpan.Zero || time > TimeSpan.FromHours(1))
+            b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf(key), $"{key}: expected 0s to 1h");
+        return time;
     }
 
     private static int? Within(BlockReader b, string name, int least, int most)

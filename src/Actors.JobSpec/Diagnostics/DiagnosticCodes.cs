@@ -200,4 +200,7 @@ public static class DiagnosticCodes
 
     /// <summary>A script with Windows line ends.</summary>
     public const string WindowsLineEnds = "ACT5010";
+
+    /// <summary>A value of a template with <c>env = true</c> that reaches the task without its quotes.</summary>
+    public const string LostQuotes = "ACT5011";
 }

@@ -11,8 +11,14 @@ internal static class OrderRules
         var checkedGroups = new HashSet<string>(StringComparer.Ordinal);
         foreach (var (index, group) in job.TaskGroups.Index())
         {
-            if (GroupOrder.NamesOf(job, group).Count == 0) continue;
             var path = group.Meta.ContainsKey(GroupOrder.MetaKey) ? $"TaskGroups[{index}].Meta" : "Meta";
+            if (GroupOrder.IsFreeText(job, group))
+            {
+                var message = $"group \"{group.Name}\": meta.after is no start order, because it names neither groups nor services";
+                found.Warning(DiagnosticCodes.Doubtful, path, message, "list names with commas between them, or use another key for other data");
+            }
+
+            if (GroupOrder.NamesOf(job, group).Count == 0) continue;
             if (job.Type != JobTypes.Service || group.Update is null or { MaxParallel: 0 })
                 found.Warning(DiagnosticCodes.Doubtful, path, $"group \"{group.Name}\": meta.after is ignored. Only service jobs with max_parallel above 0 have a start order", "wait in a task with lifecycle { hook = \"prestart\" }");
             else if (FindCycle(job, group, checkedGroups) is { } cycle)

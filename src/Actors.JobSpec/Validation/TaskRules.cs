@@ -36,6 +36,7 @@ internal static partial class TaskRules
         Resources(task, path, who, found);
         TaskFileRules.Check(task, path, who, found);
         LineEndRules.Check(task, path, who, found);
+        VariableTemplateRules.Check(task, path, who, found);
         Mounts(group, task, path, who, found);
         Identities(task, path, who, found);
         if (task.Consul != group.Consul) found.OneCluster(task.Consul?.Cluster, $"{path}.Consul.Cluster", $"{who}: consul");

@@ -50,8 +50,9 @@ public static class DeploymentRules
         if (progress.Failure(deployment, now) is { } failure) return Failed(state, job, deployment, failure);
         if (progress.Complete(deployment))
         {
-            if (deployment.IsMultiregion) return new DeploymentChange(deployment.Id, DeploymentStatus.Blocked, DeploymentDescriptions.Blocked, Evaluate: progress.OlderRun);
-            return new DeploymentChange(deployment.Id, DeploymentStatus.Successful, DeploymentDescriptions.Successful, MarkStable: true, Evaluate: progress.OlderRun);
+            var hasOld = progress.OlderRun || progress.RemovedRun;
+            if (deployment.IsMultiregion) return new DeploymentChange(deployment.Id, DeploymentStatus.Blocked, DeploymentDescriptions.Blocked, Evaluate: hasOld);
+            return new DeploymentChange(deployment.Id, DeploymentStatus.Successful, DeploymentDescriptions.Successful, MarkStable: true, Evaluate: hasOld);
         }
 
         if (progress.Promotable(deployment) is { Count: > 0 } groups)

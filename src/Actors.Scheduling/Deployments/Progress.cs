@@ -21,6 +21,9 @@ internal sealed class Progress
     /// <summary>Allocations of older versions still run in its groups.</summary>
     public bool OlderRun { get; set; }
 
+    /// <summary>Allocations of groups that its version does not have still run.</summary>
+    public bool RemovedRun { get; private set; }
+
     public static Progress Of(RegionState state, Deployment deployment)
     {
         var progress = new Progress();
@@ -37,7 +40,12 @@ internal sealed class Progress
 
         foreach (var allocation in state.AllocationsOfJob(deployment.JobId))
         {
-            if (!progress._groups.TryGetValue(allocation.TaskGroup, out var group)) continue;
+            if (!progress._groups.TryGetValue(allocation.TaskGroup, out var group))
+            {
+                progress.RemovedRun |= !allocation.Terminal && job?.GroupNamed(allocation.TaskGroup) is null;
+                continue;
+            }
+
             if (allocation is { Terminal: false, Canary: false }) group.Regular++;
             if (allocation.DeploymentId == deployment.Id) progress.Count(group, allocation);
             else if (!allocation.Terminal && allocation.JobVersion < deployment.JobVersion) progress.OlderRun = true;

@@ -5,6 +5,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Scheduling.Deployments;
+using Actors.Scheduling.Health;
 using Actors.State;
 using Actors.State.Jobs;
 
@@ -41,20 +42,22 @@ public static class JobReports
         if (open.Any(evaluation => evaluation is { Status: EvaluationStatus.Pending, WaitUntil: null }))
             return (JobHealth.Pending, "Job is being placed");
 
+        // The counts below cannot tell of nodes, drivers and checks.
+        var lacking = ServiceHealth.Of(state, job, now: null).Where(health => health.Healthy.Count < health.Wanted).MaxBy(health => health.Status);
         foreach (var (name, counts) in groups.OrderBy(group => group.Key, StringComparer.Ordinal))
         {
             var placed = counts.Starting + counts.Running;
             if (counts.Queued > 0)
                 return (JobHealth.Pending, $"Group \"{name}\" has no node for {counts.Queued} of {counts.Queued + placed} allocations{Shortfall(state, id, name)}");
             if (counts.Starting > 0)
-                return (JobHealth.Pending, $"Group \"{name}\" is starting {counts.Starting} of {placed} allocations");
+                return (JobHealth.Pending, lacking is { IsFailing: true } ? lacking.Text.TrimEnd('.') : $"Group \"{name}\" is starting {counts.Starting} of {placed} allocations");
 
             var good = counts.Running + (job.Type is JobTypes.Batch or JobTypes.SysBatch ? counts.Complete : 0);
             if (good < counts.Wanted || (good == 0 && counts.Failed > 0))
                 return (open.Count > 0 ? JobHealth.Pending : JobHealth.Failed, $"Group \"{name}\" runs {good} of {Math.Max(counts.Wanted, counts.Failed)} allocations{Failure(state, id, name)}");
         }
 
-        return (JobHealth.Healthy, "");
+        return lacking is null ? (JobHealth.Healthy, "") : (JobHealth.Pending, lacking.Text.TrimEnd('.'));
     }
 
     private static string Shortfall(RegionState state, JobId id, string group) =>

@@ -56,7 +56,7 @@ public static class Shortfalls
             "distinct_property" => "add nodes with other values, allow more per value, or lower the count",
             "device" => $"request devices that a node has, or add a node that has {verdict.Needed}",
             "devices" => "request fewer devices, or free some",
-            "host_volume" => $"define the volume on {name}, or free it",
+            "host_volume" => $"start the node that has the volume, free the volume, or define a new one on {name}, which would be empty",
             _ => null,
         };
     }

@@ -451,8 +451,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     // Until its deadline a drain waits for a place elsewhere; what a user stops goes at once.
     private void StopMoving(Allocation moving)
     {
-        if (moving.StopRequested || AllocationSets.DrainsNow(input.FindNode(moving.NodeId), input.Now)) draft.Stops.Add(new AllocationStop(moving.Id, StopReasons.Migrating));
-        else draft.StopIfReplaced(moving, StopReasons.Migrating);
+        var node = input.FindNode(moving.NodeId);
+        var reason = StopReasons.OfAddress(node, moving) ?? StopReasons.Migrating;
+        if (moving.StopRequested || AllocationSets.DrainsNow(node, input.Now)) draft.Stops.Add(new AllocationStop(moving.Id, reason));
+        else draft.StopIfReplaced(moving, reason);
     }
 
     // A sticky disk's data is on its node.

@@ -80,7 +80,7 @@ public static partial class Reconciler
             own!.Add(allocation);
         }
 
-        if (removed is not null) StopAll(input, removed, StopReasons.GroupRemoved, draft);
+        if (removed is not null) StopAll(input, RenamedGroups.ToStop(input, input.Job, removed), StopReasons.GroupRemoved, draft);
         return byGroup.ToDictionary(g => g.Key, IReadOnlyList<Allocation> (g) => g.Value, StringComparer.Ordinal);
     }
 

@@ -1,3 +1,7 @@
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Nodes;
+using Actors.State.Nodes;
+
 namespace Actors.Scheduling.Reconciliation;
 
 /// <summary>Why allocations stop, for people.</summary>
@@ -23,4 +27,7 @@ internal static class StopReasons
     public const string Requested = "stopped by a user";
 
     public const string NodeDraining = "its node is being drained";
+
+    /// <summary>Why an allocation must leave a node that stays, if that is because of its address; else null.</summary>
+    public static string? OfAddress(Node? node, Allocation allocation) => LostAddresses.Find(node, allocation) is { } address ? $"its node no longer has the address {address}" : null;
 }

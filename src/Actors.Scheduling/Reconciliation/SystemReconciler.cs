@@ -204,7 +204,7 @@ internal sealed class SystemReconciler(ReconcileInput input, Job job, TaskGroup 
         }
         else if (allocation.Migrate || node.Drain is { IgnoreSystemJobs: false, Deadline: { } deadline } drain && input.Now >= drain.StartedAt + deadline)
         {
-            Stop(allocation, allocation.StopRequested ? StopReasons.Requested : StopReasons.NodeDraining);
+            Stop(allocation, allocation.StopRequested ? StopReasons.Requested : StopReasons.OfAddress(node, allocation) ?? StopReasons.NodeDraining);
         }
         else if ((group.Count ?? 1) == 0 || live.ContainsKey(node.Id))
         {

@@ -25,6 +25,8 @@ internal sealed class AkkaTransport(IReadOnlyList<(string Host, int Port)> serve
     private ActorSystem? _system;
     private (IActorRef Client, Task Stopped)? _connection;
 
+    public bool IsEncrypted => false;
+
     public async Task<object> AskAsync(object request, bool isRepeated, CancellationToken cancellationToken)
     {
         IActorRef client;

@@ -51,6 +51,8 @@ internal sealed class EncryptedTransport : IAkkaTransport
         public ConcurrentDictionary<object, bool> Unanswered { get; } = new(ReferenceEqualityComparer.Instance);
     }
 
+    public bool IsEncrypted => true;
+
     public async Task<object> AskAsync(object request, bool isRepeated, CancellationToken cancellationToken)
     {
         var link = CurrentLink();

@@ -12,4 +12,7 @@ internal interface IRegionTransport
 }
 
 /// <summary>A transport with an actor system of its own.</summary>
-internal interface IAkkaTransport : IRegionTransport, IAsyncDisposable;
+internal interface IAkkaTransport : IRegionTransport, IAsyncDisposable
+{
+    bool IsEncrypted { get; }
+}

@@ -15,6 +15,12 @@ internal static class ServerAddresses
     /// <summary>The service alone decides this, by naming a CA. Were the servers asked, anybody on the way could answer "no" and read the token.</summary>
     public static bool AreEncryptedAkka(ActorsOptions options) => !AreHttp(options.Servers) && !string.IsNullOrEmpty(options.CaFile);
 
+    /// <summary>
+    /// <c>NOMAD_CACERT</c> may be set for another region, or only for HTTPS. A service without a token has no secret to lose, and no right that
+    /// somebody on the way would not have too.
+    /// </summary>
+    public static bool IsTlsOptional(ActorsOptions options) => options.IsCaFileDefault && string.IsNullOrWhiteSpace(options.Token);
+
     /// <summary>The path of the socket that is the only server; null: it is none.</summary>
     public static string? SocketOf(IList<string> servers) =>
         servers is [var only] && only.StartsWith(SocketPrefix + "/", StringComparison.Ordinal) ? only[SocketPrefix.Length..] : null;

@@ -25,6 +25,7 @@ internal sealed class ConnectionSetup(Action<string, string?> ended) : Setup
 internal sealed class TlsDialer : Akka.Remote.Transport.Transport
 {
     public const string Scheme = "tls";
+    public const string NoTls = "It does not answer with TLS.";
 
     private const int MaxFrameBytes = 32 << 20;
 
@@ -115,7 +116,7 @@ internal sealed class TlsDialer : Akka.Remote.Transport.Transport
         }
         catch (Exception e) when (e is IOException or ObjectDisposedException)
         {
-            throw new AuthenticationException("It does not answer with TLS. If its region is not encrypted, set ActorsOptions.CaFile to null, or unset NOMAD_CACERT.", e);
+            throw new AuthenticationException($"{NoTls} If its region is not encrypted, set ActorsOptions.CaFile to null, or unset NOMAD_CACERT.", e);
         }
     }
 }

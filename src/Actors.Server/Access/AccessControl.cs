@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Actors.Contracts.Access;
+using Actors.Contracts.Jobs;
 using Actors.Server.Identity;
 using Actors.State;
 using Actors.State.Access;
@@ -27,6 +28,12 @@ public sealed record Caller(AccessToken? Token, Rights Rights)
 
     /// <summary>The token's name, or the task's.</summary>
     public string Name => Token?.Name ?? (Workload is { Workload: var task } ? $"{task.JobId}.{task.Group}.{task.Task}" : "");
+
+    /// <summary>A registration with the name of this caller as the one who deployed it. Without a name, what the caller says stays.</summary>
+    /// <param name="startedBy">The person for whom a CI system acts, or null.</param>
+    public RegisterJob Sign(RegisterJob command, IRegion region, string? startedBy = null) => Name.Length > 0 && command.Submission is { } submission && region.Supports("job-origin")
+        ? command with { Submission = submission with { SubmittedBy = startedBy is null ? Name : $"{Name} ({startedBy})" } }
+        : command;
 
     public DateTimeOffset? ExpiresAt => Token?.ExpiresAt ?? Workload?.ExpiresAt;
 }

@@ -47,11 +47,13 @@ internal static class AddressRules
         {
             if (ports.Contains(theirs.Rule.StablePort))
                 yield return Conflict("", $"port {theirs.Rule.StablePort} is the stable port of {Name(theirs)} on every node. Choose another static port.");
+            foreach (var own in claims.Where(own => own.Service == theirs.Service))
+                yield return new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.PortConflict, DescribeSharedName(own, theirs, job), Path: own.Place);
             foreach (var own in claims.Where(own => own.Service != theirs.Service))
             {
                 if (own.Rule.StablePort > 0 && own.Rule.StablePort == theirs.Rule.StablePort)
                     yield return Conflict(own.Place, $"service \"{own.Service.Name}\": ingress_port {own.Rule.StablePort} belongs to {Name(theirs)}. Choose another port.");
-                if (own.Rule.Addresses.Intersect(theirs.Rule.Addresses).FirstOrDefault() is { } address)
+                if (own.Rule.ClaimedAddresses.Intersect(theirs.Rule.ClaimedAddresses).FirstOrDefault() is { } address)
                     yield return Conflict(own.Place, $"service \"{own.Service.Name}\": {address} belongs to {Name(theirs)}. Choose another host or path.");
             }
         }
@@ -62,11 +64,23 @@ internal static class AddressRules
         string Name(Claim claim) => isNeighbour ? $"service \"{claim.Service}\" ({job})" : "a service in another namespace";
     }
 
+    private static string DescribeSharedName(Claim own, Claim theirs, string job)
+    {
+        var shared = own.Rule.Addresses.Intersect(theirs.Rule.Addresses).FirstOrDefault()?.ToString()
+            ?? (own.Rule.StablePort > 0 && own.Rule.StablePort == theirs.Rule.StablePort ? $"ingress_port {own.Rule.StablePort}" : null);
+        return shared is null
+            ? $"service \"{own.Service.Name}\": {job} has a service of the same name. Each keeps its own addresses, but DNS and templates find the instances of both."
+            : $"service \"{own.Service.Name}\": {job} has a service of the same name at {shared}, so both jobs get its requests. To keep them apart, choose another one.";
+    }
+
     private static Diagnostic Conflict(string place, string text) => new(DiagnosticSeverity.Error, DiagnosticCodes.PortConflict, text, Path: place.Length > 0 ? place : null);
 
     private static IEnumerable<Claim> Claims(Job job) => JobNames.ServicesOf(job)
         .Where(offer => offer.Service.Meta.Keys.Any(key => key.StartsWith(RuleReader.AddressKey, StringComparison.Ordinal)))
-        .Select(offer => new Claim(offer.Place, new ServiceId(job.Namespace, offer.Service.Name), RuleReader.Read(offer.Service.Meta)));
+        .Select(offer => new Claim(offer.Place, new ServiceId(job.Namespace, offer.Service.Name), RuleReader.Read(ResolveMeta(job, offer))));
+
+    private static Dictionary<string, string> ResolveMeta(Job job, JobNames.Offer offer) =>
+        offer.Service.Meta.ToDictionary(pair => pair.Key, pair => JobNames.Resolve(pair.Value, job, offer));
 
     internal static IEnumerable<int> StaticPorts(Job job) => job.TaskGroups.SelectMany(group => group.Networks).SelectMany(network => network.ReservedPorts).Select(port => port.Value);
 }

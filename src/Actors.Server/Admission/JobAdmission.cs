@@ -72,6 +72,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             .. OversubscriptionRules.Check(job, state.SchedulerConfiguration),
             .. NamespaceRules.Check(job, found),
             .. AddressRules.Check(state, job),
+            .. AwaitedServices.Check(state, job),
             .. VaultRules.Check(state, job),
             .. ImagePins.Check(state, job),
         ]);

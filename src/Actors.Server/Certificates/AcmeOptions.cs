@@ -15,6 +15,12 @@ public sealed record AcmeOptions
     /// <summary>The certificates that the directory's own is checked with; "": those of the system.</summary>
     public string CaFile { get; init; } = "";
 
+    /// <summary>Names the operator's account at an authority that requires external account binding; "": there is none.</summary>
+    public string EabKeyId { get; init; } = "";
+
+    /// <summary>The secret that belongs to <see cref="EabKeyId"/>.</summary>
+    public IReadOnlyList<byte> EabHmacKey { get; init; } = [];
+
     /// <summary>The hosts that get a certificate, such as <c>*.example.com</c> for all below; empty: all.</summary>
     public IReadOnlyList<string> Hosts { get; init; } = [];
 

@@ -5,6 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Ingress;
 using Actors.Tls;
+using Microsoft.AspNetCore.Http;
 
 namespace Actors.Server.Certificates;
 
@@ -19,6 +20,9 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
     private static readonly TimeSpan Within = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan FirstLook = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RarestLook = TimeSpan.FromSeconds(5);
+
+    /// <summary>The ID of the certificate that this one renews (RFC 9773), or null. Let's Encrypt exempts such orders from its limits.</summary>
+    public string? Replaces { get; init; }
 
     /// <returns>The new private key with its chain, and the end of its validity.</returns>
     /// <exception cref="AcmeException">There is no certificate.</exception>
@@ -48,8 +52,7 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
 
     private async Task<(string Pem, DateTimeOffset Expires)> OrderAsync(AcmeSession session, CancellationToken cancellationToken)
     {
-        var identifiers = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host });
-        var created = await session.PostAsync(session.UrlOf("newOrder"), new JsonObject { ["identifiers"] = identifiers }, cancellationToken).ConfigureAwait(false);
+        var created = await CreateAsync(session, session.FindUrl(RenewalInfo.Function) is null ? null : Replaces, cancellationToken).ConfigureAwait(false);
         foreach (var authorization in created.Json["authorizations"]?.AsArray() ?? []) await AuthorizeAsync(session, (string?)authorization ?? "", cancellationToken).ConfigureAwait(false);
         Expect(await WhileAsync(session, created.Location, created, "pending", cancellationToken).ConfigureAwait(false), "ready");
 
@@ -61,6 +64,21 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
         var finalized = await session.PostAsync(AcmeSession.Text(created.Json, "finalize"), new JsonObject { ["csr"] = Base64Url.EncodeToString(request.CreateSigningRequest()) }, cancellationToken).ConfigureAwait(false);
         var order = Expect(await WhileAsync(session, created.Location, finalized, "processing", cancellationToken).ConfigureAwait(false), "valid");
         return Check((await session.PostAsync(AcmeSession.Text(order, "certificate"), null, cancellationToken).ConfigureAwait(false)).Text, key);
+    }
+
+    private async Task<AcmeAnswer> CreateAsync(AcmeSession session, string? replaces, CancellationToken cancellationToken)
+    {
+        var order = new JsonObject { ["identifiers"] = new JsonArray(new JsonObject { ["type"] = "dns", ["value"] = host }) };
+        if (replaces is not null) order["replaces"] = replaces;
+        try
+        {
+            return await session.PostAsync(session.UrlOf("newOrder"), order, cancellationToken).ConfigureAwait(false);
+        }
+        catch (AcmeException e) when (replaces is not null && (e.IsRejection || e.Status == StatusCodes.Status500InternalServerError))
+        {
+            // An order that was interrupted may replace it already, or the account is another one now.
+            return await CreateAsync(session, null, cancellationToken).ConfigureAwait(false);
+        }
     }
 
     private async Task AuthorizeAsync(AcmeSession session, string url, CancellationToken cancellationToken)
@@ -90,7 +108,8 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
     {
         for (var pause = FirstLook; AcmeSession.Text(last.Json, "status") == status; pause = pause < RarestLook ? pause * 2 : pause)
         {
-            if (last.RetryAfter > Within) throw new AcmeException("The ACME server needs more time for the order.") { RetryAfter = last.RetryAfter };
+            if (last.RetryAfter > Within)
+                throw new AcmeException("The ACME server needs more time for the order.") { RetryAfter = last.RetryAfter, IsAboutOrder = true };
             await Task.Delay(last.RetryAfter > pause ? last.RetryAfter.Value : pause, time, cancellationToken).ConfigureAwait(false);
             last = await session.PostAsync(url, null, cancellationToken).ConfigureAwait(false);
         }

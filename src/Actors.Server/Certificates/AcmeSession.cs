@@ -18,6 +18,15 @@ internal sealed class AcmeException(string message, Exception? inner = null) : E
 
     public bool IsRateLimit { get; init; }
 
+    /// <summary>The HTTP status of a refusal; 0: the failure is none.</summary>
+    public int Status { get; init; }
+
+    /// <summary>The server refuses what was asked, and would do so again later.</summary>
+    public bool IsRejection => Status is >= 400 and < 500 && !IsRateLimit && !IsBadNonce;
+
+    /// <summary>The wait that the authority asks for is about one order, not about all requests.</summary>
+    public bool IsAboutOrder { get; init; }
+
     public bool IsBadNonce { get; init; }
 
     /// <summary>The authority did not find the answer to its challenge at the host.</summary>
@@ -35,7 +44,9 @@ internal sealed record AcmeAnswer(string Text, string Location, TimeSpan? RetryA
 internal sealed class AcmeSession : IDisposable
 {
     private const int MaxAnswerBytes = 1024 * 1024;
-    private const int MaxProblemLength = 500;
+
+    // Let's Encrypt ends the refusal of a paused host with a long link, which lifts the pause.
+    private const int MaxProblemLength = 1500;
 
     // Servers refuse a share of valid nonces, and send a new one with the refusal.
     private const int MostNonces = 10;
@@ -80,12 +91,24 @@ internal sealed class AcmeSession : IDisposable
     /// <summary>The URL of a function of the server, such as <c>newOrder</c>.</summary>
     public string UrlOf(string name) => Text(_directory, name);
 
+    /// <summary>The URL of a function that the server may lack, or null.</summary>
+    public string? FindUrl(string name) => Find(_directory, name);
+
+    public async Task ReadDirectoryAsync(CancellationToken cancellationToken) =>
+        _directory = (await GetAsync(_options.Directory!.AbsoluteUri, cancellationToken).ConfigureAwait(false)).Json;
+
+    /// <summary>Sends an unsigned GET request, which needs no account.</summary>
+    public Task<AcmeAnswer> GetAsync(string url, CancellationToken cancellationToken) => SendAsync(HttpMethod.Get, url, null, cancellationToken);
+
     /// <summary>Finds the account of the key, or creates it.</summary>
     public async Task SignInAsync(CancellationToken cancellationToken)
     {
-        _directory = (await SendAsync(HttpMethod.Get, _options.Directory!.AbsoluteUri, null, cancellationToken).ConfigureAwait(false)).Json;
+        await ReadDirectoryAsync(cancellationToken).ConfigureAwait(false);
         var contact = _options.Email.Length > 0 ? new JsonArray((JsonNode)$"mailto:{_options.Email}") : [];
-        var account = await PostAsync(UrlOf("newAccount"), new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact.DeepClone() }, cancellationToken).ConfigureAwait(false);
+        var request = new JsonObject { ["termsOfServiceAgreed"] = true, ["contact"] = contact.DeepClone() };
+        var account = _options.EabKeyId.Length > 0
+            ? await SignInBoundAsync(request, cancellationToken).ConfigureAwait(false)
+            : await PostAsync(UrlOf("newAccount"), request, cancellationToken).ConfigureAwait(false);
         _account = account.Location;
 
         // An account that exists keeps its address. Some authorities store none.
@@ -135,6 +158,24 @@ internal sealed class AcmeSession : IDisposable
 
     private static string Encode(JsonObject json) => Base64Url.EncodeToString(Encoding.UTF8.GetBytes(json.ToJsonString()));
 
+    /// <summary>Signs in with external account binding (RFC 8555, section 7.3.4). Google's keys work once, so an account that exists needs none.</summary>
+    private async Task<AcmeAnswer> SignInBoundAsync(JsonObject request, CancellationToken cancellationToken)
+    {
+        var url = UrlOf("newAccount");
+        try
+        {
+            return await PostAsync(url, new JsonObject { ["onlyReturnExisting"] = true }, cancellationToken).ConfigureAwait(false);
+        }
+        catch (AcmeException e) when (e.IsRejection)
+        {
+            var head = Encode(new JsonObject { ["alg"] = "HS256", ["kid"] = _options.EabKeyId, ["url"] = url });
+            var body = Base64Url.EncodeToString(Encoding.ASCII.GetBytes(_jwk));
+            var signature = Base64Url.EncodeToString(HMACSHA256.HashData(_options.EabHmacKey.ToArray(), Encoding.ASCII.GetBytes($"{head}.{body}")));
+            request["externalAccountBinding"] = new JsonObject { ["protected"] = head, ["payload"] = body, ["signature"] = signature };
+            return await PostAsync(url, request, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
     private async Task<AcmeAnswer> SendAsync(HttpMethod method, string url, HttpContent? content, CancellationToken cancellationToken)
     {
         if (!Uri.TryCreate(url, UriKind.Absolute, out var address) || address.Scheme != Uri.UriSchemeHttps) throw new JsonException("it has a URL that does not begin with https://");
@@ -159,12 +200,17 @@ internal sealed class AcmeSession : IDisposable
         }
     }
 
-    private static AcmeException Refusal(HttpResponseMessage response, AcmeAnswer answer)
+    private AcmeException Refusal(HttpResponseMessage response, AcmeAnswer answer)
     {
         var problem = response.Content.Headers.ContentType?.MediaType == "application/problem+json" && answer.Text.Length > 0 ? answer.Json : null;
         var type = Find(problem, "type");
-        return new AcmeException($"The ACME server refused with status {(int)response.StatusCode}: {Describe(problem)}.")
+        var advice = type == "urn:ietf:params:acme:error:externalAccountRequired" ? " Set server.acme.eab to the key from your account at the authority." : "";
+        return new AcmeException($"The ACME server refused with status {(int)response.StatusCode}: {Describe(problem)}.{advice}")
         {
+            Status = (int)response.StatusCode,
+
+            // Only the text of a refused order tells whose limit it is. If it is the account's, each host is refused once, and then waits too.
+            IsAboutOrder = _account is not null && response.StatusCode != HttpStatusCode.ServiceUnavailable,
             IsBadNonce = type == "urn:ietf:params:acme:error:badNonce",
             RetryAfter = answer.RetryAfter,
             IsRateLimit = response.StatusCode == HttpStatusCode.TooManyRequests || type == "urn:ietf:params:acme:error:rateLimited",

@@ -43,6 +43,7 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
 
     // Failures that could not be stored.
     private readonly ConcurrentDictionary<string, (string Problem, DateTimeOffset Until)> _unstored = new(StringComparer.Ordinal);
+    private readonly RenewalWatch _renewals = new(server.Acme, store, time, log);
     private (ulong? Index, IReadOnlySet<string> Hosts) _wanted = (null, new HashSet<string>());
 
     public IReadOnlyList<CertificateStatus> List(RegionState state)
@@ -50,7 +51,7 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
         var stored = store.Read(state);
         if (_options.Directory is null && stored.Records.Count == 0) return [];
         var pausedUntil = CertificateRules.PausedUntil(stored.Records.Values, _options);
-        return [.. IngressRules.Routes(state.Services, _options.WithTags).Routes
+        return [.. RoutesOf(state).Routes
             .Where(route => route is { Conflict.Length: 0, Address: { Protocol: IngressProtocol.Https, Host.Length: > 0 } })
             .Select(route => route.Address.Host).Distinct().Order(StringComparer.Ordinal).Select(StatusOf)];
 
@@ -78,6 +79,12 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
                     _unstored.TryRemove(host = due, out _);
                     if (await OrderAsync(host, stoppingToken).ConfigureAwait(false)) continue;
                 }
+                else if (region.Leader?.Name == region.ServerName && _renewals.FindDue(store.Read(region.State).Records, _wanted.Hosts) is { } record)
+                {
+                    host = record.Host;
+                    await _renewals.AskAsync(record, stoppingToken).ConfigureAwait(false);
+                    continue;
+                }
             }
             catch (Exception e) when (!stoppingToken.IsCancellationRequested)
             {
@@ -94,8 +101,8 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
     private async Task<string?> FindDueAsync(CancellationToken cancellationToken)
     {
         var (state, now) = (region.State, time.GetUtcNow());
-        var index = state.TableIndex(StateTable.Services);
-        if (_wanted.Index != index) _wanted = (index, CertificateRules.Wanted(IngressRules.Routes(state.Services, _options.WithTags), _options));
+        var index = Math.Max(state.TableIndex(StateTable.Services), state.TableIndex(StateTable.Jobs));
+        if (_wanted.Index != index) _wanted = (index, CertificateRules.Wanted(RoutesOf(state), _options));
         var records = store.Read(state).Records;
         foreach (var unused in records.Values.Where(record => !_wanted.Hosts.Contains(record.Host) && CertificateRules.IsGarbage(record, now)))
             await store.DeleteAsync(state, unused.Host, cancellationToken).ConfigureAwait(false);
@@ -116,7 +123,10 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
         try
         {
             using var account = await store.GetAccountKeyAsync(cancellationToken).ConfigureAwait(false);
-            var order = new AcmeOrder(_options, host, CertificateRules.Challenges(begun, _options), (answer, token) => PublishAsync(host, answer, token), time);
+            var order = new AcmeOrder(_options, host, CertificateRules.Challenges(begun, _options), (answer, token) => PublishAsync(host, answer, token), time)
+            {
+                Replaces = begun.Window is null ? null : RenewalInfo.IdOf(begun.Pem),
+            };
             var (pem, expires) = await order.RunAsync(account, cancellationToken).ConfigureAwait(false);
             await store.ChangeAsync(host, record => CertificateRules.Succeed(record with { Directory = begun.Directory }, pem, expires, _options, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
             LogObtained(host, expires);
@@ -169,6 +179,8 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
             return null;
         }
     }
+
+    private RouteTable RoutesOf(RegionState state) => IngressRules.Routes(state.Services, _options.WithTags, state.Jobs.Select(job => JobClaim.Of(job.Job)).OfType<JobClaim>());
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Obtained a certificate for {Host}, valid until {Expires:u}")]
     private partial void LogObtained(string host, DateTimeOffset expires);

@@ -17,6 +17,9 @@ internal sealed record HostRecord(string Host)
     /// <summary>When the certificate is renewed, or the next attempt is made.</summary>
     public DateTimeOffset NextAttempt { get; init; }
 
+    /// <summary>When the authority of <see cref="Directory"/> wants the certificate renewed; null: it has not said so.</summary>
+    public RenewalWindow? Window { get; init; }
+
     public DateTimeOffset LastAttempt { get; init; }
 
     /// <summary>Attempts since the last success.</summary>
@@ -25,7 +28,7 @@ internal sealed record HostRecord(string Host)
     /// <summary>Failed validations of all time. They select the kind of challenge, so the one that worked is used again.</summary>
     public int FailedValidations { get; init; }
 
-    /// <summary>Until then the authority asked not to be called.</summary>
+    /// <summary>Until then the authority asked not to be called for any host.</summary>
     public DateTimeOffset? HeldUntil { get; init; }
 
     /// <summary>Why the last attempt failed; "": it did not.</summary>
@@ -47,11 +50,16 @@ internal static class CertificateRules
     // 128 minutes by default. Let's Encrypt pauses accounts that fail for a host much more often.
     private const int MostDoublings = 6;
 
-    // A limit may be the account's or one domain's. A domain that is held for days must not keep the others from renewing.
+    // One answer must not keep all hosts from renewing for days.
     private static readonly TimeSpan LongestPauseOfAll = TimeSpan.FromHours(1);
 
     // No known limit lasts longer. A wrong header must not end renewals for good.
     private static readonly TimeSpan LongestHold = TimeSpan.FromDays(8);
+
+    // The intervals that RFC 9773 suggests for renewal information, in section 4.3.
+    private static readonly TimeSpan ShortestAsk = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan UsualAsk = TimeSpan.FromHours(6);
+    private static readonly TimeSpan LongestAsk = TimeSpan.FromDays(1);
 
     // Stopping and starting a job does not reset its pauses.
     private static readonly TimeSpan KeptUnused = TimeSpan.FromDays(1);
@@ -65,9 +73,8 @@ internal static class CertificateRules
     /// <summary>Why no certificate is ordered for a host; null: one is.</summary>
     public static string? WhyNot(string host, AcmeOptions options) =>
         host.StartsWith('*') ? "Certificates for patterns of hosts are not ordered. List each host, or put a certificate into client.ingress.certificates."
-        : !AcmeFiles.IsHost(host) ? "Certificates are only ordered for host names with a dot, in ASCII."
-        : options.Hosts.Count > 0 && !options.Hosts.Any(allowed => allowed.StartsWith("*.", StringComparison.Ordinal) ? host.EndsWith(allowed[1..], StringComparison.OrdinalIgnoreCase) : host.Equals(allowed, StringComparison.OrdinalIgnoreCase))
-            ? "The host is not in server.acme.hosts."
+        : !AcmeFiles.IsHost(host) ? "Certificates are only ordered for host names with a dot."
+        : options.Hosts.Count > 0 && !options.Hosts.Select(HostNames.Normalize).Any(allowed => Covers(allowed, host)) ? "The host is not in server.acme.hosts."
         : null;
 
     /// <summary>Until when the authority's limits stop the orders of all hosts.</summary>
@@ -85,7 +92,15 @@ internal static class CertificateRules
     public static HostRecord Begin(HostRecord record, AcmeOptions options, DateTimeOffset now)
     {
         var attempts = IsCurrent(record, options) ? record.Attempts + 1 : 1;
-        return record with { Directory = options.Directory!.AbsoluteUri, Attempts = attempts, LastAttempt = now, NextAttempt = now + Pause(attempts, options), HeldUntil = null };
+        return record with
+        {
+            Directory = options.Directory!.AbsoluteUri,
+            Window = IsCurrent(record, options) ? record.Window : null,
+            Attempts = attempts,
+            LastAttempt = now,
+            NextAttempt = now + Pause(attempts, options),
+            HeldUntil = null,
+        };
     }
 
     /// <summary>The attempt failed. The certificate that the host has stays.</summary>
@@ -97,15 +112,40 @@ internal static class CertificateRules
         {
             Problem = failure.Message,
             Challenge = "",
-            HeldUntil = held,
+            HeldUntil = failure.IsAboutOrder ? null : held,
             NextAttempt = Later(next, held ?? next),
             FailedValidations = record.FailedValidations + (failure.IsValidation ? 1 : 0),
         };
     }
 
-    /// <summary>The host has a new certificate. It is renewed when a third of its time is left.</summary>
-    public static HostRecord Succeed(HostRecord record, string pem, DateTimeOffset expires, AcmeOptions options, DateTimeOffset now) =>
-        record with { Pem = pem, Expires = expires, Attempts = 0, Problem = "", Challenge = "", NextAttempt = Later(now + ((expires - now) * 2 / 3), now + options.Retry) };
+    /// <summary>The host has a new certificate. It is renewed when a third of its time is left, unless the authority suggests another time.</summary>
+    public static HostRecord Succeed(HostRecord record, string pem, DateTimeOffset expires, AcmeOptions options, DateTimeOffset now)
+    {
+        var next = Later(now + ((expires - now) * 2 / 3), now + options.Retry);
+        return record with { Pem = pem, Expires = expires, Window = null, Attempts = 0, Problem = "", Challenge = "", NextAttempt = next };
+    }
+
+    /// <summary>Whether the authority is asked when to renew: the certificate is its own and valid, and no renewal is under way.</summary>
+    public static bool TakesAdvice(HostRecord record, AcmeOptions options, DateTimeOffset now) =>
+        record.Attempts == 0 && record.Expires > now && IsCurrent(record, options);
+
+    /// <summary>Moves the renewal into the authority's window. A wrong window causes neither an expiry nor one order after the other.</summary>
+    /// <param name="random">From 0 to 1.</param>
+    public static HostRecord Advise(HostRecord record, RenewalWindow window, double random, AcmeOptions options)
+    {
+        var life = record.Expires!.Value - record.LastAttempt;
+        var (earliest, latest) = (record.LastAttempt + (options.Retry * 8), record.Expires.Value - (life / 10));
+        var chosen = window.Start + ((window.End - window.Start) * random);
+        return record with { Window = window, NextAttempt = Earlier(Later(chosen, earliest), latest) };
+    }
+
+    /// <summary>The time until renewal information is fetched again.</summary>
+    /// <param name="outages">How often in a row the authority was unavailable.</param>
+    public static TimeSpan AskAgainAfter(TimeSpan? retryAfter, int outages, AcmeOptions options)
+    {
+        var wait = retryAfter ?? (outages is > 0 and <= MostDoublings ? Pause(outages, options) : UsualAsk);
+        return wait < ShortestAsk ? ShortestAsk : wait > LongestAsk ? LongestAsk : wait;
+    }
 
     /// <summary>The kinds of challenge in the order in which this attempt prefers them.</summary>
     public static IReadOnlyList<string> Challenges(HostRecord record, AcmeOptions options) =>
@@ -113,6 +153,8 @@ internal static class CertificateRules
 
     /// <summary>Whether the record of a host that no service has can go. A valid certificate is kept, because the host may come back.</summary>
     public static bool IsGarbage(HostRecord record, DateTimeOffset now) => Later(record.Expires ?? default, record.NextAttempt) + KeptUnused < now;
+
+    private static bool Covers(string allowed, string host) => allowed.StartsWith("*.", StringComparison.Ordinal) ? host.EndsWith(allowed[1..], StringComparison.Ordinal) : host == allowed;
 
     private static bool IsCurrent(HostRecord record, AcmeOptions options) => record.Directory == options.Directory?.AbsoluteUri;
 

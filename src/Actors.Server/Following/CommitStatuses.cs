@@ -52,6 +52,7 @@ public static class CommitStatuses
         }
 
         var body = new JsonObject { ["state"] = status.State, ["description"] = status.Description, ["context"] = $"actors/{region}/{source.Name}" };
-        return await JsonPost.SendAsync(AddressOf(source, status.Commit), body, headers => headers.Authorization = new AuthenticationHeaderValue("Bearer", source.Password), trust, cancellationToken).ConfigureAwait(false);
+        var failure = await JsonPost.SendAsync(AddressOf(source, status.Commit), body, headers => headers.Authorization = new AuthenticationHeaderValue("Bearer", source.Password), trust, cancellationToken).ConfigureAwait(false);
+        return failure?.Text;
     }
 }

@@ -27,6 +27,7 @@ public static class FollowRules
     {
         var (source, before) = followed;
         var plan = check.Plan;
+        var files = (plan?.Jobs ?? []).ToDictionary(file => file.Id);
         var status = before with
         {
             Answered = Math.Max(before.Answered, check.Request),
@@ -36,7 +37,7 @@ public static class FollowRules
             Jobs =
             [
                 .. before.Jobs.Where(job => source.AllNamespaces().Contains(job.Id.Namespace))
-                    .Select(job => Observe(job, state, plan?.Jobs.FirstOrDefault(file => file.Id == job.Id && file.Hash == job.Hash)?.Admitted, source.Enforce)),
+                    .Select(job => Observe(job, state, files.GetValueOrDefault(job.Id) is { } file && file.Hash == job.Hash ? file.Admitted : null, source.Enforce)),
             ],
         };
         if (plan is not { Problem: "" }) return new FollowStep(status);
@@ -44,13 +45,14 @@ public static class FollowRules
         bool IsAsked(long request) => request > before.Answered && request <= check.Request;
         var retries = plan.Digest != before.Digest || IsAsked(source.RetryRequest);
         var enforces = source.Enforce || IsAsked(source.EnforceRequest);
-        var orphans = status.Jobs.Where(job => job.Commit.Length > 0 && plan.Jobs.All(file => file.Id != job.Id) && !taken.Contains(job.Id) && state.FindJob(job.Id) is { Job.Stop: not true })
+        var orphans = status.Jobs.Where(job => job.Commit.Length > 0 && !files.ContainsKey(job.Id) && !taken.Contains(job.Id) && state.FindJob(job.Id) is { Job.Stop: not true })
             .Select(job => job with { Phase = JobPhase.Orphaned, Reason = source.Prune ? "Its file is gone. It is stopped when all other jobs are healthy." : "Its file is gone. Only -prune stops it." });
-        status = status with { Digest = plan.Digest, Jobs = [.. plan.Jobs.Select(file => Adopt(status.Jobs.FirstOrDefault(job => job.Id == file.Id), file, retries, enforces)), .. orphans] };
+        var known = status.Jobs.ToDictionary(job => job.Id);
+        status = status with { Digest = plan.Digest, Jobs = [.. plan.Jobs.Select(file => Adopt(known.GetValueOrDefault(file.Id), file, retries, enforces)), .. orphans] };
 
         return status.Jobs.FirstOrDefault(job => job.Phase is JobPhase.Pending or JobPhase.Deploying or JobPhase.Failed) switch
         {
-            { Phase: JobPhase.Pending } next => new FollowStep(status, Register: plan.Jobs.First(file => file.Id == next.Id)),
+            { Phase: JobPhase.Pending } next => new FollowStep(status, Register: files[next.Id]),
             null when source.Prune => new FollowStep(status, Stop: status.Jobs.LastOrDefault(job => job.Phase == JobPhase.Orphaned)?.Id),
             _ => new FollowStep(status),
         };

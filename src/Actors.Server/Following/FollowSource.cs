@@ -89,6 +89,20 @@ public sealed partial record FollowSource
         return Rights.Of([new AccessPolicy { Name = Name, Rules = new AccessRules { ByKind = rules } }]);
     }
 
+    /// <summary>
+    /// The source at another URL. A user name in an http or https URL, as Azure Repos and Bitbucket show it, becomes <see cref="Username"/>.
+    /// It does not stay in the URL, which readers see: some users write a token there.
+    /// </summary>
+    public FollowSource WithUrl(string written)
+    {
+        var user = UrlUser().Match(written);
+        var url = written.Remove(user.Index, user.Length);
+        var named = user.Success ? this with { Username = Uri.UnescapeDataString(user.Value.TrimEnd('@')) } : this;
+
+        // Credentials were given for one address, and are not sent to another.
+        return url == Url ? named : named with { Url = url, Password = "", SshKey = "" };
+    }
+
     /// <summary>What is wrong with the settings, or null. The text never contains the URL, which may have a password.</summary>
     public string? FindProblem()
     {
@@ -134,6 +148,9 @@ public sealed partial record FollowSource
 
     [GeneratedRegex(@"^\w[\w.-]{0,100}@\w[\w.-]{0,250}:[\w~/][\w~/.%+-]{0,1000}\z")]
     private static partial Regex ScpAddress();
+
+    [GeneratedRegex("(?<=^https?://)[^/:?#]{1,250}@(?![^/]*@)")]
+    private static partial Regex UrlUser();
 
     [GeneratedRegex(@"^\w[\w.-]*\z")]
     private static partial Regex UserName();

@@ -79,6 +79,10 @@ public sealed record FollowStatus(string SourceId)
 
     /// <summary>In the order in which they are applied.</summary>
     public IReadOnlyList<FollowedJob> Jobs { get; init; } = [];
+
+    /// <summary>Joins the two <see cref="StatusRecords"/>; null: there is only one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Revision { get; init; }
 }
 
 /// <summary>A source with its status, as the CLI, the web UI, alerts and the git server show it.</summary>
@@ -108,7 +112,7 @@ public sealed record Followed(FollowSource Source, FollowStatus Status)
 
     /// <exception cref="KeyringException">This server cannot decrypt the records.</exception>
     public static Followed? Find(RegionRecords records, RegionState state, string name) => records.Find(state, SourceKey(name)) is { } source
-        ? new Followed(source, records.Find(state, StatusKey(name)) is { } status && status.SourceId == source.Id ? status : new FollowStatus(source.Id))
+        ? new Followed(source, StatusRecords.Find(records, state, name) is { } status && status.SourceId == source.Id ? status : new FollowStatus(source.Id))
         : null;
 
     /// <inheritdoc cref="Find"/>

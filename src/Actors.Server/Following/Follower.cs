@@ -43,7 +43,7 @@ internal sealed class Follower(FollowSource settings, GitRepository repository, 
         }
 
         var after = before with { Status = status with { ReportProblem = _reportProblem ?? "" } };
-        if (!await records.TryWriteAsync(state, Followed.StatusKey(settings.Name), after.Status, cancellationToken).ConfigureAwait(false)) return;
+        if (!await StatusRecords.TryWriteAsync(region, records, state, settings.Name, after.Status, cancellationToken).ConfigureAwait(false)) return;
         _settledIndex = step is { Register: null, Stop: null } ? state.Index : null;
         if (after.State is FollowState.Failed or FollowState.Invalid or FollowState.Unreachable or FollowState.Drifted && after.Reason != before.Reason)
             log.LogWarning("Followed folder {Name} needs attention: {Reason}", settings.Name, ForeignText.Line(after.Reason));

@@ -6,7 +6,11 @@ using System.Text.RegularExpressions;
 namespace Actors.Server.Following;
 
 /// <summary>The repository cannot be read. The message contains no secrets.</summary>
-public sealed class GitException(string message, Exception? inner = null) : Exception(message, inner);
+public sealed class GitException(string message, Exception? inner = null) : Exception(message, inner)
+{
+    /// <summary>git ended with an error, within its limits.</summary>
+    internal bool IsExitCode { get; init; }
+}
 
 /// <param name="Deadline">For one look at the repository, with all its commands.</param>
 /// <param name="MaxBytes">For what is downloaded.</param>
@@ -73,7 +77,9 @@ internal sealed partial class GitProcess : IDisposable
             while (!ended.IsCompleted);
 
             await ended.ConfigureAwait(false);
-            return git.ExitCode == 0 ? await output.ConfigureAwait(false) : throw new GitException(Explain(Encoding.UTF8.GetString(await errors.ConfigureAwait(false)), git.ExitCode));
+            return git.ExitCode == 0
+                ? await output.ConfigureAwait(false)
+                : throw new GitException(Explain(Encoding.UTF8.GetString(await errors.ConfigureAwait(false)), git.ExitCode)) { IsExitCode = true };
         }
         finally
         {

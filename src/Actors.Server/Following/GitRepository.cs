@@ -28,6 +28,8 @@ public sealed class GitRepository(FollowSource source, string work, GitLimits li
 
     private const string Clone = "repository.git";
     private const string LinkMode = "120000";
+    private const string SmallFiles = "--filter=blob:limit=128k";
+    private const string NoFiles = "--filter=blob:none";
 
     /// <summary>The endings of job files' names.</summary>
     public static IReadOnlyList<string> Endings { get; } = [".nomad.hcl", ".nomad", ".nomad.json"];
@@ -52,11 +54,30 @@ public sealed class GitRepository(FollowSource source, string work, GitLimits li
         }
     }
 
+    // Azure Repos offers filters and refuses size limits. Each server words its refusal differently, so any failure leads to the next filter.
     private async Task<GitSnapshot> FetchAsync(GitProcess git, CancellationToken cancellationToken)
     {
-        // With the filter, git downloads a large file only if it is read.
+        foreach (var filter in (string[])[SmallFiles, NoFiles])
+        {
+            try
+            {
+                return await FetchAsync(git, filter, cancellationToken).ConfigureAwait(false);
+            }
+            catch (GitException e) when (e.IsExitCode)
+            {
+                if (Directory.Exists(Path.Combine(work, Clone))) Directory.Delete(Path.Combine(work, Clone), recursive: true);
+            }
+        }
+
+        return await FetchAsync(git, "--no-filter", cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <param name="filter">Selects the files that are downloaded only if they are read.</param>
+    private async Task<GitSnapshot> FetchAsync(GitProcess git, string filter, CancellationToken cancellationToken)
+    {
         string[] branch = source.Branch.Length > 0 ? [$"--branch={source.Branch}"] : [];
-        await TextAsync(git, ["clone", "--quiet", "--bare", "--template=", "--depth=1", "--no-tags", "--filter=blob:limit=128k", .. branch, "--", source.Url, Clone], cancellationToken).ConfigureAwait(false);
+        string[] clone = ["clone", "--quiet", "--bare", "--template=", "--depth=1", "--no-tags", filter, .. branch, "--", source.Url, Clone];
+        await TextAsync(git, clone, cancellationToken).ConfigureAwait(false);
         var commit = (await TextAsync(git, [$"--git-dir={Clone}", "log", "-1", "--format=%H%x00%s%x00%an"], cancellationToken).ConfigureAwait(false)).Split('\0');
 
         // Each entry is "<mode> <type> <object>\t<path>".
@@ -66,8 +87,13 @@ public sealed class GitRepository(FollowSource source, string work, GitLimits li
             .Where(entry => entry.Fields[1] == "blob" && Endings.Any(ending => entry.Path.EndsWith(ending, StringComparison.Ordinal))).ToList();
         if (entries.Count > MaxFiles) throw new GitException($"The folder has {entries.Count} job files, and the limit is {MaxFiles}. Follow its subfolders separately.");
 
+        // Otherwise cat-file connects once for each file.
+        var objects = string.Concat(entries.Select(entry => entry.Fields[2] + "\n"));
+        string[] fetch = [$"--git-dir={Clone}", "-c", "fetch.negotiationAlgorithm=noop", "fetch", "--quiet", "--no-tags", NoFiles, "--stdin", "origin"];
+        if (filter == NoFiles && entries.Count > 0) await git.RunAsync(fetch, objects, cancellationToken).ConfigureAwait(false);
+
         // Each answer is "<object> blob <size>\n<content>\n".
-        var blobs = await git.RunAsync([$"--git-dir={Clone}", "cat-file", "--batch"], string.Concat(entries.Select(entry => entry.Fields[2] + "\n")), cancellationToken).ConfigureAwait(false);
+        var blobs = await git.RunAsync([$"--git-dir={Clone}", "cat-file", "--batch"], objects, cancellationToken).ConfigureAwait(false);
         List<GitFile> files = [];
         var at = 0;
         foreach (var (fields, path) in entries)

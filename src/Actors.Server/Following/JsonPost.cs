@@ -5,14 +5,18 @@ using System.Text.Json.Nodes;
 
 namespace Actors.Server.Following;
 
+/// <param name="Text">Names only the host: the rest of the URL may be a secret.</param>
+/// <param name="Status">Of the answer; 0: there was none.</param>
+public sealed record PostFailure(string Text, int Status = 0);
+
 /// <summary>Sends JSON to a server outside the region. Redirects are not followed, and the answer's body is not read.</summary>
 public static class JsonPost
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(15);
 
     /// <param name="trust">Null: the CAs that the machine trusts.</param>
-    /// <returns>Why it failed, or null. The text names only the host: the rest of the URL may be a secret.</returns>
-    public static async Task<string?> SendAsync(Uri url, JsonNode body, Action<HttpRequestHeaders> addHeaders, X509ChainPolicy? trust, CancellationToken cancellationToken)
+    /// <returns>Why it failed, or null.</returns>
+    public static async Task<PostFailure?> SendAsync(Uri url, JsonNode body, Action<HttpRequestHeaders> addHeaders, X509ChainPolicy? trust, CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !url.IsLoopback, SslOptions = { CertificateChainPolicy = trust } }) { Timeout = Deadline };
         using var request = new HttpRequestMessage(HttpMethod.Post, url) { Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json") };
@@ -21,15 +25,16 @@ public static class JsonPost
         try
         {
             using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
-            return response.IsSuccessStatusCode ? null : $"{url.Authority} answered with status {(int)response.StatusCode} ({response.StatusCode})";
+            var status = (int)response.StatusCode;
+            return response.IsSuccessStatusCode ? null : new PostFailure($"{url.Authority} answered with status {status} ({response.StatusCode})", status);
         }
         catch (HttpRequestException e)
         {
-            return $"cannot reach {url.Authority}: {ForeignText.Line(e.GetBaseException().Message).TrimEnd('.')}";
+            return new PostFailure($"cannot reach {url.Authority}: {ForeignText.Line(e.GetBaseException().Message).TrimEnd('.')}");
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            return $"{url.Authority} did not answer within {Deadline.TotalSeconds:0} s";
+            return new PostFailure($"{url.Authority} did not answer within {Deadline.TotalSeconds:0} s");
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Actors.Contracts.Text;
 using Akka.Actor;
 
 namespace Actors.Server.Hosting;
@@ -29,7 +30,7 @@ internal static class SeedAddresses
         try
         {
             var found = await Dns.GetHostAddressesAsync(seed.Host!, own.AddressFamily, cancellationToken).ConfigureAwait(false);
-            return found.Contains(own) && seed.Port == self.Port ? self : found.Length > 0 ? seed.WithHost(found[0].ToString()) : seed;
+            return found.Contains(own) && seed.Port == self.Port ? self : found.Length > 0 ? seed.WithHost(HostText.Bracket(found[0].ToString())) : seed;
         }
         catch (SocketException)
         {

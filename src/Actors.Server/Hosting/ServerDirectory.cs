@@ -151,9 +151,9 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                 Publish();
                 break;
             case AskUnknown:
-                var certificate = _infos.GetValueOrDefault(_cluster.SelfAddress)?.CertificateExpires;
+                var before = _infos.GetValueOrDefault(_cluster.SelfAddress);
                 AskThoseUnknown();
-                if (_infos[_cluster.SelfAddress].CertificateExpires != certificate)
+                if (_infos[_cluster.SelfAddress] is var self && (self.CertificateExpires, self.DiskFill) != (before?.CertificateExpires, before?.DiskFill))
                     Publish();
                 break;
             default:
@@ -215,7 +215,8 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
                         gone ? "failed" : member.Status is MemberStatus.Leaving or MemberStatus.Exiting ? "leaving" : "alive",
                         IsLeader: !gone && member.Equals(leader),
                         Log: LogOf(info),
-                        CertificateExpires: info.CertificateExpires);
+                        CertificateExpires: info.CertificateExpires)
+                    { DiskFill = info.DiskFill };
         var members = alive.ToList();
         _directory.Members = [.. members.Concat(_failed.Values.Where(f => members.All(m => m.Name != f.Name))).OrderBy(m => m.Name, StringComparer.Ordinal)];
     }

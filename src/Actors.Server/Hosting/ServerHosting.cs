@@ -58,6 +58,7 @@ public static class ServerHosting
             .AddSingleton<BackupSchedule>()
             .AddSingleton<IBackupSchedule>(provider => provider.GetRequiredService<BackupSchedule>())
             .AddHostedService(provider => provider.GetRequiredService<BackupSchedule>())
+            .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton<CertificateStore>()
             .AddSingleton<CertificateKeeper>()
             .AddSingleton<IRegionCertificates>(provider => provider.GetRequiredService<CertificateKeeper>())

@@ -10,7 +10,11 @@ namespace Actors.Server.Hosting;
 /// <param name="Raft">How it stands in the replicated log; null where the log is in a database.</param>
 /// <param name="CertificateExpires">Until then the others accept its certificate; null: it has none.</param>
 /// <param name="Features">What it knows beyond an earlier release; null from a server of that release.</param>
-internal sealed record ServerInfo(string Name, string HttpAddress, string RpcAddress, string ClusterAddress, IReadOnlyList<string>? Members = null, RaftStatus? Raft = null, DateTimeOffset? CertificateExpires = null, IReadOnlyCollection<string>? Features = null) : IServerMessage;
+internal sealed record ServerInfo(string Name, string HttpAddress, string RpcAddress, string ClusterAddress, IReadOnlyList<string>? Members = null, RaftStatus? Raft = null, DateTimeOffset? CertificateExpires = null, IReadOnlyCollection<string>? Features = null) : IServerMessage
+{
+    /// <inheritdoc cref="ServerMember.DiskFill"/>
+    public int? DiskFill { get; init; }
+}
 
 /// <summary>Asks a server for its <see cref="ServerInfo"/>.</summary>
 internal sealed record WhoAreYou : IServerMessage;

@@ -1,3 +1,4 @@
+using Actors.Contracts.Text;
 using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Backups;
@@ -105,7 +106,7 @@ public sealed record ServerOptions
     public string? ActorSystemConfig { get; init; }
 
     /// <summary>The host under which others reach this server.</summary>
-    public string AdvertisedHost => AdvertiseAddress ?? BindAddress;
+    public string AdvertisedHost => HostText.Bracket(AdvertiseAddress ?? BindAddress);
 }
 
 /// <summary>Where the region's log lies.</summary>

@@ -68,6 +68,7 @@ internal sealed class ServerSystem
             setups.Add(StorageSetup.Prepare(options.Storage, options.DataDir));
         _witness = LogWitness.Open(options.Storage, options.DataDir);
         SocketBuffers.DisablePool();
+        ChannelIds.OmitHardwareAddress();
         System = ActorSystems.Start(ServerConfig.SystemName, ServerConfig.For(options), [.. setups]);
         _cluster = Cluster.Get(System);
         ClusterMetrics.Follow(_cluster);
@@ -276,5 +277,6 @@ internal sealed class ServerSystem
         [.. _cluster.UpServers().Select(m => m.Address.ToString())],
         _raft?.Status,
         _options.Tls?.Expires,
-        Features.All);
+        Features.All)
+    { DiskFill = Machine.DiskFill.Of(_options.DataDir) };
 }

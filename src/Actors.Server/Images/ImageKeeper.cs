@@ -37,6 +37,7 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
                 {
                     if (time.GetUtcNow() < _nextLook)
                         continue;
+                    await RemoveDeletedNamespacesAsync(stoppingToken).ConfigureAwait(false);
                     await CopyMissingAsync(stoppingToken).ConfigureAwait(false);
                     if (transfers.Bucket is { } bucket)
                         await bucket.TrimCacheAsync(region.State.Operator.Images, stoppingToken).ConfigureAwait(false);
@@ -59,13 +60,25 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
         }
     }
 
+    private async Task RemoveDeletedNamespacesAsync(CancellationToken cancellationToken)
+    {
+        var unknown = store.Namespaces().Where(name => region.State.Operator.FindNamespace(name) is null).ToList();
+        if (unknown.Count == 0)
+            return;
+
+        // This replica may not know a new namespace yet.
+        var state = (await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false)).Operator;
+        foreach (var name in unknown.Where(name => state.FindNamespace(name) is null))
+            store.RemoveNamespace(name, state.Images.Digests());
+    }
+
     private async Task CopyMissingAsync(CancellationToken cancellationToken)
     {
         var images = region.State.Operator.Images;
         if (ReferenceEquals(images, _complete) || images.Images.Count == 0)
             return;
         var inBucket = transfers.Bucket is { } bucket ? await bucket.ListAsync(images, cancellationToken).ConfigureAwait(false) : null;
-        var isComplete = true;
+        var missing = new HashSet<string>();
         foreach (var image in images.Images.Values)
         {
             foreach (var blob in image.Blobs)
@@ -79,13 +92,14 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
                     continue;
                 }
 
-                isComplete = false;
+                missing.Add(blob.Digest);
                 if (_reported.Add($"{ImageState.KeyOf(image)} {blob.Digest}"))
                     LogMissing(ImageState.KeyOf(image), blob.Digest);
             }
         }
 
-        if (isComplete)
+        store.Missing = missing;
+        if (missing.Count == 0)
             _complete = images;
         else
             _nextLook = time.GetUtcNow() + PauseAfterMissing;

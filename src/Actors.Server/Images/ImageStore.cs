@@ -1,37 +1,11 @@
 using System.Security.Cryptography;
 using Actors.Contracts.Images;
+using Actors.State.Images;
 
 namespace Actors.Server.Images;
 
-/// <summary>Why a server does not take or give a part of an image.</summary>
-public enum ImageProblem
-{
-    /// <summary>There is no such upload.</summary>
-    UnknownUpload,
-
-    /// <summary>The bytes do not continue the upload, or another request continues it at the same time.</summary>
-    WrongRange,
-
-    /// <summary>The bytes have another digest.</summary>
-    WrongDigest,
-
-    TooLarge,
-
-    /// <summary>The rest of the disk is reserved for the region's log.</summary>
-    DiskFull,
-
-    /// <summary>Not enough servers have it.</summary>
-    TooFewServers,
-
-    /// <summary>The bucket does not answer, or refuses.</summary>
-    BucketUnavailable,
-}
-
-/// <summary>A server does not take or give a part of an image.</summary>
-public sealed class ImageException(ImageProblem problem, string message) : Exception(message)
-{
-    public ImageProblem Problem { get; } = problem;
-}
+/// <summary>A part of an image that is being uploaded.</summary>
+public readonly record struct Upload(string Namespace, string Id);
 
 /// <summary>
 /// The parts of images that this server has, as files by their digests. A file becomes visible when it is complete and on the disk. For a day, a namespace sees what was uploaded
@@ -44,15 +18,22 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
 
     private const int BufferSize = 128 << 10;
 
-    /// <summary>The free space is measured each time that so many bytes were written.</summary>
+    /// <summary>The free space and the size of the namespace are measured each time that so many bytes were written.</summary>
     private const long MeasureEvery = 4 << 20;
 
     /// <summary>An upload that does not continue for so long is abandoned.</summary>
     private static readonly TimeSpan UploadPause = TimeSpan.FromHours(1);
 
+    /// <summary>The same while its namespace is at a limit.</summary>
+    private static readonly TimeSpan ShortUploadPause = TimeSpan.FromMinutes(10);
+
     private readonly string _root = Path.Combine(dataDirectory, "images");
+    private readonly Lock _starting = new();
 
     public ImageOptions Options => options;
+
+    /// <summary>The digests of parts that neither a server that answers nor the bucket had when they were last looked for.</summary>
+    internal IReadOnlySet<string> Missing { get; set; } = new HashSet<string>();
 
     private string Uploads => Path.Combine(_root, "uploads");
 
@@ -61,8 +42,11 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     /// <summary>The file of a part; null: this server does not have it.</summary>
     public FileInfo? Find(string digest) => new FileInfo(PathOf(digest)) is { Exists: true } file ? file : null;
 
+    /// <summary>Whether nodes cannot pull an image because a part of it is gone, as after a restore on new servers.</summary>
+    public bool IsIncomplete(StoredImage image) => image.Blobs.Any(blob => Missing.Contains(blob.Digest) && Find(blob.Digest) is null);
+
     /// <summary>All parts that this server has.</summary>
-    public IEnumerable<(string Digest, FileInfo File)> Blobs() => FilesIn(Path.Combine(_root, "blobs")).Select(file => ($"sha256:{file.Name}", file));
+    public IEnumerable<(string Digest, FileInfo File)> Blobs() => FilesIn(Path.Combine(_root, "blobs")).Select(file => (DigestOf(file), file));
 
     /// <summary>Notes that a part is needed now, so that a cache keeps it.</summary>
     /// <returns>False: this server does not have it.</returns>
@@ -96,37 +80,37 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     }
 
     /// <summary>Begins an upload.</summary>
-    /// <returns>Its ID.</returns>
-    /// <exception cref="ImageException">The disk is full.</exception>
-    public string StartUpload()
+    /// <exception cref="ImageException">The disk is full, or the namespace has reached a limit.</exception>
+    public Upload StartUpload(string ofNamespace, ImageState images)
     {
-        ThrowIfFull(0);
-        Directory.CreateDirectory(Uploads);
-        var id = Guid.NewGuid().ToString("N");
-        File.Create(UploadPath(id)).Dispose();
-        return id;
+        lock (_starting)
+        {
+            ThrowIfExceeded(ofNamespace, images, usage => usage with { Uploads = usage.Uploads + 1 });
+            return CreateUpload(ofNamespace);
+        }
     }
 
     /// <summary>How many bytes of an upload are there.</summary>
     /// <exception cref="ImageException">There is no such upload.</exception>
-    public long LengthOf(string id) => new FileInfo(UploadPath(id)) is { Exists: true } file ? file.Length : throw Unknown(id);
+    public long LengthOf(Upload upload) => new FileInfo(PathOf(upload)) is { Exists: true } file ? file.Length : throw Unknown(upload);
 
-    /// <summary>Adds bytes to an upload. What arrived before an error stays, so that the upload can continue.</summary>
+    /// <summary>Adds bytes to an upload. What arrived before a broken connection stays, so that the upload can continue.</summary>
     /// <param name="start">Where the bytes begin; null: at the end.</param>
     /// <param name="expected">How many bytes will come; null: it is not known.</param>
+    /// <param name="images">The images that count towards the limit of its namespace; null: the limit does not apply.</param>
     /// <returns>The length of the upload from now on.</returns>
     /// <exception cref="ImageException">The upload is unknown, too large, or continues elsewhere, or the disk is full.</exception>
-    public async Task<long> AppendAsync(string id, Stream bytes, long? start, long? expected, CancellationToken cancellationToken)
+    public async Task<long> AppendAsync(Upload upload, Stream bytes, long? start, long? expected, ImageState? images, CancellationToken cancellationToken)
     {
-        await using var file = Open(id);
+        await using var file = Open(upload);
         if (start is { } from && from != file.Length)
             throw new ImageException(ImageProblem.WrongRange, $"The upload has {file.Length} bytes, so the next part cannot begin at {from}");
-        ThrowIfFull(expected ?? 0);
         file.Seek(0, SeekOrigin.End);
         var buffer = new byte[BufferSize];
         var measureAt = file.Length + MeasureEvery;
         try
         {
+            Measure(expected ?? 0);
             while (await bytes.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is var read and > 0)
             {
                 if (file.Length + read > options.MaxImageBytes)
@@ -134,64 +118,101 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
                 await file.WriteAsync(buffer.AsMemory(0, read), cancellationToken).ConfigureAwait(false);
                 if (file.Length < measureAt)
                     continue;
-                ThrowIfFull(0);
+                Measure(0);
                 measureAt = file.Length + MeasureEvery;
             }
+
+            Measure(0);
         }
         catch (ImageException)
         {
             // It cannot continue, and its space is needed.
-            File.Delete(UploadPath(id));
+            File.Delete(PathOf(upload));
             throw;
         }
 
         return file.Length;
+
+        void Measure(long coming)
+        {
+            file.Flush();
+            ThrowIfFull(coming);
+            if (images is not null)
+                ThrowIfExceeded(upload.Namespace, images, usage => usage with { LooseBytes = usage.LooseBytes + coming });
+        }
     }
 
     /// <summary>Ends an upload: its bytes become a part of images.</summary>
-    /// <returns>The size in bytes.</returns>
-    /// <exception cref="ImageException">The upload is unknown, or has another digest.</exception>
-    public async Task<long> FinishAsync(string id, string ofNamespace, string digest, CancellationToken cancellationToken)
+    /// <exception cref="ImageException">The upload is unknown, or has another digest and is deleted.</exception>
+    public async Task FinishAsync(Upload upload, string digest, CancellationToken cancellationToken)
     {
-        long length;
-        await using (var file = Open(id))
+        await using (var file = Open(upload))
         {
-            file.Seek(0, SeekOrigin.Begin);
             var found = $"sha256:{Convert.ToHexStringLower(await SHA256.HashDataAsync(file, cancellationToken).ConfigureAwait(false))}";
             if (found != digest)
+            {
+                File.Delete(PathOf(upload));
                 throw new ImageException(ImageProblem.WrongDigest, $"The upload has the digest {found}, not {digest}");
+            }
+
             file.Flush(flushToDisk: true);
-            length = file.Length;
         }
 
-        KeepRecent(ofNamespace, digest);
+        KeepRecent(upload.Namespace, digest);
         var path = PathOf(digest);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.Move(UploadPath(id), path, overwrite: true);
-        return length;
+        File.Move(PathOf(upload), path, overwrite: true);
     }
 
-    /// <summary>Stores a whole part, such as a manifest.</summary>
+    /// <summary>Stores a whole part that the limits have admitted already, such as a manifest or the copy from another server.</summary>
     /// <exception cref="ImageException">It has another digest, or the disk is full.</exception>
     public async Task AddAsync(string ofNamespace, string digest, Stream bytes, CancellationToken cancellationToken)
     {
-        var id = StartUpload();
+        var upload = CreateUpload(ofNamespace);
         try
         {
-            await AppendAsync(id, bytes, null, null, cancellationToken).ConfigureAwait(false);
-            await FinishAsync(id, ofNamespace, digest, cancellationToken).ConfigureAwait(false);
+            await AppendAsync(upload, bytes, null, null, null, cancellationToken).ConfigureAwait(false);
+            await FinishAsync(upload, digest, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            File.Delete(UploadPath(id));
+            File.Delete(PathOf(upload));
         }
     }
 
     /// <exception cref="ImageException">There is no such upload.</exception>
-    public void CancelUpload(string id)
+    public void CancelUpload(Upload upload)
     {
-        _ = LengthOf(id);
-        File.Delete(UploadPath(id));
+        _ = LengthOf(upload);
+        File.Delete(PathOf(upload));
+    }
+
+    /// <summary>Refuses a change that takes a namespace beyond a limit. Uploads that have paused make room first.</summary>
+    /// <exception cref="ImageException">A limit is exceeded.</exception>
+    public void ThrowIfExceeded(string ofNamespace, ImageState images, Func<NamespaceUsage, NamespaceUsage> change)
+    {
+        if (FindExcess() is null)
+            return;
+        RemoveUploads(Path.Combine(Uploads, ofNamespace), ShortUploadPause);
+        if (FindExcess() is { } excess)
+            throw excess;
+
+        ImageException? FindExcess() => change(MeasureUsage(ofNamespace, images)).FindExcess(ofNamespace, options.MaxNamespaceBytes);
+    }
+
+    /// <summary>The namespaces that have uploads, or parts that are kept without an image.</summary>
+    public IEnumerable<string> Namespaces() => ((string[])[Uploads, Recent]).Where(Directory.Exists)
+        .SelectMany(folder => new DirectoryInfo(folder).GetDirectories()).Select(folder => folder.Name).Distinct();
+
+    /// <summary>Deletes what was uploaded to a namespace, unless an image or another namespace needs it.</summary>
+    /// <inheritdoc cref="RemoveUnused" path="/param"/>
+    public void RemoveNamespace(string name, IReadOnlySet<string> needed)
+    {
+        var own = FilesIn(Path.Combine(Recent, name)).Select(DigestOf).ToList();
+        foreach (var folder in ((string[])[Path.Combine(Uploads, name), Path.Combine(Recent, name)]).Where(Directory.Exists))
+            Directory.Delete(folder, recursive: true);
+        foreach (var digest in own.Except(needed).Except(FilesIn(Recent).Select(DigestOf)))
+            Find(digest)?.Delete();
     }
 
     /// <summary>Deletes abandoned uploads, and files older than a day that no image needs.</summary>
@@ -199,8 +220,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     public void RemoveUnused(IReadOnlySet<string> needed)
     {
         var end = (time.GetUtcNow() - KeptWithoutImage).UtcDateTime;
-        foreach (var upload in FilesIn(Uploads).Where(file => file.LastWriteTimeUtc < (time.GetUtcNow() - UploadPause).UtcDateTime))
-            upload.Delete();
+        RemoveUploads(Uploads, UploadPause);
         var recent = new HashSet<string>();
         foreach (var mark in FilesIn(Recent))
         {
@@ -213,6 +233,31 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
         foreach (var (_, file) in Blobs().Where(blob => blob.File.LastWriteTimeUtc < end && !recent.Contains(blob.File.Name) && !needed.Contains(blob.Digest)))
             file.Delete();
     }
+
+    private void RemoveUploads(string folder, TimeSpan pause)
+    {
+        foreach (var upload in FilesIn(folder).Where(file => file.LastWriteTimeUtc < (time.GetUtcNow() - pause).UtcDateTime))
+            upload.Delete();
+    }
+
+    private Upload CreateUpload(string ofNamespace)
+    {
+        ThrowIfFull(0);
+        var upload = new Upload(ofNamespace, Guid.NewGuid().ToString("N"));
+        Directory.CreateDirectory(Path.Combine(Uploads, ofNamespace));
+        File.Create(PathOf(upload)).Dispose();
+        return upload;
+    }
+
+    private NamespaceUsage MeasureUsage(string ofNamespace, ImageState images)
+    {
+        var parts = images.PartsOf(ofNamespace);
+        var loose = FilesIn(Path.Combine(Recent, ofNamespace)).Select(DigestOf).Where(digest => !parts.ContainsKey(digest)).Select(Find).OfType<FileInfo>().ToList();
+        var uploads = FilesIn(Path.Combine(Uploads, ofNamespace)).Where(file => file.Exists).ToList();
+        return new NamespaceUsage(parts.Values.Sum(), loose.Concat(uploads).Sum(file => file.Length), loose.Count, uploads.Count);
+    }
+
+    private static string DigestOf(FileInfo file) => $"sha256:{file.Name}";
 
     private static List<FileInfo> FilesIn(string folder) => Directory.Exists(folder) ? [.. new DirectoryInfo(folder).EnumerateFiles("*", SearchOption.AllDirectories)] : [];
 
@@ -227,16 +272,16 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
             throw new ImageException(ImageProblem.DiskFull, $"The disk of this server has {disk.AvailableFreeSpace >> 20} MiB left, of which {reserved >> 20} MiB are reserved for the region's log. Free some space, or lower server.images.reserved-disk-mb");
     }
 
-    private FileStream Open(string id)
+    private FileStream Open(Upload upload)
     {
-        _ = LengthOf(id);
+        _ = LengthOf(upload);
         try
         {
-            return new FileStream(UploadPath(id), FileMode.Open, FileAccess.ReadWrite, FileShare.None, BufferSize, useAsync: false);
+            return new FileStream(PathOf(upload), FileMode.Open, FileAccess.ReadWrite, FileShare.None, BufferSize, useAsync: false);
         }
         catch (FileNotFoundException)
         {
-            throw Unknown(id);
+            throw Unknown(upload);
         }
         catch (IOException)
         {
@@ -244,9 +289,10 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
         }
     }
 
-    private static ImageException Unknown(string id) => new(ImageProblem.UnknownUpload, $"Upload {id} does not exist anymore. Begin again");
+    private static ImageException Unknown(Upload upload) => new(ImageProblem.UnknownUpload, $"Upload {upload.Id} does not exist anymore. Begin again");
 
-    private string UploadPath(string id) => Guid.TryParseExact(id, "N", out var uuid) ? Path.Combine(Uploads, uuid.ToString("N")) : throw Unknown(id);
+    private string PathOf(Upload upload) =>
+        Guid.TryParseExact(upload.Id, "N", out var uuid) ? Path.Combine(Uploads, upload.Namespace, uuid.ToString("N")) : throw Unknown(upload);
 
     private string PathOf(string digest) => Path.Combine(_root, "blobs", HexOf(digest)[..2], HexOf(digest));
 

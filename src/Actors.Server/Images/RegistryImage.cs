@@ -40,7 +40,8 @@ internal sealed partial record RegistryImage(string Written, Uri ManifestAddress
         var block = task.Config.GetValueOrDefault("auth");
         var auth = (block is { Kind: ConfigValueKind.List } ? block.AsList().FirstOrDefault() : block)?.AsMap();
         var server = auth?.GetValueOrDefault("server_address")?.AsString()?.Split("://")[^1].Split('/')[0];
-        var isForHost = string.IsNullOrEmpty(server) || server == host || (host == DockerHub && server.EndsWith($".{DockerHub}", StringComparison.Ordinal));
+        var isForHost = string.IsNullOrEmpty(server) || server.Equals(host, StringComparison.OrdinalIgnoreCase)
+            || (host == DockerHub && server.EndsWith($".{DockerHub}", StringComparison.Ordinal));
         var login = auth?.GetValueOrDefault("username")?.AsString() is { Length: > 0 } user ? $"{user}:{auth.GetValueOrDefault("password")?.AsString()}" : null;
 
         // Only the node knows what a reference stands for.

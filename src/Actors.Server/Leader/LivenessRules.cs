@@ -17,6 +17,12 @@ internal sealed class LivenessRules
     /// <summary>So many may be marked down per minute in a region of any size: the failure of a small region's rack is no mass failure.</summary>
     private const int AlwaysAllowed = 3;
 
+    /// <summary>So many nodes are reported as unheard by one call.</summary>
+    private const int MostUnheard = 100;
+
+    /// <summary>Clients pause for up to 30 s between attempts to connect, and an alert about a service waits 10 s more than this.</summary>
+    private static readonly TimeSpan UnheardAfter = TimeSpan.FromSeconds(25);
+
     private static readonly TimeSpan BudgetPeriod = TimeSpan.FromMinutes(1);
 
     private readonly ServerOptions _options;
@@ -105,6 +111,20 @@ internal sealed class LivenessRules
         return new LivenessVerdict(down, silent.Count - down.Count);
     }
 
+    /// <summary>Finds the nodes that are still in their failover grace, but should have connected by now. Each is returned once.</summary>
+    public IReadOnlyList<NodeId> TakeUnheard(DateTimeOffset now)
+    {
+        if (_reachableSince is null)
+            return [];
+
+        var longest = HeartbeatTtl.For(Count, _options, 1);
+        var since = now - (longest > UnheardAfter ? longest : UnheardAfter);
+        var unheard = _nodes.Where(n => n.Value is { Reconnects: true, IsUnheard: false, IsDead: false } && n.Value.Since <= since).Take(MostUnheard).ToList();
+        foreach (var (node, watched) in unheard)
+            _nodes[node] = watched with { IsUnheard = true };
+        return [.. unheard.Select(n => n.Key)];
+    }
+
     private DateTimeOffset Deadline(Watched node) =>
         node.Since + (node.Reconnects ? _options.FailoverHeartbeatTtl : HeartbeatTtl.AllowedSilence(node.Ttl, Count, _options));
 
@@ -125,6 +145,8 @@ internal sealed class LivenessRules
 
         /// <summary>Its deadline passed together with that of many others: it must be silent until then.</summary>
         public DateTimeOffset? ConfirmedAt { get; init; }
+
+        public bool IsUnheard { get; init; }
 
         public bool IsDead { get; init; }
     }

@@ -44,11 +44,13 @@ internal sealed class LivenessSweeper(LeaderTerm term) : LeaderWorker(term)
                 Warn(verdict, now);
                 foreach (var node in verdict.Down)
                     MarkDown(node);
+                foreach (var node in _rules.TakeUnheard(now))
+                    MarkUnheard(node);
                 break;
             case Marked marked:
                 _marking.Remove(marked.Node);
                 if (marked.Problem is { } problem)
-                    Log.Warning("Node {NodeId} could not be marked down: {Problem}", marked.Node, problem);
+                    Log.Warning("Node {NodeId} could not be marked as silent: {Problem}", marked.Node, problem);
                 break;
             default:
                 Unhandled(message);
@@ -110,6 +112,18 @@ internal sealed class LivenessSweeper(LeaderTerm term) : LeaderWorker(term)
         Log.Warning("Node {NodeId} missed its heartbeats; marking it as {Status}", node, status);
         var context = ContextFor($"down-{node}-{Now.ToUnixTimeMilliseconds()}", CommandWithin);
         Send(new UpdateNodeStatus(context, node, status, "the client's heartbeats stopped"), reply => new Marked(node, (reply as CommandRefused)?.Message));
+    }
+
+    /// <summary>After a restore or a change of the leader, the log says "ready" also of machines that are gone. Their allocations stay until the grace is over.</summary>
+    private void MarkUnheard(NodeId node)
+    {
+        if (State.FindNode(node) is not { Status: NodeStatus.Ready } || !_marking.Add(node))
+            return;
+
+        Log.Warning("Node {NodeId} has not connected since this server leads; marking it as {Status}", node, NodeStatus.Initializing);
+        var context = ContextFor($"unheard-{node}-{Now.ToUnixTimeMilliseconds()}", CommandWithin);
+        var command = new UpdateNodeStatus(context, node, NodeStatus.Initializing, "not heard from since the region was restored or its leader changed");
+        Send(command, reply => new Marked(node, (reply as CommandRefused)?.Message));
     }
 
     private sealed record Sweep : INoSerializationVerificationNeeded

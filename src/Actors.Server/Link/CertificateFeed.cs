@@ -1,11 +1,7 @@
 using Actors.Contracts.Link;
 using Actors.Server.Certificates;
-using Akka.Actor;
 
 namespace Actors.Server.Link;
-
-/// <summary>A frame with certificates is on the stream: the next one may follow.</summary>
-internal sealed record CertificatesWritten(TaskCompletionSource Done) : INoSerializationVerificationNeeded;
 
 /// <summary>Sends a client the region's automatic certificates and the answers to challenges: all at first, then those that change.</summary>
 internal sealed class CertificateFeed(CertificateStore store, IRegion region)
@@ -25,9 +21,7 @@ internal sealed class CertificateFeed(CertificateStore store, IRegion region)
             foreach (var part in records.Values.Where(record => !sent.TryGetValue(record.Host, out var known) || (known.Pem, known.Challenge) != (record.Pem, record.Challenge)).Chunk(HostsPerFrame))
             {
                 var frame = new HostCertificates { Hosts = { part.Select(record => new HostCertificate { Host = record.Host, Pem = record.Pem, KeyAuthorization = record.Challenge }) } };
-                var written = new CertificatesWritten(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-                if (!contact.Outgoing.TryWrite(new ServerFrame { Certificates = frame }, written)) throw new IOException("the client does not read fast enough");
-                await written.Done.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+                await contact.WriteAsync(new ServerFrame { Certificates = frame }, cancellationToken).ConfigureAwait(false);
             }
 
             sent = records;

@@ -6,6 +6,7 @@ using Actors.Server.Certificates;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
+using Actors.Server.Ingress;
 using Actors.Server.Leader;
 using Actors.Server.Variables;
 using Actors.Tls;
@@ -18,7 +19,8 @@ namespace Actors.Server.Link;
 
 /// <summary>The gRPC service of the client link: lets clients in, joins a stream and its session, and answers heartbeats. All other decisions are the session's.</summary>
 internal sealed class ClientLinkService(
-    ServerNode server, TaskVariables variables, WorkloadIdentities identities, CertificateStore certificates, AuditLog audit, TimeProvider time, ILogger<ClientLinkService> log) : ClientLink.ClientLinkBase
+    ServerNode server, TaskVariables variables, WorkloadIdentities identities, CertificateStore certificates, ClaimFeed claims, AuditLog audit,
+    TimeProvider time, ILogger<ClientLinkService> log) : ClientLink.ClientLinkBase
 {
     /// <summary>A client that doesn't take a frame for so long is gone, or as good as. Longer than a process may be suspended, by far.</summary>
     private static readonly TimeSpan WriteTimeout = TimeSpan.FromSeconds(60);
@@ -44,6 +46,13 @@ internal sealed class ClientLinkService(
             return;
         }
 
+        var certifiedNode = context.GetHttpContext().Connection.ClientCertificate is { } certificate ? CertificateNames.NodeOf(certificate) : null;
+        if (await new CopyDetector(server.Region, time, log).FindRejectionAsync(first.Hello, certifiedNode, ended.Token).ConfigureAwait(false) is { } copied)
+        {
+            await RejectAsync(responseStream, copied).ConfigureAwait(false);
+            return;
+        }
+
         var (place, retryAfter) = await link.Hellos.EnterAsync(ended.Token).ConfigureAwait(false);
         if (place is null)
         {
@@ -56,11 +65,11 @@ internal sealed class ClientLinkService(
 
         using var contact = new SessionContact(link, new OutgoingFrames(), place)
         {
-            CertifiedNode = context.GetHttpContext().Connection.ClientCertificate is { } certificate ? CertificateNames.NodeOf(certificate) : null,
+            CertifiedNode = certifiedNode,
             AuditRefusal = (node, reason) => AuditRefusal($"node {node}", "", context.Peer, "CLIENT", reason),
         };
         var session = await sessions.Ask<IActorRef>(new OpenSession(contact), SessionTimeout, ended.Token).ConfigureAwait(false);
-        await RunAsync(requestStream, responseStream, first, contact, session, ended).ConfigureAwait(false);
+        await RunAsync(requestStream, responseStream, first, contact, session, link.NodeAddresses, ended).ConfigureAwait(false);
     }
 
     public override Task<VariablesAnswer> ReadVariables(VariablesQuery request, ServerCallContext context)
@@ -125,13 +134,22 @@ internal sealed class ClientLinkService(
     private void AuditRefusal(string caller, string name, string from, string method, string reason) =>
         audit.Write(new AuditEntry(time.GetUtcNow(), caller, name, from, method, "", "", 403, reason));
 
-    private async Task RunAsync(IAsyncStreamReader<ClientFrame> requests, IServerStreamWriter<ServerFrame> responses, ClientFrame first, SessionContact contact, IActorRef session, CancellationTokenSource ended)
+    private async Task RunAsync(
+        IAsyncStreamReader<ClientFrame> requests,
+        IServerStreamWriter<ServerFrame> responses,
+        ClientFrame first,
+        SessionContact contact,
+        IActorRef session,
+        NodeAddressBook addresses,
+        CancellationTokenSource ended)
     {
         Traced.Sessions.Add(1);
         var writing = contact.Outgoing.PumpAsync(responses, session, WriteTimeout, ended.Token);
         var reading = ReadAsync(requests, first, contact, session, ended.Token);
         var feeding = new CertificateFeed(certificates, server.Region).RunAsync(contact, ended.Token);
-        var over = await Task.WhenAny(reading, writing, feeding).ConfigureAwait(false);
+        var claiming = claims.RunAsync(contact, ended.Token);
+        var feedingAddresses = addresses.FeedAsync(contact, ended.Token);
+        var over = await Task.WhenAny(reading, writing, feeding, claiming, feedingAddresses).ConfigureAwait(false);
 
         // Whoever ends first ends the other; what is still queued for the client goes out when it is the client that has ended.
         session.Tell(new StreamClosed(Why(over)));
@@ -142,6 +160,8 @@ internal sealed class ClientLinkService(
         await ended.CancelAsync().ConfigureAwait(false);
         await SettleAsync(reading).ConfigureAwait(false);
         await SettleAsync(feeding).ConfigureAwait(false);
+        await SettleAsync(claiming).ConfigureAwait(false);
+        await SettleAsync(feedingAddresses).ConfigureAwait(false);
         Traced.Sessions.Add(-1);
     }
 

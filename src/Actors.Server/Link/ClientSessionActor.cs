@@ -46,6 +46,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     private bool _registering;
     private bool _isRestored;
     private bool _suspected;
+    private bool _asksForFirewallDefault;
     private bool _reportsServices = true;
 
     public ClientSessionActor(LinkContext link, SessionContact contact, string session)
@@ -100,7 +101,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
             case ServicesWritten:
                 _link.Services.Tell(message, Self);
                 break;
-            case CertificatesWritten written:
+            case FrameWritten written:
                 written.Done.TrySetResult();
                 break;
             case SendNow:
@@ -165,6 +166,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 _link.Services.Tell(new FollowRegionServices(frame.FollowServices.Index, frame.FollowServices.Digest, _outgoing), Self);
                 if (frame.FollowServices.WithCertificates && _desired is not null)
                     _contact.WantsCertificates.TrySetResult();
+                if (frame.FollowServices.WithClaims && _desired is not null)
+                    _contact.WantsClaims.TrySetResult();
                 break;
             case ClientFrame.BodyOneofCase.StreamData or ClientFrame.BodyOneofCase.StreamEnd or ClientFrame.BodyOneofCase.StreamCredit:
                 _calls.OnClientFrame(frame);
@@ -203,6 +206,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         }
 
         (_node, _facts) = (read.Node.Id, read.Node);
+        _asksForFirewallDefault = read.AsksForFirewallDefault;
         Register(read);
     }
 
@@ -250,11 +254,16 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         var index = Replies.IndexOf(registered.Reply);
         var ttl = _contact.Register(_node);
         var welcome = new Welcome { NodeId = _node.ToString(), TtlMs = (long)ttl.TotalMilliseconds, Index = index, ServerName = _link.Options.Name, Region = _link.Options.Region };
+        welcome.SendsClaims = true;
         welcome.Servers.Add(_link.RpcAddresses());
         welcome.DeletedVolumes.Add(_link.Replica.State.LeftVolumesOf(_facts!));
+        welcome.FirewallIsDefault = _asksForFirewallDefault && FirewallDefault.IsOn(_link.Replica.State, _node);
         Send(new ServerFrame { Welcome = welcome });
         if (registered.Hello is not { } hello)
             return;
+
+        if (hello.FollowsNodeAddresses)
+            _contact.WantsNodeAddresses.TrySetResult();
 
         // A client that says again what it has: whatever message was lost, it is told what is missing and what must go.
         if (_desired is not null)

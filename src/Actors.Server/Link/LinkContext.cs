@@ -22,6 +22,8 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
     /// <summary>Tells clients of the region's services.</summary>
     public required IActorRef Services { get; init; }
 
+    public NodeAddressBook NodeAddresses { get; } = new(Replica, Time);
+
     /// <summary>The clients that were heard since the leader was last told.</summary>
     public HeardClients Heard { get; } = new();
 

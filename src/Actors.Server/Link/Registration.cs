@@ -14,6 +14,10 @@ namespace Actors.Server.Link;
 /// <param name="ReadsCompressedJobs">Jobs may be sent to it compressed.</param>
 internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ulong> Known, bool Resumes, bool ReadsCompressedJobs)
 {
+    public bool FollowsNodeAddresses { get; init; }
+
+    public bool AsksForFirewallDefault { get; init; }
+
     /// <summary>The latest index that the client knows.</summary>
     public ulong LastIndex => Known.Count == 0 ? 0 : Known.Values.Max();
 
@@ -25,7 +29,11 @@ internal sealed record ReadHello(Node Node, IReadOnlyDictionary<AllocationId, ul
         var known = new Dictionary<AllocationId, ulong>();
         foreach (var (text, index) in hello.KnownAllocations)
             known[AllocationId.TryParse(text, out var id) ? id : throw new JsonException($"known_allocations: expected an allocation's id, found \"{text}\"")] = index;
-        return new ReadHello(NodeCompletion.Complete(node), known, hello.Resumes, hello.ReadsCompressedJobs);
+        return new ReadHello(NodeCompletion.Complete(node), known, hello.Resumes, hello.ReadsCompressedJobs)
+        {
+            FollowsNodeAddresses = hello.FollowsNodeAddresses,
+            AsksForFirewallDefault = hello.AsksForFirewallDefault,
+        };
     }
 }
 

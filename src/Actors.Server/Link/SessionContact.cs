@@ -32,6 +32,20 @@ internal sealed class SessionContact(LinkContext link, OutgoingFrames outgoing, 
     /// <summary>Completes when the client, as a registered node, asks for the certificates of the ingress.</summary>
     public TaskCompletionSource WantsCertificates { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    /// <summary>Completes when the client, as a registered node, asks for the addresses of jobs.</summary>
+    public TaskCompletionSource WantsClaims { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
+    /// <summary>Completes when the frame is on the stream.</summary>
+    /// <exception cref="IOException">The client does not read.</exception>
+    public Task WriteAsync(ServerFrame frame, CancellationToken cancellationToken)
+    {
+        var written = new FrameWritten(new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
+        return outgoing.TryWrite(frame, written) ? written.Done.Task.WaitAsync(cancellationToken) : throw new IOException("the client does not read fast enough");
+    }
+
+    /// <summary>Completes when the client, as a registered node, asks for the addresses of the other nodes.</summary>
+    public TaskCompletionSource WantsNodeAddresses { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     /// <summary>For how long the client has sent nothing.</summary>
     public TimeSpan Silence => link.Time.GetElapsedTime(Volatile.Read(ref _heardAt));
 

@@ -47,3 +47,6 @@ internal sealed record ReportTurn : INoSerializationVerificationNeeded
 /// <summary>A session's turn is over.</summary>
 /// <param name="Took">How long the servers took with the reports; null when they were not asked.</param>
 internal sealed record ReportTurnOver(TimeSpan? Took) : INoSerializationVerificationNeeded;
+
+/// <summary>A frame of <see cref="SessionContact.WriteAsync"/> is on the stream: the next one may follow.</summary>
+internal sealed record FrameWritten(TaskCompletionSource Done) : INoSerializationVerificationNeeded;

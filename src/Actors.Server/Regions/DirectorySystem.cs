@@ -34,6 +34,7 @@ internal sealed class DirectorySystem
         if (Encryption(options) is { } tls)
             setups.Add(new TlsSetup(tls, PeerRoles.AnyServer));
         SocketBuffers.DisablePool();
+        ChannelIds.OmitHardwareAddress();
         System = ActorSystems.Start(Name, ConfigFor(options, self), [.. setups]);
         Actor = System.ActorOf(Props.Create(() => new DirectoryActor(self, directory, first, members => _left.TrySetResult(members), time)), DirectoryActor.ActorName);
         System.WhenTerminated.ContinueWith(_ => _left.TrySetResult([]), TaskScheduler.Default);

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
+using Actors.Contracts.Text;
 using Actors.Tls;
 using Akka.Actor;
 using Akka.Actor.Setup;
@@ -177,7 +178,7 @@ public sealed class TlsTransport : Transport
 
         if (stream.IsMutuallyAuthenticated)
         {
-            var association = Open(socket, stream, new Address(SchemeIdentifier, System.Name, caller.Address.ToString(), caller.Port));
+            var association = Open(socket, stream, new Address(SchemeIdentifier, System.Name, HostText.Bracket(caller.Address.ToString()), caller.Port));
             _associations.Task.GetAwaiter().GetResult().Notify(new InboundAssociation(association));
             association.Read();
         }

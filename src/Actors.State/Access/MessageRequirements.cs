@@ -6,7 +6,6 @@ using Actors.Contracts.Queries;
 using Actors.Contracts.Services;
 using Actors.Contracts.Variables;
 using Actors.Contracts.Volumes;
-using Actors.State.Images;
 
 namespace Actors.State.Access;
 
@@ -61,6 +60,10 @@ public static class MessageRequirements
         _ => Requirement.Management,
     };
 
+    /// <summary>What a job needs for the images of other namespaces that it names.</summary>
+    public static IEnumerable<Requirement> OfImages(JobId id, Job job) =>
+        RegionImage.NamespacesOf(job).Where(home => home != id.Namespace).Select(home => Requirement.InNamespace(home, Capabilities.ReadJob));
+
     /// <summary>The capability for an action on a deployment.</summary>
     public static string CapabilityOf(DeploymentAction action) => action switch
     {
@@ -76,10 +79,13 @@ public static class MessageRequirements
         yield return InNamespaceOf(command, Capabilities.SubmitJob, Capabilities.RegisterJob);
         if (command.Job is not { } job) yield break;
         if (job.Namespace is { Length: > 0 } other && other != command.JobId.Namespace) yield return Requirement.InNamespace(other, Capabilities.SubmitJob, Capabilities.RegisterJob);
-        foreach (var home in ImageUse.NamespacesOf(job).Where(home => home != command.JobId.Namespace))
-            yield return Requirement.InNamespace(home, Capabilities.ReadJob);
+        foreach (var requirement in OfImages(command.JobId, job))
+            yield return requirement;
         foreach (var volume in job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.IsHost()))
-            yield return new Requirement(AccessKinds.HostVolume, volume.Source, volume.ReadOnly ? [Capabilities.MountReadOnly, Capabilities.MountReadWrite] : [Capabilities.MountReadWrite]);
+        {
+            string[] anyOf = volume.ReadOnly ? [Capabilities.MountReadOnly, Capabilities.MountReadWrite] : [Capabilities.MountReadWrite];
+            yield return new Requirement(AccessKinds.HostVolume, volume.Source, anyOf) { IsPerAllocation = volume.PerAlloc };
+        }
     }
 
     private static Requirement InNamespaceOf(IJobCommand command, params IReadOnlyList<string> anyOf) => Requirement.InNamespace(command.JobId.Namespace, anyOf);

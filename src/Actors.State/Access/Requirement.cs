@@ -15,6 +15,9 @@ public sealed record Requirement(string Kind, string Name, IReadOnlyList<string>
     /// <summary>The caller may not know the namespace: texts do not name it.</summary>
     public bool IsUnnamed { get; init; }
 
+    /// <summary>Each allocation has its own volume, such as <c>data[0]</c>, so rules for such names must grant it too.</summary>
+    public bool IsPerAllocation { get; init; }
+
     /// <summary>With the name of a namespace only if the caller has a right in it.</summary>
     public Requirement For(Rights rights) => IsUnnamed && rights.AllowsAny(Kind, Name) ? this with { IsUnnamed = false } : this;
 
@@ -27,7 +30,8 @@ public sealed record Requirement(string Kind, string Name, IReadOnlyList<string>
 
     public bool IsMetBy(Rights rights) => rights.IsManagement
         || this == Nothing
-        || (Kind.Length > 0 && (AnyOf.Count == 0 ? rights.AllowsAny(Kind, Name) : AnyOf.Any(capability => rights.Allows(Kind, Name, capability))));
+        || (Kind.Length > 0 && (AnyOf.Count == 0 ? rights.AllowsAny(Kind, Name) : AnyOf.Any(capability => rights.Allows(Kind, Name, capability)))
+            && FindNarrowerRefusal(rights) is null);
 
     /// <summary>In words, such as <c>submit-job or register-job in namespace "prod"</c>.</summary>
     public override string ToString() => this == Nothing ? "nothing"
@@ -38,7 +42,7 @@ public sealed record Requirement(string Kind, string Name, IReadOnlyList<string>
     public string ExplainDecision(Rights rights) => this == Nothing ? "No token is needed."
         : rights.IsManagement ? "Management tokens may do everything."
         : Kind.Length == 0 ? "Only management tokens may do this. No policy can grant it."
-        : rights.Decisive(Kind, Name) is { } rule
+        : (FindNarrowerRefusal(rights) ?? rights.Decisive(Kind, Name)) is { } rule
             ? $"The rule {Header(rule.Pattern)} of {string.Join(", ", rule.Policies.Select(policy => $"policy \"{policy}\""))} decides. It grants {(rule.Capabilities.Count == 0 ? "nothing" : string.Join(", ", rule.Capabilities.Order(StringComparer.Ordinal)))}."
             : IsUnnamed ? "No rule of the caller's policies matches its namespace." : $"No rule of the caller's policies matches {Header(Name)}.";
 
@@ -56,6 +60,10 @@ public sealed record Requirement(string Kind, string Name, IReadOnlyList<string>
                 : $"{Header(Name)} {{ policy = \"{Capabilities.LevelsWith(Kind, AnyOf[0]).First()}\" }}";
         }
     }
+
+    private MergedRule? FindNarrowerRefusal(Rights rights) => IsPerAllocation
+        ? rights.RulesOf(Kind).FirstOrDefault(rule => rule.Pattern.StartsWith(Name + "[", StringComparison.Ordinal) && !AnyOf.Any(rule.Capabilities.Contains))
+        : null;
 
     private string Subject => Kind switch
     {

@@ -1,4 +1,5 @@
 using Actors.Contracts.Access;
+using Actors.State.Variables;
 
 namespace Actors.State.Access;
 
@@ -7,6 +8,8 @@ public sealed class Rights
 {
     /// <summary>Stands for all namespaces in queries.</summary>
     public const string AllNamespaces = "*";
+
+    private static readonly HashSet<string> LockCapabilities = [Capabilities.Read, Capabilities.List, Capabilities.Write, Capabilities.Destroy];
 
     private readonly Dictionary<string, RuleSet> _kinds = [];
 
@@ -62,10 +65,16 @@ public sealed class Rights
 
     private static bool GrantsSomething(MergedRule rule) => rule.Capabilities.Count > 0 && !rule.Capabilities.Contains(Capabilities.Deny);
 
+    // A policy that denies a pattern wins: it was written before tasks could write anything.
+    private MergedRule OwnLock(string name) => _kinds[AccessKinds.Variable].FindPattern(name) is { } rule && rule.Capabilities.Contains(Capabilities.Deny)
+        ? rule
+        : new MergedRule(name, LockCapabilities, ["(workload identity)"]);
+
     // A workload reads the variables of its job, group and task, but not what is below them.
     private MergedRule? OwnVariable(string kind, string name)
     {
         if (kind != AccessKinds.Variable || Workload is not { } own) return null;
+        if (name.StartsWith(VariableName(own.Namespace, JobLocks.FolderOf(own.JobId)), StringComparison.Ordinal)) return OwnLock(name);
         string[] paths = ["nomad/jobs", $"nomad/jobs/{own.JobId}", $"nomad/jobs/{own.JobId}/{own.Group}", $"nomad/jobs/{own.JobId}/{own.Group}/{own.Task}"];
         return paths.Any(path => name == VariableName(own.Namespace, path))
             ? new MergedRule(name, new HashSet<string> { Capabilities.Read, Capabilities.List }, ["(workload identity)"])

@@ -7,9 +7,13 @@ namespace Actors.State.Images;
 public sealed class ImageNeeds
 {
     private readonly ImageState _images;
-    private readonly Dictionary<string, List<JobVersionId>> _byRepository = [];
-    private readonly Dictionary<JobVersionId, Job> _jobs = [];
-    private readonly List<JobVersionId> _open = [];
+    private readonly Dictionary<string, List<JobVersionId>> _byImage = [];
+    private readonly Dictionary<(string Repository, string Digest), List<JobVersionId>> _byBlob = [];
+
+    /// <summary>By names with references, which only nodes can fill in.</summary>
+    private readonly Dictionary<string, List<JobVersionId>> _byOpenName = [];
+
+    private readonly Dictionary<string, List<JobVersionId>> _openByRepository = [];
 
     private ImageNeeds(ImageState images) => _images = images;
 
@@ -30,29 +34,40 @@ public sealed class ImageNeeds
     /// <summary>Whether anything needs an image.</summary>
     public bool Needs(StoredImage image) => VersionsWith(image).Any();
 
-    /// <summary>The versions of jobs that need an image.</summary>
-    public IEnumerable<JobVersionId> VersionsWith(StoredImage image) =>
-        _byRepository.GetValueOrDefault($"{image.Namespace}/{image.Name}", []).Concat(_open).Where(version => ImageUse.Needs(_jobs[version], image, _images));
+    /// <summary>The versions of jobs that need an image, or one of its blobs.</summary>
+    public IEnumerable<JobVersionId> VersionsWith(StoredImage image)
+    {
+        var repository = $"{image.Namespace}/{image.Name}";
+        var fetching = image.Blobs.SelectMany(blob => _byBlob.GetValueOrDefault((repository, blob.Digest)) ?? []);
+        return (_byImage.GetValueOrDefault(ImageState.KeyOf(image)) ?? []).Concat(fetching).Concat(FindOpen(repository)).Distinct();
+    }
+
+    private List<JobVersionId> FindOpen(string repository)
+    {
+        if (!_openByRepository.TryGetValue(repository, out var versions))
+            _openByRepository[repository] = versions = [.. _byOpenName.Where(open => ImageUse.IsPossible(open.Key, repository)).SelectMany(open => open.Value)];
+        return versions;
+    }
 
     private void Add(JobVersionId id, Job job)
     {
-        var names = ImageUse.ImagesOf(job).ToList();
-        var repositories = names.Select(RegionImage.Parse).OfType<RegionImage>().Select(image => image.Repository).Concat(ImageUse.BlobsOf(job).Select(blob => blob.Repository)).ToHashSet();
-        var isOpen = names.Any(name => RegionImage.Parse(name) is null);
-        if ((repositories.Count == 0 && !isOpen) || !_jobs.TryAdd(id, job))
-            return;
-        if (isOpen)
+        foreach (var name in ImageUse.ImagesOf(job))
         {
-            _open.Add(id);
-            return;
+            if (RegionImage.Parse(name) is not { } named)
+                Add(_byOpenName, name, id);
+            else if (_images.Find(named.Repository, named.Digest.Length > 0 ? named.Digest : named.Tag) is { } image)
+                Add(_byImage, ImageState.KeyOf(image), id);
         }
 
-        foreach (var repository in repositories)
-        {
-            if (!_byRepository.TryGetValue(repository, out var versions))
-                _byRepository[repository] = versions = [];
-            versions.Add(id);
-        }
+        foreach (var blob in ImageUse.BlobsOf(job))
+            Add(_byBlob, blob, id);
+    }
+
+    private static void Add<TKey>(Dictionary<TKey, List<JobVersionId>> index, TKey key, JobVersionId id) where TKey : notnull
+    {
+        if (!index.TryGetValue(key, out var versions))
+            index[key] = versions = [];
+        versions.Add(id);
     }
 }
 

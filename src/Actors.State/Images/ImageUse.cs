@@ -24,34 +24,18 @@ public static class ImageUse
     /// <summary>The blobs of the region's images that a job fetches as artifacts.</summary>
     public static IEnumerable<(string Repository, string Digest)> BlobsOf(Job job) => job.TaskGroups.SelectMany(group => group.Tasks).SelectMany(BlobsOf);
 
-    /// <summary>The namespaces whose images a job runs or fetches.</summary>
-    public static IEnumerable<string> NamespacesOf(Job job) =>
-        ImagesOf(job).Select(name => name[(RegionImage.Host.Length + 1)..]).Concat(BlobsOf(job).Select(blob => blob.Repository)).Select(name => name.Split('/')[0]).Distinct();
-
     /// <summary>Whether a task gets anything from the region's images.</summary>
     public static bool IsUser(JobTask task) => ImageOf(task) is not null || BlobsOf(task).Any();
 
     private static IEnumerable<(string Repository, string Digest)> BlobsOf(JobTask task) => task.Artifacts.Select(artifact => RegionImage.ParseBlob(artifact.Source)).OfType<(string, string)>();
-
-    /// <summary>Whether a job needs an image, or one of its blobs.</summary>
-    public static bool Needs(Job job, StoredImage image, ImageState images)
-    {
-        var repository = $"{image.Namespace}/{image.Name}";
-        return ImagesOf(job).Any(name => Names(name, image, repository, images))
-            || BlobsOf(job).Any(blob => blob.Repository == repository && image.Blobs.Any(part => part.Digest == blob.Digest));
-    }
 
     /// <summary>Whether a job fetches anything that has the name of an image.</summary>
     public static bool NeedsRepository(Job job, string repository) =>
         ImagesOf(job).Any(name => RegionImage.Parse(name) is { } image ? image.Repository == repository : IsPossible(name, repository))
         || BlobsOf(job).Any(blob => blob.Repository == repository);
 
-    private static bool Names(string name, StoredImage image, string repository, ImageState images) => RegionImage.Parse(name) is not { } named
-        ? IsPossible(name, repository)
-        : named.Repository == repository && (named.Digest.Length > 0 ? named.Digest == image.Digest : images.Find(repository, named.Tag)?.Digest == image.Digest);
-
     // What a reference stands for is known only on the node. The namespace must be written out, so that it is clear who may use the image.
-    private static bool IsPossible(string name, string repository)
+    internal static bool IsPossible(string name, string repository)
     {
         var reference = name.IndexOf(Reference, StringComparison.Ordinal);
         if (reference < 0)

@@ -1,5 +1,6 @@
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
 
 namespace Actors.State.Jobs;
 
@@ -21,7 +22,7 @@ public static partial class JobDecisions
         }
 
         if (job.Stop == true)
-            return Decision.Refuse(RefusalKind.Invalid, $"job {state.Id} is stopped: it can't be scaled. Start it with: pbm job start {state.Id.Id}");
+            return Decision.Refuse(RefusalKind.Invalid, $"job {state.Id} is stopped: it can't be scaled. Start it with: pbm job start {ShellWord.Quote(state.Id.Id)}");
         if (group.Scaling?.Min is { } min && count < min)
             return Decision.Refuse(RefusalKind.Invalid, $"group count was less than scaling policy minimum: {count} < {min}");
         if (group.Scaling?.Max is { } max && count > max)

@@ -76,17 +76,33 @@ public static partial class NodeDecisions
 
         // A node that is ready and has become another one may be right (or wrong) for system jobs now.
         var matters = known is { Status: NodeStatus.Ready } && (known.ComputedClass != node.ComputedClass || !NodeComparison.SameResources(known.Resources, node.Resources));
-        return Made(command, new NodeRegistered(node, matters ? EvaluationsFor(region, node.Id, withSystemJobs: true, EvaluationTriggers.NodeUpdate, context) : [], context.Now));
+        var registered = new NodeRegistered(node, matters ? EvaluationsFor(region, node.Id, withSystemJobs: true, EvaluationTriggers.NodeUpdate, context) : [], context.Now);
+        return ReplaceUnreachable(region, node, context) is { } replaced ? Made(command, registered, replaced) : Made(command, registered);
+    }
+
+    /// <summary>Has the services replaced whose ports are on an address that the machine has lost. Batch jobs finish their work.</summary>
+    private static NodeEvaluated? ReplaceUnreachable(RegionState region, Node node, DecisionContext context)
+    {
+        if (!node.Attributes.ContainsKey(NodeAttributes.LostAddresses)) return null;
+        var unreachable = region.AllocationsOfNode(node.Id)
+            .Where(allocation => allocation is { Terminal: false, Migrate: false } && LostAddresses.Find(node, allocation) is not null)
+            .Where(allocation => region.FindJob(allocation.JobId)?.Job.Type is JobTypes.Service or JobTypes.System)
+            .ToList();
+        var evaluations = unreachable.DistinctBy(allocation => allocation.JobId).Select(allocation => EvaluationOf(region, allocation, EvaluationTriggers.AllocStop, context));
+        return unreachable.Count == 0 ? null : new NodeEvaluated(node.Id, [.. evaluations], [.. unreachable.Select(allocation => allocation.Id)], context.Now, RequestId: "");
     }
 
     private static Decision UpdateStatus(NodeState state, RegionState region, UpdateNodeStatus command, DecisionContext context)
     {
         var node = state.Node;
         if (node.Status == command.Status) return Unchanged(command);
-        if (command.Status == NodeStatus.Initializing)
+        if (command.Status == NodeStatus.Initializing && node.Status != NodeStatus.Ready)
             return Decision.Refuse(RefusalKind.Invalid, $"node {node.Id} is {node.Status.ToString().ToLowerInvariant()}: it can't begin anew without registering");
 
-        var evaluations = EvaluationsFor(region, node.Id, command.Status == NodeStatus.Ready, EvaluationTriggers.NodeUpdate, context);
+        // A node that has not been heard from keeps its allocations, so there is nothing to evaluate.
+        var evaluations = command.Status == NodeStatus.Initializing
+            ? []
+            : EvaluationsFor(region, node.Id, command.Status == NodeStatus.Ready, EvaluationTriggers.NodeUpdate, context);
         return Made(command, new NodeStatusChanged(node.Id, command.Status, command.Description, evaluations, context.Now));
     }
 

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Operators;
@@ -40,7 +41,7 @@ public static partial class OperatorDecisions
                 ? Decision.Refuse(RefusalKind.Invalid, "default namespace can not be deleted")
                 : state.FindNamespace(name) is null
                     ? Decision.Refuse(RefusalKind.NotFound, $"namespace \"{name}\" not found")
-                    : Delete(region, new NamespaceDeleted(name, request, now)),
+                    : Delete(region, DeletionOf(region, name, request, now)),
             ApplyQuota { Quota: var quota } => NotAName(quota.Name, "quota") ?? TooLong(quota.Description)
                 ?? (quota.CpuMhz < 0 || quota.Cores < 0 || quota.MemoryMb < 0 ? Decision.Refuse(RefusalKind.Invalid, "the limits of a quota must not be negative") : null)
                 ?? Done(new QuotaApplied(quota, request, now)),
@@ -64,11 +65,19 @@ public static partial class OperatorDecisions
     /// <summary>What keeps a namespace, a node pool or images from being deleted; null: nothing uses them.</summary>
     public static string? FindUse(RegionState region, IOperatorEvent deletion) => deletion switch
     {
-        NamespaceDeleted { Name: var name } => HasJobs(region, name),
+        NamespaceDeleted { Name: var name, Images: var images } => HasJobs(region, name)
+            ?? (images?.Except(ImageGc.DeletableWith(region, name)).FirstOrDefault() is { } needed ? $"image \"{needed}\" is in use" : null),
         NodePoolDeleted { Name: var name } => RunsJobs(region, name) ?? HasNodes(region, name),
         ImagesCollected { Images: var images, At: var at } => images.Except(ImageGc.Collectable(region, at)).FirstOrDefault() is { } image ? $"image \"{image}\" is in use" : null,
         _ => null,
     };
+
+    /// <summary>Whether a text can be the name of a namespace, a quota or a node pool.</summary>
+    public static bool IsName(string text) => Name().IsMatch(text);
+
+    /// <summary>The event that deletes a namespace with its images.</summary>
+    internal static NamespaceDeleted DeletionOf(RegionState region, string name, string request, DateTimeOffset now) =>
+        new(name, request, now) { Images = ImageGc.DeletableWith(region, name) is { Count: > 0 } images ? images.ToEquatableList() : null };
 
     private static Decision Configure(OperatorState state, ConfigureScheduler command, DateTimeOffset now)
     {
@@ -94,7 +103,7 @@ public static partial class OperatorDecisions
 
     private static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));
 
-    private static Decision? NotAName(string name, string what) => Name().IsMatch(name)
+    private static Decision? NotAName(string name, string what) => IsName(name)
         ? null
         : Decision.Refuse(RefusalKind.Invalid, $"invalid name \"{name}\" of a {what}: expected 1 to 128 letters, digits, - and _");
 
@@ -127,6 +136,6 @@ public static partial class OperatorDecisions
             : $"node pool \"{pool}\" has nodes: {string.Join(", ", nodes.Take(3))}{(nodes.Count > 3 ? " …" : "")}";
     }
 
-    [GeneratedRegex("^[a-zA-Z0-9_-]{1,128}$", RegexOptions.NonBacktracking)]
+    [GeneratedRegex(@"\A[a-zA-Z0-9_-]{1,128}\z", RegexOptions.NonBacktracking)]
     private static partial Regex Name();
 }

@@ -96,7 +96,7 @@ public sealed record OperatorState
             {
                 Namespaces = With(Namespaces, applied.Name, applied with { CreateIndex = FindNamespace(applied.Name)?.CreateIndex ?? index, ModifyIndex = index }),
             },
-            NamespaceDeleted deleted => this with { Namespaces = Without(Namespaces, deleted.Name) },
+            NamespaceDeleted deleted => this with { Namespaces = Without(Namespaces, deleted.Name), Images = Images.Apply(deleted) ?? Images },
             QuotaApplied { Quota: var applied } => this with
             {
                 Quotas = With(Quotas, applied.Name, applied with { CreateIndex = Quotas.GetValueOrDefault(applied.Name)?.CreateIndex ?? index, ModifyIndex = index }),

@@ -26,7 +26,8 @@ public static class SharedObjectDecisions
         List<IRegionEvent> events =
         [
             .. Changed(own.Namespaces, shared.Namespaces).Select(n => new NamespaceApplied(n, request, now)),
-            .. Gone(own.Namespaces, shared.Namespaces).Where(name => name != JobId.DefaultNamespace && busy.TrueForAll(j => j.Id.Namespace != name)).Select(name => new NamespaceDeleted(name, request, now)),
+            .. Gone(own.Namespaces, shared.Namespaces).Where(name => name != JobId.DefaultNamespace && busy.TrueForAll(j => j.Id.Namespace != name))
+                .Select(name => OperatorDecisions.DeletionOf(region, name, request, now)),
             .. Changed(own.NodePools, shared.NodePools).Select(p => new NodePoolApplied(p, request, now)),
             .. Gone(own.NodePools, shared.NodePools).Where(name => busy.TrueForAll(j => j.Job.NodePool != name) && region.Nodes.All(n => n.NodePool != name)).Select(name => new NodePoolDeleted(name, request, now)),
             .. Changed(own.Policies, shared.Policies).Select(p => new AccessPolicyApplied(p, request, now)),

@@ -69,6 +69,7 @@ public static partial class VariableDecisions
         if (isAcquired && said.Lock is not { Id.Length: > 0 }) return Invalid("a lock needs an ID");
         if (isAcquired && (said.Lock!.Ttl < MinTtl || said.Lock.Ttl > MaxTtl || said.Lock.Delay < TimeSpan.Zero || said.Lock.Delay > MaxTtl)) return Invalid($"the TTL of a lock must be {MinTtl.TotalSeconds:0} s to {MaxTtl.TotalHours:0} h, and its delay not negative");
         if (variables.Variables.Values.Sum(variable => (long)variable.Data.Length) + said.Data.Length > MaxTotalCharacters) return Invalid("the region stores too many variables: delete some");
+        if (JobLocks.ProblemOf(variables, said) is { } full) return Invalid(full);
         var written = said with
         {
             KeyId = said.Data.Length > 0 ? said.KeyId : known?.KeyId ?? "",

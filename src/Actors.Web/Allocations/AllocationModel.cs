@@ -1,6 +1,7 @@
 using Actors.Api.Explaining;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Text;
 using Actors.State;
 using Actors.Web.Events;
 using Actors.Web.Overview;
@@ -43,7 +44,7 @@ public sealed record AllocationModel(AllocationRow Row, IReadOnlyList<ActionButt
             client.LastLines,
             [.. placement.Scores.Select(s => new NodeScoreRow(NodeId.Parse(s.NodeId), s.NodeName, s.NormScore, string.Join(", ", s.Scores.Where(p => p.Value != 0).Select(p => $"{p.Key} {Format.Score(p.Value)}"))))],
             [.. allocation.Resources.Tasks.Select(t => TaskRow.Of(t.Key, drivers.GetValueOrDefault(t.Key, ""), t.Value, allocation.TaskStates.GetValueOrDefault(t.Key), client.Use.TryGetValue(t.Key, out var use) ? use : null))],
-            [.. allocation.Resources.Ports.Select(p => new PortRow(p.Label, $"{p.HostIp}:{p.Value}"))],
+            [.. allocation.Resources.Ports.Select(p => new PortRow(p.Label, HostText.WithPort(p.HostIp, p.Value)))],
             History.OfAllocation(allocation),
             now);
     }

@@ -8,10 +8,10 @@ namespace Actors.Web.Jobs;
 /// <param name="AsWritten">The text was submitted by a user. Otherwise it is generated from the job.</param>
 public sealed record DefinitionModel(JobHeadModel Head, ulong Version, string Text, bool AsWritten)
 {
-    public static DefinitionModel Of(RegionState state, JobState job)
+    public static DefinitionModel Of(RegionState state, JobState job, DateTimeOffset now)
     {
         var (text, asWritten) = TextOf(job);
-        return new DefinitionModel(JobHeadModel.Of(state, job, "definition"), job.Job.Version, text, asWritten);
+        return new DefinitionModel(JobHeadModel.Of(state, job, "definition", now), job.Job.Version, text, asWritten);
     }
 
     /// <summary>The submitted text, or generated HCL for jobs that were submitted as JSON.</summary>

@@ -10,13 +10,13 @@ namespace Actors.Web.Jobs;
 /// <param name="Note">Type and version.</param>
 public sealed record JobHeadModel(JobId Id, string State, Tone Tone, string Note, bool IsStopped, string Tab, IReadOnlyList<JobTab> Tabs)
 {
-    public static JobHeadModel Of(RegionState state, JobState job, string tab)
+    public static JobHeadModel Of(RegionState state, JobState job, string tab, DateTimeOffset now)
     {
-        var row = JobRow.Of(state, job);
+        var row = JobRow.Of(state, job).WithHealth(state, now);
         var waits = row.Share.Waiting;
         return new JobHeadModel(
             job.Id,
-            waits > 0 ? $"{Format.Number(waits)} pending" : row.State,
+            waits > 0 && row.Tone != Tone.Bad ? $"{Format.Number(waits)} pending" : row.State,
             row.Tone,
             $"{row.Note}, version {job.Job.Version}{(job.Id.Namespace == JobId.DefaultNamespace ? "" : $", in {job.Id.Namespace}")}",
             job.Job.Stop == true,

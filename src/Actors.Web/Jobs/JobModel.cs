@@ -2,6 +2,7 @@ using Actors.Api.Explaining;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Health;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Deployments;
@@ -21,13 +22,16 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
 {
     private const int ShownProblems = 5;
 
+    /// <summary>The groups that are degraded or down for another reason than a lack of room.</summary>
+    public IReadOnlyList<GroupHealth> Failing { get; private init; } = [];
+
     /// <param name="withTags">Tags for Traefik and Fabio give services public addresses.</param>
     public static JobModel Of(RegionState state, JobState job, bool withTags, DateTimeOffset now)
     {
         var summary = state.SummaryOf(job.Id);
         var deployment = state.LatestDeployment(job.Id) is { } latest && latest.JobVersion == job.Job.Version && job.Job.Stop != true ? latest : null;
         return new JobModel(
-            JobHeadModel.Of(state, job, ""),
+            JobHeadModel.Of(state, job, "", now),
             Origin.Of(job, job.Job),
             [.. BlockedPlacements.Of(state, job.Id).OrderBy(g => g.Key, StringComparer.Ordinal).Select(g => WhyModel.Of(g.Key, Placements.Failed(g.Value)))],
             [.. JobProblem.Of(state, job.Id).OrderByDescending(p => p.Count).Take(ShownProblems).Select(p => new Problem(p.Cause, p.Newest.Id, p.Newest.Name, p.Newest.NodeName, p.Newest.NodeId, p.Count))],
@@ -36,7 +40,10 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
             [.. job.Job.TaskGroups.Select(group => GroupRow.Of(job.Job, group, summary is not null && summary.Groups.TryGetValue(group.Name, out var counts) ? counts : default, deployment is { Active: true }))],
             ServiceRow.Of(state, job.Id, withTags),
             JobDecisions.IsEvaluated(job.Job) ? null : Launches.Of(state, job, now),
-            now);
+            now)
+        {
+            Failing = [.. ServiceHealth.Of(state, job.Job, now).Where(group => group is { IsFailing: true, OnlyLacksRoom: false })],
+        };
     }
 }
 

@@ -1,5 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Scheduling.Health;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Parts;
@@ -44,6 +45,15 @@ public sealed record JobRow(JobId Id, string Note, string State, Tone Tone, Shar
             share.Waiting + share.Starting,
             groups.Sum(g => g.Counts.Failed + g.Counts.Lost),
             share.Missing > 0);
+    }
+
+    /// <summary>Corrects a row whose allocations run but do not work. It reads all allocations of the job, so lists do it only for the rows that they show.</summary>
+    public JobRow WithHealth(RegionState state, DateTimeOffset? now)
+    {
+        var failing = ServiceHealth.Of(state, state.FindJob(Id)!.Job, now).Where(group => group is { IsFailing: true, OnlyLacksRoom: false });
+        return failing.MaxBy(group => group.Status) is { } worst
+            ? this with { State = worst.Status == ServiceStatus.Down ? "Failing" : "Unstable", Tone = Tone.Bad, NeedsLook = true }
+            : this;
     }
 
     /// <summary>Divides the wanted allocations of a group by their status.</summary>

@@ -14,7 +14,7 @@ public sealed record JobsModel(JobsQuery Query, IReadOnlyList<JobRow> Rows, int 
     private const int PageSize = 100;
 
     /// <param name="sees">Whether the visitor may see the jobs of a namespace.</param>
-    public static JobsModel Of(RegionState state, JobsQuery query, Func<string, bool>? sees = null)
+    public static JobsModel Of(RegionState state, JobsQuery query, Func<string, bool>? sees = null, DateTimeOffset? now = null)
     {
         // Children of periodic and parameterized jobs are listed on their parent's page.
         var all = state.Jobs.Where(j => (j.Job.ParentId.Length == 0 || query.Text.Length > 0) && sees?.Invoke(j.Job.Namespace) != false).ToList();
@@ -23,7 +23,11 @@ public sealed record JobsModel(JobsQuery Query, IReadOnlyList<JobRow> Rows, int 
             .Where(j => query.Type.Length == 0 || j.Job.Type == query.Type)
             .Where(j => query.Namespace.Length == 0 || j.Job.Namespace == query.Namespace);
         var after = query.After.Length > 0 && query.After.Contains('/') ? JobId.Parse(query.After) : default(JobId?);
-        var page = rows.Where(j => after is null || j.Id.CompareTo(after.Value) > 0).Select(j => JobRow.Of(state, j)).Where(r => query.Status.Length == 0 || Is(r, query.Status)).Take(PageSize + 1).ToList();
+        var page = rows.Where(j => after is null || j.Id.CompareTo(after.Value) > 0)
+            .Select(j => JobRow.Of(state, j).WithHealth(state, now))
+            .Where(r => query.Status.Length == 0 || Is(r, query.Status))
+            .Take(PageSize + 1)
+            .ToList();
         var next = page.Count > PageSize ? Links.With("jobs", query.Parameters, "after", page[PageSize - 1].Id.ToString()) : null;
         return new JobsModel(query, [.. page.Take(PageSize)], all.Count, next, [.. all.Select(j => j.Job.Namespace).Distinct()]);
     }

@@ -16,7 +16,7 @@ public sealed record VersionsModel(JobHeadModel Head, IReadOnlyList<VersionRow> 
         var later = versions.Find(v => v.Version == to) ?? versions[0];
         var earlier = versions.Find(v => v.Version == from) ?? versions.Find(v => v.Version < later.Version);
         return new VersionsModel(
-            JobHeadModel.Of(state, job, "versions"),
+            JobHeadModel.Of(state, job, "versions", now),
             [.. versions.Select((v, i) => VersionRow.Of(job, v, i + 1 < versions.Count ? versions[i + 1] : null, isCurrent: i == 0))],
             earlier?.Version,
             later.Version,

@@ -30,7 +30,7 @@ public enum NeedKind
     /// <summary>The region accepts no changes because it has no leader or cannot write its log.</summary>
     NoLeader,
 
-    /// <summary>No allocation of a job is running.</summary>
+    /// <summary>No allocation of a job, or of one of its groups, works.</summary>
     Failed,
 
     /// <summary>Allocations cannot be placed.</summary>

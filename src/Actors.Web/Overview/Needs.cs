@@ -6,6 +6,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Explaining;
+using Actors.Scheduling.Health;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Access;
@@ -24,7 +25,8 @@ public static class Needs
         List<Need> needs = problem is null ? [] : [new Need(NeedKind.NoLeader, "Read-only", Tone.Bad, "The region", "servers", "does not accept changes", Format.Sentence(problem), [new ActionButton("Servers", "servers")])];
         foreach (var job in state.Jobs)
         {
-            if (job.Job.Stop != true && JobDecisions.IsEvaluated(job.Job) && OfJob(state, job.Id) is { } need) needs.Add(need with { Namespace = job.Id.Namespace });
+            if (job.Job.Stop != true && JobDecisions.IsEvaluated(job.Job) && (OfService(state, job, now) ?? OfJob(state, job.Id)) is { } need)
+                needs.Add(need with { Namespace = job.Id.Namespace });
         }
 
         needs.AddRange(OfNodes(state.Nodes.ToArray(), now));
@@ -38,8 +40,23 @@ public static class Needs
             .GroupBy(need => (need.Kind, need.Reason)).Select(Joined).OrderBy(need => need.Kind),
     ];
 
-    /// <summary>The problem of a job, or null.</summary>
-    public static Need? OfJob(RegionState state, JobId id)
+    // What only lacks room is described with the numbers of the nodes, below.
+    private static Need? OfService(RegionState state, JobState job, DateTimeOffset now)
+    {
+        var failing = ServiceHealth.Of(state, job.Job, now).Where(group => group is { IsFailing: true, OnlyLacksRoom: false });
+        List<GroupHealth> groups = [.. failing.OrderByDescending(group => group.Status).ThenBy(group => group.Causes[0].Kind)];
+        if (groups is not [var worst, ..]) return null;
+
+        var link = Links.Job(job.Id);
+        var counts = groups.Select(group => job.Job.TaskGroups.Count == 1 ? group.Count : $"{group.Group} has {group.Count}");
+        var reason = string.Join(' ', groups.Select(group => group.Reason).Distinct());
+        List<ActionButton> buttons = [new ActionButton("Why?", link)];
+        if (worst.Causes[0].Allocation is { } allocation) buttons.Insert(0, new ActionButton("Logs", Links.Allocation(allocation.Id, "logs")));
+        var (kind, word) = worst.Status == ServiceStatus.Down ? (NeedKind.Failed, "Failing") : (NeedKind.Unstable, "Unstable");
+        return new Need(kind, word, Tone.Bad, job.Id.Id, link, $"is {worst.StatusWord}: {string.Join(", ", counts)}", reason, buttons);
+    }
+
+    private static Need? OfJob(RegionState state, JobId id)
     {
         if (JobReports.Find(state, id) is not { Health: JobHealth.Pending or JobHealth.Failed } report) return null;
         var (name, link) = (id.Id, Links.Job(id));
@@ -73,6 +90,14 @@ public static class Needs
 
     private static IEnumerable<Need> OfNodes(Node[] nodes, DateTimeOffset now)
     {
+        // A node that has just registered is initializing too, but without a description.
+        foreach (var node in nodes.Where(n => n is { Status: NodeStatus.Initializing, StatusDescription.Length: > 0 }))
+        {
+            var link = Links.Node(node.Id);
+            var reason = "No heartbeat has arrived since the region was restored or its leader changed.";
+            yield return new Need(NeedKind.NodeDown, "Unknown", Tone.Lost, node.Name, link, "has not been heard from", reason, [new ActionButton("Node", link)]);
+        }
+
         var down = nodes.Where(n => n.Status is NodeStatus.Down or NodeStatus.Disconnected).OrderByDescending(n => n.StatusUpdatedAt).ToList();
         if (down.Count == 0) yield break;
         var last = DateTimeOffset.FromUnixTimeSeconds(down[0].StatusUpdatedAt);
@@ -86,14 +111,17 @@ public static class Needs
         var first = alike.First();
         var count = alike.Count();
         if (count == 1) return first;
+        var names = Format.Names([.. alike.Select(n => n.Subject)]);
+        if (first.Kind == NeedKind.NodeDown)
+            return first with { Subject = Format.Count(count, "node"), Link = "clients", What = "have not been heard from", Reason = $"{first.Reason} ({names})", ActionButtons = [] };
         var what = first.Kind switch
         {
             NeedKind.Unplaced => "could not be placed",
-            NeedKind.Failed => "are not running",
+            NeedKind.Failed => "do not work",
             NeedKind.Promotion => "need a decision",
             _ => "fail for the same reason",
         };
         var link = $"jobs?status={(first.Kind == NeedKind.Failed ? "failed" : "pending")}";
-        return first with { Subject = Format.Count(count, "job"), Link = link, What = what, Reason = $"{first.Reason} ({Format.Names([.. alike.Select(n => n.Subject)])})", ActionButtons = [new ActionButton("Show", link)] };
+        return first with { Subject = Format.Count(count, "job"), Link = link, What = what, Reason = $"{first.Reason} ({names})", ActionButtons = [new ActionButton("Show", link)] };
     }
 }

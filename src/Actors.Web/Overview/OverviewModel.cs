@@ -35,7 +35,7 @@ public sealed record OverviewModel(string Title, string Lead, IReadOnlyList<Need
             lead,
             [.. needs.Take(ShownNeeds)],
             Math.Max(0, needs.Count - ShownNeeds),
-            [.. rows.OrderByDescending(r => r.Running + r.Waiting).ThenBy(r => r.Id).Take(ShownJobs)],
+            [.. rows.OrderByDescending(r => r.Running + r.Waiting).ThenBy(r => r.Id).Take(ShownJobs).Select(r => r.WithHealth(state, now))],
             rows.Count,
             nodes.Length,
             may.SeesNodes ? RoomOf(state, nodes) : [],

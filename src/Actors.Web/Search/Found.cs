@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Text;
 using Actors.State;
 using Actors.Web.Access;
 using Actors.Web.Allocations;
@@ -52,12 +53,12 @@ public sealed record Found(string Name, string Kind, string Link, string Command
         var found = state.Jobs.Where(j => may.Sees(j.Id.Namespace) && j.Id.Id.Contains(name, StringComparison.OrdinalIgnoreCase)).OrderBy(j => j.Id.Id.IndexOf(name, StringComparison.OrdinalIgnoreCase)).ThenBy(j => j.Id.Id.Length).Take(Most).Select(j => j.Id).ToList();
         IEnumerable<Found> ActionButtons(JobId id) => new[]
         {
-            new Found(id.Id, "job", Links.Job(id), $"pbm job status {id.Id}"),
-            new Found($"Logs of {id.Id}", "logs", Links.JobLogs(id), $"pbm alloc logs -job {id.Id}"),
+            new Found(id.Id, "job", Links.Job(id), $"pbm job status {ShellWord.Quote(id.Id)}"),
+            new Found($"Logs of {id.Id}", "logs", Links.JobLogs(id), $"pbm alloc logs -job {ShellWord.Quote(id.Id)}"),
             new Found($"Edit {id.Id}", "edit", Links.Job(id, "edit"), ""),
-            new Found($"Restart {id.Id}", "restart", Links.Job(id, "restart"), $"pbm job restart {id.Id}"),
-            new Found($"Stop {id.Id}", "stop", Links.Job(id, "stop"), $"pbm job stop {id.Id}"),
-            new Found($"Versions of {id.Id}", "versions", Links.Job(id, "versions"), $"pbm job history {id.Id}"),
+            new Found($"Restart {id.Id}", "restart", Links.Job(id, "restart"), $"pbm job restart {ShellWord.Quote(id.Id)}"),
+            new Found($"Stop {id.Id}", "stop", Links.Job(id, "stop"), $"pbm job stop {ShellWord.Quote(id.Id)}"),
+            new Found($"Versions of {id.Id}", "versions", Links.Job(id, "versions"), $"pbm job history {ShellWord.Quote(id.Id)}"),
         }.Where(f => verb.Length == 0 || f.Kind.StartsWith(verb, StringComparison.OrdinalIgnoreCase)).Select(f => id.Namespace == JobId.DefaultNamespace
             ? f
             : f with { Name = $"{f.Name} in {id.Namespace}", Command = f.Command.Length == 0 ? "" : $"NOMAD_NAMESPACE={id.Namespace} {f.Command}" });

@@ -1,5 +1,6 @@
 using Actors.Api.Http;
 using Actors.Contracts;
+using Actors.Contracts.Text;
 using Actors.Server.Variables;
 using Actors.State.Variables;
 using Actors.Web.Parts;
@@ -12,7 +13,7 @@ namespace Actors.Web.Variables;
 public sealed record VariableModel(VariableRow Row, IReadOnlyList<KeyValuePair<string, string>>? Items, bool ShowsValues, DateTimeOffset Now)
 {
     /// <summary>The command that changes an item.</summary>
-    public string Change => $"pbm var set{(Row.Namespace == JobId.DefaultNamespace ? "" : $" -namespace {Row.Namespace}")} {Row.Path} {(Items is [var first, ..] ? first.Key : "key")}=<value>";
+    public string Change => $"pbm var set {ShellWord.InNamespace(Row.Namespace, Row.Path)} {ShellWord.Quote(Items is [var first, ..] ? first.Key : "key")}=<value>";
 
     /// <exception cref="ApiException">There is no such variable.</exception>
     internal static VariableModel Of(PageRequest visit, string[] path)

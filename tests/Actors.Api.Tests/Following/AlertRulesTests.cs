@@ -1,10 +1,14 @@
 using System.Text.Json;
 using Actors.Api.Alerts;
 using Actors.Api.Tests.Hosting;
+using Actors.Contracts;
+using Actors.Contracts.Evaluations;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server;
 using Actors.Server.Admission;
 using Actors.Server.Certificates;
+using Actors.Server.Following;
 using Actors.Testing;
 using Actors.Tls;
 
@@ -17,13 +21,27 @@ public sealed class AlertRulesTests
     private readonly InMemoryRegion _region = new(new JobAdmission("global"), new FixedTime());
     private readonly List<AlertMessage> _sent = [];
     private AlertLedger _ledger = new("1");
+    private IReadOnlyList<Followed> _followed = [];
     private DateTimeOffset _now = FixedTime.Now;
 
-    private IEnumerable<string> Titles => _sent.SelectMany(message => message.Groups).SelectMany(group => group.Listed).Select(alert => alert.Title);
+    private IEnumerable<Alert> Alerts => _sent.SelectMany(message => message.Groups).SelectMany(group => group.Listed);
+
+    private IEnumerable<string> Titles => Alerts.Select(alert => alert.Title);
 
     private static ServerMember Server(string name, string status = "alive") => new(name, "", "10.0.0.1:4647", "", status, IsLeader: name == "a");
 
     private void Put(Node node) => _region.Append(new NodeRegistered(node, [], FixedTime.Now));
+
+    /// <summary>A run of a job that is launched every hour. It began half an hour before the next one.</summary>
+    private (Job Run, EvaluationId Evaluation) Launch()
+    {
+        var parent = Samples.Job("backup") with { Type = JobTypes.Batch, Periodic = new PeriodicConfig { Enabled = true, Spec = "0 * * * *", SpecType = "cron" } };
+        var run = parent with { Id = "backup/periodic-1", ParentId = parent.Id, Periodic = null, SubmitTime = FixedTime.Now.ToUnixTimeMilliseconds() * 1_000_000 };
+        var evaluation = new EvaluationId(_region.NewId());
+        Put(Samples.Node(1));
+        _region.Append(Samples.Registered(parent, new EvaluationId(_region.NewId())), Samples.Registered(run, evaluation));
+        return (run, evaluation);
+    }
 
     /// <summary>Lets time pass with a leader that has just taken over.</summary>
     private void Run(int seconds, string? problem = null, params ServerMember[] servers)
@@ -31,11 +49,11 @@ public sealed class AlertRulesTests
         var began = _now;
         for (; _now < began.AddSeconds(seconds); _now = _now.AddSeconds(1))
         {
-            var facts = new AlertFacts(_region.State, _now) { Servers = servers };
+            var facts = new AlertFacts(_region.State, _now) { Servers = servers, Followed = _followed };
             _ledger = AlertQueue.Record(_ledger, AlertRules.Find(facts, Settings), AlertRules.Ended(facts), _ => _now - began, _now);
             if (AlertQueue.Attempt(_ledger, Settings, _now, () => Guid.NewGuid().ToString()) is not { Sending: { } message } attempt) continue;
             _sent.Add(message);
-            _ledger = AlertQueue.Attempted(attempt, message.Id, problem, _now);
+            _ledger = AlertQueue.Attempted(attempt, message.Id, problem is null ? null : new PostFailure(problem), _now);
         }
 
         _ledger = JsonSerializer.Deserialize(JsonSerializer.Serialize(_ledger, AlertLedger.Key.Json), AlertLedger.Key.Json)!;
@@ -52,11 +70,122 @@ public sealed class AlertRulesTests
         Assert.Equal(["Node node-1 is lost"], Titles);
 
         Put(Samples.Node(1));
-        Run(1);
+        Run(10);
         Assert.Empty(_ledger.Reported);
         Put(Samples.Node(1, NodeStatus.Down));
-        Run(10);
-        Assert.Equal(2, _sent.Count);
+        Run(70);
+        Assert.Equal(["Node node-1 is lost", "Resolved: Node node-1 is lost", "Node node-1 is lost"], Titles);
+    }
+
+    [Theory]
+    [InlineData("check", RunningShop.CheckProblem)]
+    [InlineData("crash", "Exit code 3: out of ideas")]
+    [InlineData("engine", "Driver docker is unhealthy on node node-1")]
+    [InlineData("node", "the data of volume shop-data is on that node")]
+    public void A_service_is_reported_when_it_is_down_and_when_that_is_over(string how, string cause)
+    {
+        var shop = new RunningShop(_region);
+        Run(100);
+        Assert.Empty(_sent);
+
+        shop.Break(how);
+        Run(20);
+        Assert.Contains(cause, Assert.Single(Alerts, alert => alert.Title == "Service app of job shop is down").Reason, StringComparison.Ordinal);
+
+        Run(600);
+        shop.Repair();
+        Run(120);
+        Assert.Equal(["Service app of job shop is down", "Resolved: Service app of job shop is down"], Titles.Where(title => title.Contains("shop", StringComparison.Ordinal)));
+    }
+
+    [Fact]
+    public void An_outage_does_not_wait_for_the_interval_after_the_last_message()
+    {
+        var shop = new RunningShop(_region);
+        foreach (var (how, count) in ((string, int)[])[("check", 1), ("engine", 2), ("crash", 3), ("node", 4)])
+        {
+            shop.Break(how);
+            Run(20);
+            Assert.Equal(count, Alerts.Count(alert => alert.Kind.Name == "service-down"));
+            shop.Repair();
+            Run(2);
+        }
+
+        Assert.DoesNotContain(Titles, title => title.StartsWith("Resolved", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_service_that_is_down_for_a_moment_is_not_reported()
+    {
+        var shop = new RunningShop(_region);
+        shop.Break("check");
+        Run(5);
+        shop.Repair();
+        Run(200);
+
+        Assert.Empty(_sent);
+    }
+
+    [Fact]
+    public void A_disk_that_fills_up_is_reported_at_each_step_and_when_it_has_room_again()
+    {
+        foreach (var used in (string[])["90", "95", "90", "95"])
+        {
+            Put(Samples.Node(1) with { Attributes = new Dictionary<string, string> { ["unique.storage.full"] = used } });
+            Run(200);
+        }
+
+        Put(Samples.Node(1));
+        Run(400);
+
+        Assert.Equal(["The disk of node-1 is 90 % full", "The disk of node-1 is 95 % full", "Resolved: The disk of node-1 is 95 % full"], Titles);
+    }
+
+    [Fact]
+    public void A_periodic_run_that_hangs_is_reported_when_the_next_one_is_due_and_when_it_has_ended()
+    {
+        var (run, evaluation) = Launch();
+        _region.Append(Samples.Placed(run, evaluation, Samples.NodeId(1), new DeploymentId(_region.NewId()), new AllocationId(_region.NewId())) with { Deployment = null });
+        Run(1500);
+        Assert.Empty(_sent);
+
+        Run(400);
+        _region.Append(Samples.Registered(run with { Stop = true, Version = 1 }, new EvaluationId(_region.NewId())));
+        Run(100);
+
+        Assert.Equal(["Periodic job backup does not finish", "Resolved: Periodic job backup does not finish"], Titles);
+    }
+
+    [Fact]
+    public void A_periodic_run_that_finds_no_node_is_reported()
+    {
+        var (run, evaluation) = Launch();
+        var failed = new Dictionary<string, AllocationMetric> { ["app"] = new() { Verdicts = [new NodeVerdict("memory", "memory 9000 MiB", 1, [])] } };
+        var blocked = new Evaluation { Id = new(_region.NewId()), JobId = new JobId("default", run.Id), Type = run.Type, TriggeredBy = "queued-allocs", Status = EvaluationStatus.Blocked, FailedGroups = failed };
+        _region.Append(Samples.Placed(run, evaluation, Samples.NodeId(1), new DeploymentId(_region.NewId())) with { Deployment = null, FollowUps = [blocked] });
+
+        Run(200);
+
+        Assert.Equal(["Periodic job backup finds no node"], Titles);
+        Assert.Contains("Not enough memory", Alerts.Single().Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_followed_folder_that_waits_for_long_is_reported_and_so_is_its_end()
+    {
+        Followed Folder(JobPhase phase) => new(
+            new FollowSource { Name = "prod", Id = "1", Url = "https://git.test/jobs.git" },
+            new FollowStatus("1") { Jobs = [new FollowedJob(new JobId("default", "db"), "db.nomad.hcl", phase) { Reason = "No node." }] });
+
+        _followed = [Folder(JobPhase.Deploying)];
+        Run(500);
+        Assert.Empty(_sent);
+        Run(1000);
+        _followed = [Folder(JobPhase.Applied)];
+        Run(100);
+
+        Assert.Equal(["Followed folder prod is not applied", "Resolved: Followed folder prod is not applied"], Titles);
+        Assert.StartsWith("Waiting for job db. No node.", Alerts.First().Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -100,8 +229,22 @@ public sealed class AlertRulesTests
         Run(60, "unreachable");
         Run(300);
 
-        Assert.Equal(["Node node-1 is lost", "Node node-1 is lost", "Node node-1 is lost", "Node node-2 is lost"], Titles);
+        Assert.Equal(["Node node-1 is lost", "Node node-1 is lost", "Node node-1 is lost", "Node node-2 is lost", "Resolved: Node node-1 is lost"], Titles);
         Assert.Equal(2, _sent.DistinctBy(message => message.Id).Count());
+    }
+
+    [Fact]
+    public void A_message_that_is_too_long_for_its_receiver_is_sent_again_shorter_after_five_seconds()
+    {
+        var alert = new Alert(AlertKind.DeploymentFailed, "web", "default", "It failed", new string('x', 1000));
+        var ledger = _ledger with { Sending = new AlertMessage("1", [new AlertGroup(alert.Kind, 3, [alert, alert, alert])]), AttemptedAt = _now };
+
+        var refused = AlertQueue.Attempted(ledger, "1", new PostFailure("too long", 413), _now);
+
+        Assert.Null(AlertQueue.Attempt(refused, Settings, _now.AddSeconds(4), () => "2"));
+        var text = (string)AlertPayloads.Of("slack", "eu", AlertQueue.Attempt(refused, Settings, _now.AddSeconds(5), () => "2")!.Sending!)["text"]!;
+        Assert.InRange(text.Length, 1, 1000);
+        Assert.Equal(3, text.Split("It failed").Length - 1);
     }
 
     [Fact]
@@ -114,9 +257,9 @@ public sealed class AlertRulesTests
         Run(100, null, Server("a"), Server("b", "failed"));
         Assert.Equal(["Server b is lost"], Titles);
 
-        Run(1, null, Server("a"), Server("b"));
+        Run(10, null, Server("a"), Server("b"));
         Run(700, null, Server("a") with { Log = new ServerLog("10.0.0.1:4649", true, 1, 1, ["10.0.0.1:4649", "10.0.0.3:4649"]) }, Server("b", "failed"));
-        Assert.Equal(["Server b is lost", "Server b is lost", "Server 10.0.0.3:4649 is lost"], Titles);
+        Assert.Equal(["Server b is lost", "Resolved: Server b is lost", "Server b is lost", "Server 10.0.0.3:4649 is lost"], Titles);
     }
 
     [Fact]
@@ -157,6 +300,35 @@ public sealed class AlertRulesTests
         var watched = Assert.Single(WatchedCertificate.AuthoritiesOf(tls));
 
         Assert.Equal(("CA \"Company CA\"", new DateTimeOffset(authority.Authorities[0].NotAfter)), (watched.Owner, watched.Expires));
+    }
+
+    [Theory]
+    [InlineData("https://chat.test/hooks/abcdefghijklmnopqrstuvwxyz", "text")]
+    [InlineData("https://chat.test/any", "text")]
+    [InlineData("https://hooks.slack.com/services/1", "text")]
+    [InlineData("https://discord.com/api/webhooks/1/a", "content")]
+    public void No_text_of_a_task_mentions_anybody(string url, string member)
+    {
+        var message = new AlertMessage("1", [new AlertGroup(AlertKind.ServiceDown, 1, [new Alert(AlertKind.ServiceDown, "web", "default", "It failed", "@channel <!here> of a@b.test")])]);
+
+        var text = (string)AlertPayloads.Of(AlertPayloads.FormatOf(new Uri(url)), "eu", message)[member]!;
+
+        Assert.DoesNotContain("@channel", text, StringComparison.Ordinal);
+        Assert.DoesNotContain("<!here>", text, StringComparison.Ordinal);
+        Assert.Contains("of a@b.test", text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_message_for_Discord_has_at_most_2000_characters()
+    {
+        var alert = new Alert(AlertKind.ServiceDown, "web", "default", "It failed", new string('x', 1000));
+        var message = new AlertMessage("1", [new AlertGroup(alert.Kind, 3, [alert, alert, alert with { Title = "The last one" }])]);
+
+        var body = AlertPayloads.Of(AlertPayloads.FormatOf(new Uri("https://discord.com/api/webhooks/1/a")), "eu", message);
+
+        Assert.InRange(((string)body["content"]!).Length, 1000, 2000);
+        Assert.Contains("The last one", (string)body["content"]!, StringComparison.Ordinal);
+        Assert.Empty(body["allowed_mentions"]!["parse"]!.AsArray());
     }
 
     [Fact]

@@ -1,7 +1,10 @@
 using System.Net;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using Actors.Api.Tests.Hosting;
 using Actors.Server.Access;
+using Actors.Server.Following;
 using Actors.Server.Variables;
 using Actors.State.Access;
 using Actors.Testing;
@@ -69,6 +72,47 @@ public sealed class FollowApiTests : IAsyncLifetime
             await ExpectAsync(403, writer, line, new { });
         await ExpectAsync(202, Secret, "POST /v1/follow/prod/webhook", header: "X-Gitlab-Token");
         Assert.Equal(await ExpectAsync(403, "wrong", "POST /v1/follow/prod/webhook", header: "X-Gitlab-Token"), await ExpectAsync(403, "", "POST /v1/follow/none/webhook", header: "X-Gitlab-Token"));
+    }
+
+    [Theory]
+    [InlineData("team@git.test/team/My%20Shop/_git/jobs", null, "team")]
+    [InlineData("ann%40example.com@git.test/team/My%20Shop/_git/jobs", null, "ann@example.com")]
+    [InlineData("team@git.test/team/My%20Shop/_git/jobs", "x-token-auth", "x-token-auth")]
+    public async Task The_user_of_a_clone_URL_is_the_default_user_name(string address, string? given, string expected)
+    {
+        await ExpectAsync(200, _management, "PUT /v1/follow/prod", new { URL = $"https://{address}", Username = given, Password = Secret });
+        await ExpectAsync(200, _management, "PUT /v1/follow/prod", new { URL = $"https://{address}", Username = given });
+
+        var source = _api.Services.GetRequiredService<RegionRecords>().Find(_api.Region.State, Followed.SourceKey("prod"))!;
+        Assert.Equal(("https://git.test/team/My%20Shop/_git/jobs", expected, Secret), (source.Url, source.Username, source.Password));
+    }
+
+    [Theory]
+    [InlineData("azure:" + Secret, 202)]
+    [InlineData(":" + Secret, 202)]
+    [InlineData("azure:wrong", 403)]
+    [InlineData(Secret + ":", 403)]
+    [InlineData(Secret, 403)]
+    public Task A_webhook_may_have_the_secret_as_its_password(string login, int status) =>
+        ExpectAsync(status, $"Basic {Convert.ToBase64String(Encoding.UTF8.GetBytes(login))}", "POST /v1/follow/prod/webhook", header: "Authorization");
+
+    [Theory]
+    [InlineData("id-1.1767225600.{}", 202)]
+    [InlineData("id-2.1767225600.{}", 403)]
+    [InlineData("id-1.1767225601.{}", 403)]
+    [InlineData("id-1.1767225600.[]", 403)]
+    public async Task A_webhook_may_be_signed_with_a_signing_token(string signedText, int status)
+    {
+        var key = RandomNumberGenerator.GetBytes(32);
+        await ExpectAsync(200, _management, "PUT /v1/follow/prod", new { WebhookSecret = $"whsec_{Convert.ToBase64String(key)}" });
+        var signature = Convert.ToBase64String(HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(signedText)));
+        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/follow/prod/webhook")
+        {
+            Content = new StringContent("{}"),
+            Headers = { { "webhook-id", "id-1" }, { "webhook-timestamp", "1767225600" }, { "webhook-signature", $"v1,b2xk v1,{signature}" } },
+        };
+
+        Assert.Equal(status, (int)(await _api.Http.SendAsync(request)).StatusCode);
     }
 
     [Fact]

@@ -204,13 +204,14 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
 internal sealed class FakeCall : IClientCall
 {
     private readonly Channel<ReadOnlyMemory<byte>> _pieces = Channel.CreateUnbounded<ReadOnlyMemory<byte>>();
+    private bool _isPrepared;
 
     /// <summary>The caller let go of the request.</summary>
     public TaskCompletionSource Disposed { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public static FakeCall Answering(params string[] pieces)
     {
-        var call = new FakeCall();
+        var call = new FakeCall { _isPrepared = true };
         foreach (var piece in pieces)
             call.Say(piece);
         call.End();
@@ -223,7 +224,8 @@ internal sealed class FakeCall : IClientCall
 
     public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAllAsync([EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        while (await _pieces.Reader.WaitToReadAsync(cancellationToken))
+        // A prepared answer is never late, even if a busy machine uses up the caller's time limit before the first read.
+        while (await _pieces.Reader.WaitToReadAsync(_isPrepared ? CancellationToken.None : cancellationToken))
         {
             while (_pieces.Reader.TryRead(out var piece))
                 yield return piece;

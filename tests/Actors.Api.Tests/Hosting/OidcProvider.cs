@@ -22,7 +22,7 @@ internal sealed class OidcProvider : IAsyncDisposable
     public const string ClientSecret = "the secret of the client";
 
     private readonly WebApplication _app;
-    private RsaSecurityKey _key = new(RSA.Create(2048)) { KeyId = "key-1" };
+    private RsaSecurityKey _key = new(CreateKey()) { KeyId = "key-1" };
     private readonly ConcurrentDictionary<string, (string Nonce, string Challenge, string Redirect)> _codes = new();
 
     private OidcProvider(WebApplication app) => _app = app;
@@ -39,7 +39,7 @@ internal sealed class OidcProvider : IAsyncDisposable
     public int KeysRead { get; private set; }
 
     /// <summary>Signs with another key from now on.</summary>
-    public void ChangeKey() => _key = new RsaSecurityKey(RSA.Create(2048)) { KeyId = $"{_key.KeyId}+" };
+    public void ChangeKey() => _key = new RsaSecurityKey(CreateKey()) { KeyId = $"{_key.KeyId}+" };
 
     public static async Task<OidcProvider> StartAsync()
     {
@@ -87,6 +87,14 @@ internal sealed class OidcProvider : IAsyncDisposable
     {
         await _app.DisposeAsync();
         _key.Rsa.Dispose();
+    }
+
+    // A key is generated at its first use. That can take seconds, and must not happen during a request for which the API waits only 10 s.
+    private static RSA CreateKey()
+    {
+        var key = RSA.Create(2048);
+        key.ExportParameters(false);
+        return key;
     }
 
     private string KeySet()

@@ -16,7 +16,7 @@ public sealed class AccessJourney
               driver = "raw_exec"
               config {
                 command = "/bin/sh"
-                args    = ["-c", "test \"$(cat secrets/password)\" = \"$(printf 'planted-secret-%s' 7f3a)\" && test \"$PASSWORD\" = \"$(cat secrets/password)\" && test -n \"$NOMAD_TOKEN\" && echo right && sleep 60"]
+                args    = ["-c", "test \"$(cat secrets/password)\" = \"$(printf 'planted-secret-%s' 7f3a)\" && test \"$PASSWORD\" = \"$(cat secrets/password)\" && test -n \"$NOMAD_TOKEN\" && echo right && exec sleep 1000"]
               }
               identity {
                 env  = true
@@ -46,7 +46,8 @@ public sealed class AccessJourney
     public async Task A_region_is_protected_and_a_task_reads_its_own_variable()
     {
         using var folder = new TemporaryFolder("pbm-access-");
-        await File.WriteAllTextAsync(folder.At("acl.hocon"), $"actors {{ acl.enabled = true, audit.file = \"{folder.At("audit.log")}\" }}");
+        await File.WriteAllTextAsync(
+            folder.At("acl.hocon"), $"actors {{ acl.enabled = true, client.stop-tasks-on-shutdown = true, audit.file = \"{folder.At("audit.log")}\" }}");
         await File.WriteAllTextAsync(folder.At("reader.nomad.hcl"), Job);
         await File.WriteAllTextAsync(folder.At("policy.hcl"), "namespace \"default\" { policy = \"read\" }");
         var ports = FreePorts.Take(3);
@@ -56,7 +57,10 @@ public sealed class AccessJourney
             args, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://127.0.0.1:{ports[0]}", ["NOMAD_TOKEN"] = token }, TimeSpan.FromSeconds(120));
 
         var (exitCode, management) = (1, "");
-        await Eventually.IsSoAsync(async () => ((exitCode, management) = await PbmAsync("", "acl", "bootstrap", "-t", "{{.SecretID}}")).exitCode == 0, "the region is bootstrapped");
+        await Eventually.IsSoAsync(
+            async () => ((exitCode, management) = await PbmAsync("", "acl", "bootstrap", "-t", "{{.SecretID}}")).exitCode == 0,
+            "the region is bootstrapped",
+            RunningAgent.Patience);
         management = management.Trim();
         Assert.Equal(1, (await PbmAsync("", "status")).ExitCode);
         Assert.Equal(0, (await PbmAsync(management, "acl", "policy", "apply", "readers", folder.At("policy.hcl"))).ExitCode);
@@ -69,7 +73,10 @@ public sealed class AccessJourney
 
         var run = await PbmAsync(management, "run", "-detach", folder.At("reader.nomad.hcl"));
         Assert.True(run.ExitCode == 0, run.Output);
-        await Eventually.IsSoAsync(async () => (await PbmAsync(management, "alloc", "logs", "-job", "reader")).Output.Contains("right", StringComparison.Ordinal), "the task reads its variable");
+        await Eventually.IsSoAsync(
+            async () => (await PbmAsync(management, "alloc", "logs", "-job", "reader")).Output.Contains("right", StringComparison.Ordinal),
+            "the task reads its variable",
+            RunningAgent.Patience);
 
         // The task reaches the API through its own socket, and no further than its own variables.
         var secrets = Path.GetDirectoryName(Directory.EnumerateFiles(folder.At("data"), "nomad_token", SearchOption.AllDirectories).Single())!;
@@ -99,6 +106,9 @@ public sealed class AccessJourney
         Assert.True(found.Count == 0, string.Join("\n", found));
         Assert.DoesNotContain(Secret, agent.Output, StringComparison.Ordinal);
         Assert.DoesNotContain(management, agent.Output, StringComparison.Ordinal);
+
+        // The task would outlive an agent that is killed.
+        await agent.StopAsync(RunningAgent.Patience);
     }
 
     private static string? ReadArguments(string process)
@@ -125,9 +135,18 @@ public sealed class AccessJourney
 
     private static bool Contains(string file, params string[] secrets)
     {
-        using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
         using var copy = new MemoryStream();
-        stream.CopyTo(copy);
+        try
+        {
+            using var stream = new FileStream(file, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete);
+            stream.CopyTo(copy);
+        }
+        catch (FileNotFoundException)
+        {
+            // The running agent has renamed a temporary file meanwhile.
+            return false;
+        }
+
         var bytes = copy.GetBuffer().AsSpan(0, (int)copy.Length);
         foreach (var secret in secrets)
         {

@@ -24,7 +24,7 @@ public sealed class AgentEnvironmentSpecs
             ["agent", "-dev", "-tls", "-data-dir", folder.At("data"), "-config", folder.At("agent.hocon"), "-http-port", $"{ports[0]}", "-rpc-port", $"{ports[1]}", "-cluster-port", $"{ports[2]}"],
             new Dictionary<string, string> { ["ACTORS_JOIN_TOKEN"] = token, ["NOMAD_TOKEN"] = "secret", ["OWN_SETTING"] = "yes", ["DATABASE_URL"] = "secret" });
         using var api = new AgentApi($"https://127.0.0.1:{ports[0]}", new HttpClientHandler { UseProxy = false, ServerCertificateCustomValidationCallback = (_, _, _, _) => true });
-        await api.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(90));
+        await api.ReadyAsync(nodes: 1, RunningAgent.Patience);
 
         await api.RunAsync($$"""
             job "env" {

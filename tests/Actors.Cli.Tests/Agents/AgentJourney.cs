@@ -13,7 +13,7 @@ public sealed class AgentJourney
           group "g" {
             update {
               min_healthy_time = "200ms"
-              healthy_deadline = "30s"
+              healthy_deadline = "3m"
             }
             task "say" {
               driver = "raw_exec"
@@ -30,7 +30,7 @@ public sealed class AgentJourney
         }
         """;
 
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Patience = RunningAgent.Patience;
 
     [Fact]
     public async Task A_job_is_validated_planned_run_shown_and_stopped()
@@ -88,9 +88,9 @@ public sealed class AgentJourney
     }
 
     [Theory]
-    [InlineData("echo cannot open /etc/shop.conf >&2; exit 3", "Exit code 3: cannot open /etc/shop.conf")]
-    [InlineData("exec sleep 600", "Check \"alive\" failed: connection to ")]
-    public async Task A_failed_deployment_shows_its_root_cause_everywhere(string script, string cause)
+    [InlineData("echo cannot open /etc/shop.conf >&2; exit 3", "Exit code 3: cannot open /etc/shop.conf", "3m")]
+    [InlineData("exec sleep 600", "Check \"alive\" failed: connection to ", "5s")]
+    public async Task A_failed_deployment_shows_its_root_cause_everywhere(string script, string cause, string deadline)
     {
         using var folder = new TemporaryFolder("pbm-journey-");
         var file = folder.At("shop.nomad.hcl");
@@ -107,8 +107,8 @@ public sealed class AgentJourney
                 }
                 update {
                   min_healthy_time  = "200ms"
-                  healthy_deadline  = "5s"
-                  progress_deadline = "6s"
+                  healthy_deadline  = "{{deadline}}"
+                  progress_deadline = "4m"
                 }
                 service {
                   port     = "9"
@@ -117,7 +117,7 @@ public sealed class AgentJourney
                     name     = "alive"
                     type     = "tcp"
                     interval = "1s"
-                    timeout  = "1s"
+                    timeout  = "30s"
                   }
                 }
                 task "server" {
@@ -266,7 +266,7 @@ public sealed class AgentJourney
     public async Task The_quickstart_ends_with_a_healthy_job_and_leaves_nothing()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
-        var run = await PbmProcess.RunAsync(["quickstart", "-exit", "-driver", "raw_exec"], new Dictionary<string, string> { ["TMPDIR"] = folder.Path }, TimeSpan.FromSeconds(120));
+        var run = await PbmProcess.RunAsync(["quickstart", "-exit", "-driver", "raw_exec"], new Dictionary<string, string> { ["TMPDIR"] = folder.Path }, Patience);
         Assert.True(run.ExitCode == 0, run.Output);
         Assert.Contains("Job \"hello\" is healthy", run.Output, StringComparison.Ordinal);
         Assert.Contains("pbm alloc logs", run.Output, StringComparison.Ordinal);

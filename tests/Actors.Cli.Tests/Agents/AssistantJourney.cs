@@ -60,7 +60,7 @@ public sealed class AssistantJourney : IAsyncLifetime
     {
         var first = await Eventually.BecomesAsync(() => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
         _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (string)first["SecretID"]!);
-        await _api.ReadyAsync(nodes: 1);
+        await _api.ReadyAsync(nodes: 1, RunningAgent.Patience);
         var (write, read) = (await CreateTokenAsync("write", ""), await CreateTokenAsync("read", "\"read-logs\", \"plan-job\""));
         await using var deployer = await StartAsync(write, "-allow-changes");
         await using var adviser = await StartAsync(read);
@@ -114,7 +114,11 @@ public sealed class AssistantJourney : IAsyncLifetime
     private async Task LogsAreBoundedAsync(McpClient assistant)
     {
         var allocation = (string)(await _api.AllocationsAsync("web"))[0]["ID"]!;
-        await Eventually.BecomesAsync(() => SucceedAsync(assistant, "logs", ("id", "web"), ("lines", 1)), text => text == "app[0] | hello\napp[0] | trouble", "the logs of the job are shown");
+        await Eventually.BecomesAsync(
+            () => CallAsync(assistant, "logs", ("id", "web"), ("lines", 1)),
+            answer => answer == ("app[0] | hello\napp[0] | trouble", false),
+            "the logs of the job are shown",
+            RunningAgent.Patience);
         Assert.Equal("trouble", await SucceedAsync(assistant, "logs", ("id", allocation), ("stderr", true)));
 
         var all = await SucceedAsync(assistant, "logs", ("id", allocation), ("lines", 1000));

@@ -24,7 +24,7 @@ public sealed class AttackSpecs : IAsyncLifetime
         await File.WriteAllTextAsync(_folder.At("audit.hocon"), $"actors.audit.file = \"{_folder.At("audit.log")}\"");
         _agent = PbmProcess.Start(["agent", "-server", "-tls", "-data-dir", DataDir, "-config", _folder.At("audit.hocon"), "-http-port", $"{_ports[0]}", "-rpc-port", $"{_ports[1]}", "-cluster-port", $"{_ports[2]}"], new Dictionary<string, string> { ["ACTORS_TLS"] = "" });
         _http = new HttpClient(new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true }) { BaseAddress = new Uri($"https://127.0.0.1:{_ports[0]}") };
-        await Eventually.IsSoAsync(async () => (await _http.GetAsync("/v1/agent/health")).IsSuccessStatusCode, "the agent is ready", TimeSpan.FromSeconds(90));
+        await Eventually.IsSoAsync(async () => (await _http.GetAsync("/v1/agent/health")).IsSuccessStatusCode, "the agent is ready", RunningAgent.Patience);
     }
 
     public async Task DisposeAsync()
@@ -84,7 +84,8 @@ public sealed class AttackSpecs : IAsyncLifetime
 
         await using var clients = PbmProcess.Start(
             "bench", "clients", "-servers", $"127.0.0.1:{_ports[1]}", "-count", "3", "-json", "-ca-cert", Path.Combine(DataDir, "tls", "ca.pem"), "-client-cert", _folder.At("client.pem"), "-client-key", _folder.At("client-key.pem"));
-        await Eventually.IsSoAsync(() => Task.FromResult(clients.Output.Contains("\"Registered\":3", StringComparison.Ordinal)), "the clients are registered", TimeSpan.FromSeconds(30));
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(clients.Output.Contains("\"Registered\":3", StringComparison.Ordinal)), "the clients are registered", RunningAgent.Patience);
         silent.ForEach(socket => socket.Dispose());
     }
 

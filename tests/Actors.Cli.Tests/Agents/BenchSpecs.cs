@@ -6,7 +6,7 @@ namespace Actors.Cli.Tests.Agents;
 /// <summary>Simulated clients and many jobs, against a real agent.</summary>
 public sealed class BenchSpecs
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan Patience = RunningAgent.Patience;
 
     [Fact]
     public async Task Jobs_run_on_simulated_clients_until_they_are_purged_and_Ctrl_C_ends_the_clients_cleanly()
@@ -26,7 +26,7 @@ public sealed class BenchSpecs
         var device = Assert.Single(one["NodeResources"]!["Devices"]!.AsArray())!;
         Assert.Equal(("nvidia", "gpu", "1080ti", 2), ((string?)device["Vendor"], (string?)device["Type"], (string?)device["Name"], device["Instances"]!.AsArray().Count));
 
-        var run = await agent.PbmAsync("bench", "jobs", "-jobs", "5", "-count", "20", "-prefix", "b", "-json", "-timeout", "60s");
+        var run = await agent.PbmAsync("bench", "jobs", "-jobs", "5", "-count", "20", "-prefix", "b", "-json", "-timeout", "3m");
         Assert.True(run.ExitCode == 0, run.Output);
         var result = JsonNode.Parse(run.Output)!;
         Assert.Equal((5, 100, 100), ((int)result["Submitted"]!, (int)result["Placed"]!, (int)result["Running"]!));
@@ -34,7 +34,7 @@ public sealed class BenchSpecs
         Assert.True((double)result["PlacedSeconds"]! <= (double)result["RunningSeconds"]!);
         Assert.Equal(5, (int)result["SubmissionMs"]!["Count"]!);
 
-        var again = await agent.PbmAsync("bench", "jobs", "-jobs", "3", "-count", "4", "-purge", "-timeout", "60s");
+        var again = await agent.PbmAsync("bench", "jobs", "-jobs", "3", "-count", "4", "-purge", "-timeout", "3m");
         Assert.True(again.ExitCode == 0, again.Output);
         Assert.Contains("all 12 allocations after", again.Output, StringComparison.Ordinal);
         Assert.Equal(5, (await agent.Api.GetAsync("/v1/jobs")).AsArray().Count);
@@ -65,7 +65,7 @@ public sealed class BenchSpecs
             }
             """);
         await using var agent = await RunningAgent.StartAsync(folder.At("data"));
-        var run = await agent.PbmAsync("bench", "jobs", "-jobs", "3", "-memory", "16-32", "-prefix", "short", "-timeout", "60s", file);
+        var run = await agent.PbmAsync("bench", "jobs", "-jobs", "3", "-memory", "16-32", "-prefix", "short", "-timeout", "3m", file);
         Assert.True(run.ExitCode == 0, run.Output);
         Assert.Contains("all 6 allocations after", run.Output, StringComparison.Ordinal);
         Assert.Equal(["short-0", "short-1", "short-2"], (await agent.Api.GetAsync("/v1/jobs")).AsArray().Select(job => (string)job!["ID"]!).Order());

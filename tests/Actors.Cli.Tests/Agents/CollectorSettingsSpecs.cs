@@ -21,7 +21,7 @@ public sealed class CollectorSettingsSpecs
             "agent", "-server", "-data-dir", folder.Path, "-bind", "127.0.0.1", "-node-name", "young",
             "-http-port", $"{ports[0]}", "-rpc-port", $"{ports[1]}", "-cluster-port", $"{ports[2]}");
         using var api = new AgentApi($"127.0.0.1:{ports[0]}");
-        await api.ReadyAsync();
+        await api.ReadyAsync(within: RunningAgent.Patience);
 
         using (var tools = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified))
         {

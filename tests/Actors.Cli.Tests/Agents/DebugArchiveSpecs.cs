@@ -12,14 +12,25 @@ public sealed class DebugArchiveSpecs
         using var folder = new TemporaryFolder("pbm-debug-");
         await using var agent = await RunningAgent.StartAsync(folder.At("data"));
         var node = (string)(await agent.Api.GetAsync("/v1/nodes"))[0]!["ID"]!;
+        string[] expected =
+        [
+            "cluster/agent-self.json", "cluster/members.json", "server/journey.global.log", $"client/{node}.log",
+            "state/0000/jobs.json", "state/0001/metrics.json",
+        ];
 
-        var (exitCode, output) = await agent.PbmAsync("operator", "debug", "-duration", "3s", "-interval", "2s", "-output", folder.Path);
+        // It is stopped when it has everything: on a busy machine, a short duration is over after the first state.
+        await using var debug = PbmProcess.Start(
+            "operator", "debug", "-address", $"http://{agent.Api.Address}", "-duration", "10m", "-interval", "1s", "-output", folder.Path);
+        bool IsComplete(string directory) => expected.All(file => File.Exists(Path.Combine(directory, file)));
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(Directory.GetDirectories(folder.Path, "nomad-debug-*").Any(IsComplete)), "all files exist", RunningAgent.Patience);
+        var exitCode = await debug.StopAsync(RunningAgent.Patience);
+        var output = debug.Output;
 
         Assert.True(exitCode == 0, output);
         Assert.DoesNotContain("failed", output, StringComparison.Ordinal);
         var created = Assert.Single(Directory.GetDirectories(folder.Path, "nomad-debug-*"));
         Assert.Contains($"Created debug directory: {created}", output, StringComparison.Ordinal);
-        string[] expected = ["cluster/agent-self.json", "cluster/members.json", "server/journey.global.log", $"client/{node}.log", "state/0000/jobs.json", "state/0001/metrics.json"];
         Assert.All(expected, file => Assert.True(File.Exists(Path.Combine(created, file)), $"{file} is missing"));
         Assert.Contains(node, await File.ReadAllTextAsync(Path.Combine(created, "state/0000/nodes.json")), StringComparison.Ordinal);
 
@@ -45,7 +56,7 @@ public sealed class DebugArchiveSpecs
         await using var agent = PbmProcess.Start(
             "agent", "-server", "-data-dir", folder.At("data"), "-bind", "127.0.0.1", "-http-port", $"{ports[0]}", "-rpc-port", $"{ports[1]}", "-cluster-port", $"{ports[2]}",
             "-bootstrap-expect", "3", "-join", $"127.0.0.1:{ports[2]},127.0.0.1:{ports[3]}");
-        await Eventually.IsSoAsync(async () => (await PbmProcess.RunAsync(command, environment)).ExitCode == 0, "there is an archive", TimeSpan.FromSeconds(60));
+        await Eventually.IsSoAsync(async () => (await PbmProcess.RunAsync(command, environment)).ExitCode == 0, "there is an archive", RunningAgent.Patience);
 
         var created = Assert.Single(Directory.GetDirectories(folder.At("archives")));
         Assert.NotEmpty(await File.ReadAllTextAsync(Path.Combine(created, "agent.log")));

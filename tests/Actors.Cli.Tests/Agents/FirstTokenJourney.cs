@@ -25,7 +25,7 @@ public sealed class FirstTokenJourney
         string secret;
         await using (var agent = PbmProcess.Start(start))
         {
-            await Eventually.IsSoAsync(() => Task.FromResult(File.Exists(file)), "the agent writes the token", TimeSpan.FromSeconds(90));
+            await Eventually.IsSoAsync(() => Task.FromResult(File.Exists(file)), "the agent writes the token", RunningAgent.Patience);
             secret = await File.ReadAllTextAsync(file);
             Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
             Assert.Equal(0, (await PbmAsync(file, "status")).ExitCode);
@@ -49,7 +49,7 @@ public sealed class FirstTokenJourney
         File.Delete(file);
         await using (PbmProcess.Start(start))
         {
-            await Eventually.IsSoAsync(() => Task.FromResult(File.Exists(file)), "the agent writes the token again", TimeSpan.FromSeconds(90));
+            await Eventually.IsSoAsync(() => Task.FromResult(File.Exists(file)), "the agent writes the token again", RunningAgent.Patience);
             Assert.Equal(secret, await File.ReadAllTextAsync(file));
             Assert.Equal(0, (await PbmAsync(file, "status")).ExitCode);
         }

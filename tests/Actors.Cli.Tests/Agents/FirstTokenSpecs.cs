@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.NetworkInformation;
 using System.Net.Sockets;
 using Actors.Agent;
 using Actors.Agent.Configuration;
@@ -104,13 +105,13 @@ public sealed class FirstTokenSpecs : IDisposable
     public void Commands_find_the_token_where_the_package_keeps_it() => Assert.Equal(MachineToken.DefaultFile, Packaged.TokenFile);
 
     [Fact]
-    public void The_token_is_sent_only_to_an_agent_of_its_owner_on_this_machine()
+    public async Task The_token_is_sent_only_to_an_agent_of_its_owner_on_this_machine()
     {
         var file = _folder.At("token");
         File.WriteAllText(file, "secret\n");
-        using var agent = new TcpListener(IPAddress.Loopback, 0);
+        var port = FreePorts.Take(1)[0];
+        using var agent = new TcpListener(IPAddress.Loopback, port);
         agent.Start();
-        var port = ((IPEndPoint)agent.LocalEndpoint).Port;
 
         Assert.Equal("secret", MachineToken.Find(file, new Uri($"http://127.0.0.1:{port}")));
         Assert.Equal("secret", MachineToken.Find(file, new Uri($"http://localhost:{port}")));
@@ -118,6 +119,11 @@ public sealed class FirstTokenSpecs : IDisposable
         Assert.Null(MachineToken.Find(file, new Uri($"http://192.0.2.1:{port}")));
         Assert.Null(MachineToken.Find(file, new Uri($"http://agent.example.com:{port}")));
         agent.Stop();
+
+        // A child that another test has forked keeps the socket listening until it runs its program.
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners().All(listener => listener.Port != port)),
+            "the port is closed");
         Assert.Null(MachineToken.Find(file, new Uri($"http://127.0.0.1:{port}")));
 
         using var everywhere = new TcpListener(IPAddress.IPv6Any, port) { Server = { DualMode = true } };

@@ -33,7 +33,7 @@ public sealed partial class IngressJourney
               check {
                 type     = "tcp"
                 interval = "1s"
-                timeout  = "1s"
+                timeout  = "30s"
               }
             }
             task "serve" {
@@ -76,7 +76,8 @@ public sealed partial class IngressJourney
         await using var stopProxy = new ProxyEnd(agent.Process, another);
         try
         {
-            await Eventually.IsSoAsync(async () => Regex.Count((await agent.PbmAsync("node", "status")).Output, " ready") == 2, "both nodes are ready");
+            await Eventually.IsSoAsync(
+                async () => Regex.Count((await agent.PbmAsync("node", "status")).Output, " ready") == 2, "both nodes are ready", RunningAgent.Patience);
             await RunAsync(agent, "-var", "version=v1", file);
             using var caller = new Caller(await PortAsync(folder, "one"));
             await caller.UntilAsync("v1 http://shop.test:");
@@ -91,6 +92,13 @@ public sealed partial class IngressJourney
 
             Assert.Equal(0, (await agent.PbmAsync("run", "-detach", "-var", "version=v3", "-var", "canaries=1", file)).ExitCode);
             await caller.UntilAsync("v3 ");
+
+            // A canary gets requests before it is reported as healthy, and only then can it be promoted.
+            await Eventually.BecomesAsync(
+                () => agent.Api.GetAsync("/v1/job/shop/deployment"),
+                deployment => (int)deployment["TaskGroups"]!["web"]!["HealthyAllocs"]! > 0,
+                "the canary is healthy",
+                RunningAgent.Patience);
             Assert.Equal(0, (await agent.PbmAsync("job", "promote", "shop")).ExitCode);
             await caller.UntilAnsweredAsync(caller.Answers + 10);
 
@@ -105,7 +113,10 @@ public sealed partial class IngressJourney
             agent = await RunningAgent.StartAsync(folder.At("one"), ports, "-config", folder.At("one.hocon"));
 
             await using var next = PbmProcess.Start("proxy", "-dir", folder.At("one", "client", "ingress"));
-            await Eventually.IsSoAsync(async () => (await agent.PbmAsync("ingress", "status")).Output.Contains($"Proxy (process {next.Id})", StringComparison.Ordinal), "the next proxy has taken over");
+            await Eventually.IsSoAsync(
+                async () => (await agent.PbmAsync("ingress", "status")).Output.Contains($"Proxy (process {next.Id})", StringComparison.Ordinal),
+                "the next proxy has taken over",
+                RunningAgent.Patience);
             await caller.UntilAnsweredAsync(caller.Answers + 100);
 
             await caller.StopAsync();
@@ -115,6 +126,59 @@ public sealed partial class IngressJourney
         {
             await agent.PbmAsync("stop", "-purge", "-yes", "shop");
             await agent.DisposeAsync();
+        }
+    }
+
+    [Fact]
+    public async Task An_address_is_open_for_as_long_as_its_job_asks_for_it_or_is_in_maintenance()
+    {
+        using var folder = new TemporaryFolder("pbm-ingress-");
+        var (file, staging, page) = (folder.At("shop.nomad.hcl"), folder.At("staging.nomad.hcl"), folder.At("page.html"));
+        var unstarted = Shop.Replace("count = 2", "count = 0", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(file, unstarted);
+        await File.WriteAllTextAsync(staging, Shop.Replace("job \"shop\"", "job \"staging\"", StringComparison.Ordinal).Replace("shop.test", "staging.test", StringComparison.Ordinal));
+        await File.WriteAllTextAsync(page, "<p>Back at noon");
+        await using var agent = await RunningAgent.StartAsync(folder.At("one"), null, "-config", await ConfigureAsync(folder, "one"));
+        await using var stopProxy = new ProxyEnd(agent.Process);
+        using var client = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{await PortAsync(folder, "one")}"), DefaultRequestHeaders = { Host = "shop.test" } };
+        try
+        {
+            await RunAsync(agent, "-detach", "-var", "version=v1", file);
+            await UntilAsync("503 shop.test is not ready");
+
+            Assert.Contains("job \"shop\" has a service of the same name", (await agent.PbmAsync("run", "-var", "version=v1", staging)).Output, StringComparison.Ordinal);
+            Assert.Matches(@"http://shop\.test/ +web \(job shop\) +0/0", (await agent.PbmAsync("ingress", "status")).Output);
+            Assert.Contains("no instances, so the address answers 503", (await agent.PbmAsync("ingress", "why", "shop.test")).Output, StringComparison.Ordinal);
+
+            Assert.Contains("expected an address or a block", (await agent.PbmAsync("ingress", "maintenance", "-allow", "office", "shop")).Output, StringComparison.Ordinal);
+            Assert.Contains("shown at http://shop.test/", (await agent.PbmAsync("ingress", "maintenance", "-page", page, "shop")).Output, StringComparison.Ordinal);
+            await UntilAsync("503 <p>Back at noon");
+            await agent.PbmAsync("stop", "-yes", "shop");
+            Assert.Contains("maintenance page of job shop", (await agent.PbmAsync("ingress", "why", "shop.test")).Output, StringComparison.Ordinal);
+            await UntilAsync("503 <p>Back at noon");
+
+            Assert.Equal(0, (await agent.PbmAsync("ingress", "maintenance", "-off", "shop")).ExitCode);
+            await UntilAsync("404 ");
+        }
+        finally
+        {
+            await agent.StopJobAsync("staging");
+        }
+
+        Task UntilAsync(string expected) => Eventually.IsSoAsync(
+            async () => (await GetAsync()).StartsWith(expected, StringComparison.Ordinal), $"the answer is {expected}", RunningAgent.Patience);
+
+        async Task<string> GetAsync()
+        {
+            try
+            {
+                using var answer = await client.GetAsync("/");
+                return $"{(int)answer.StatusCode} {await answer.Content.ReadAsStringAsync()}";
+            }
+            catch (HttpRequestException e)
+            {
+                return e.Message;
+            }
         }
     }
 
@@ -192,7 +256,7 @@ public sealed partial class IngressJourney
 
         private async Task WatchedAsync(Func<bool> isSo, string what)
         {
-            var seen = Eventually.IsSoAsync(() => Task.FromResult(isSo()), what);
+            var seen = Eventually.IsSoAsync(() => Task.FromResult(isSo()), what, RunningAgent.Patience);
             await await Task.WhenAny([seen, .. _running]);
             await seen;
         }

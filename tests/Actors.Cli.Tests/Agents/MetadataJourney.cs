@@ -44,7 +44,10 @@ public sealed class MetadataJourney
         Assert.Equal(1, invalid.ExitCode);
         Assert.Contains("\"1st\" is invalid", invalid.Output, StringComparison.Ordinal);
         Assert.Equal(0, (await agent.PbmAsync("node", "meta", "apply", "storage.kind=ssd", "rack=r1")).ExitCode);
-        await Eventually.IsSoAsync(async () => (await agent.Api.AllocationsAsync("database")).Any(a => (string)a["ClientStatus"]! == "running"), "the job runs once its node has the metadata");
+        await Eventually.IsSoAsync(
+            async () => (await agent.Api.AllocationsAsync("database")).Any(a => (string)a["ClientStatus"]! == "running"),
+            "the job runs once its node has the metadata",
+            RunningAgent.Patience);
 
         var action = await agent.PbmAsync("action", "-job", "database", "greet");
         Assert.Equal((3, "hello from main"), (action.ExitCode, action.Output.Trim()));
@@ -56,7 +59,9 @@ public sealed class MetadataJourney
 
         // The region remembers the node as ready before it has connected again.
         await Eventually.IsSoAsync(
-            async () => (await later.PbmAsync("node", "meta", "read", "-t", "{{index .Dynamic \"storage.kind\"}} {{len .Dynamic}}")).Output.Trim() == "ssd 1", "the node still has its metadata");
+            async () => (await later.PbmAsync("node", "meta", "read", "-t", "{{index .Dynamic \"storage.kind\"}} {{len .Dynamic}}")).Output.Trim() == "ssd 1",
+            "the node still has its metadata",
+            RunningAgent.Patience);
         await later.StopJobAsync("database");
     }
 }

@@ -119,7 +119,8 @@ public sealed class NomadCliJourney : IAsyncLifetime
     {
         await BootstrapAsync();
         var job = await WriteAsync("greeter.nomad.hcl", Job);
-        await Eventually.IsSoAsync(async () => (await RunAsync("node", "status")).Contains("ready", StringComparison.Ordinal), "the node is ready");
+        await Eventually.IsSoAsync(
+            async () => (await RunAsync("node", "status")).Contains("ready", StringComparison.Ordinal), "the node is ready", RunningAgent.Patience);
 
         Assert.Contains("2 create", await FailsAsync("job", "plan", job), StringComparison.Ordinal);
         Assert.Contains("Deployment completed successfully", await RunAsync("job", "run", job), StringComparison.Ordinal);
@@ -127,6 +128,10 @@ public sealed class NomadCliJourney : IAsyncLifetime
 
         var allocation = (string)JsonNode.Parse(await RunAsync("job", "allocs", "-json", "greeter"))![0]!["ID"]!;
         Assert.Contains("\"greet\" is \"running\"", await RunAsync("alloc", "status", allocation), StringComparison.Ordinal);
+
+        // The task is healthy as soon as it has started, which may be before it has written anything.
+        foreach (var read in (string[][])[["alloc", "logs", allocation], ["alloc", "fs", allocation, "greet/local/file"]])
+            await Eventually.IsSoAsync(async () => await NomadAsync(read) is (0, { Length: > 0 }), "the task has written", RunningAgent.Patience);
         Assert.Equal("hello", (await RunAsync("alloc", "logs", allocation)).Trim());
         Assert.Equal("data", (await RunAsync("alloc", "fs", allocation, "greet/local/file")).Trim());
         Assert.Equal("data", (await RunAsync("alloc", "exec", "-i=false", "-t=false", allocation, "cat", "local/file")).Trim());
@@ -151,7 +156,10 @@ public sealed class NomadCliJourney : IAsyncLifetime
         Assert.Matches(@"Index +\d+\nTerm +1\nVersion +1", await RunAsync("operator", "snapshot", "inspect", file));
 
         var node = "";
-        await Eventually.IsSoAsync(async () => (node = (string?)JsonNode.Parse(await RunAsync("node", "status", "-json"))!.AsArray().FirstOrDefault()?["ID"] ?? "").Length > 0, "the node is registered");
+        await Eventually.IsSoAsync(
+            async () => (node = (string?)JsonNode.Parse(await RunAsync("node", "status", "-json"))!.AsArray().FirstOrDefault()?["ID"] ?? "").Length > 0,
+            "the node is registered",
+            RunningAgent.Patience);
         Assert.Contains("Drain complete for node", await RunAsync("node", "drain", "-enable", "-yes", node), StringComparison.Ordinal);
 
         await RunAsync("namespace", "delete", "none");
@@ -164,7 +172,10 @@ public sealed class NomadCliJourney : IAsyncLifetime
     private async Task BootstrapAsync()
     {
         var (exitCode, output) = (1, "");
-        await Eventually.IsSoAsync(async () => ((exitCode, output) = await NomadAsync("acl", "bootstrap", "-json")).exitCode == 0, "the region is bootstrapped", TimeSpan.FromSeconds(90));
+        await Eventually.IsSoAsync(
+            async () => ((exitCode, output) = await NomadAsync("acl", "bootstrap", "-json")).exitCode == 0,
+            "the region is bootstrapped",
+            RunningAgent.Patience);
         _token = (string)JsonNode.Parse(output)!["SecretID"]!;
     }
 

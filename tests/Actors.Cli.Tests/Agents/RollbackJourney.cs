@@ -43,14 +43,19 @@ public sealed class RollbackJourney
         await File.WriteAllTextAsync(file, Job);
         Assert.Equal(0, (await agent.PbmAsync("run", file)).ExitCode);
 
-        await File.WriteAllTextAsync(file, Job.Replace("/bin/sleep", "/bin/false", StringComparison.Ordinal));
+        // On a busy machine, a task that fails at once can seem to run for longer than 1 s.
+        var failing = Job.Replace("/bin/sleep", "/bin/false", StringComparison.Ordinal).Replace("\"1s\"", "\"2m\"", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(file, failing);
         var failed = await agent.PbmAsync("run", file);
         Assert.Equal(1, failed.ExitCode);
         Assert.Contains("The job returns to version 0 (auto_revert).", failed.Output, StringComparison.Ordinal);
         Assert.Contains("Version 1 failed (Exit code 1", (await agent.PbmAsync("why", "web")).Output, StringComparison.Ordinal);
         Assert.Contains("so version 0 returned as version 2 (auto_revert).", (await agent.PbmAsync("why", "web")).Output, StringComparison.Ordinal);
 
-        await Eventually.IsSoAsync(async () => (string?)(await agent.Api.GetAsync("/v1/job/web/deployment"))["Status"] == "successful", "the old version is healthy again");
+        await Eventually.IsSoAsync(
+            async () => (string?)(await agent.Api.GetAsync("/v1/job/web/deployment"))["Status"] == "successful",
+            "the old version is healthy again",
+            RunningAgent.Patience);
         var running = (await agent.Api.AllocationsAsync("web")).Single(a => (string)a["ClientStatus"]! == "running");
         var stopped = await agent.PbmAsync("alloc", "stop", (string)running["ID"]!);
         Assert.True(stopped.ExitCode == 0, stopped.Output);

@@ -5,11 +5,14 @@ namespace Actors.Cli.Tests.Agents;
 /// <summary>An agent in a process of its own, ready, on free ports.</summary>
 internal sealed class RunningAgent : IAsyncDisposable
 {
+    /// <summary>Guards against hanging. On a busy machine, each process may need 20 s to start.</summary>
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
+
     private RunningAgent(PbmProcess process, IReadOnlyList<int> ports)
     {
         Process = process;
         Ports = ports;
-        Api = new AgentApi($"127.0.0.1:{ports[0]}");
+        Api = new AgentApi($"127.0.0.1:{ports[0]}", timeout: Patience);
     }
 
     public PbmProcess Process { get; }
@@ -28,7 +31,10 @@ internal sealed class RunningAgent : IAsyncDisposable
         var agent = new RunningAgent(process, ports);
         try
         {
-            await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(90));
+            // After a restart, the API shows the node as ready before it has connected again. The agent writes this line only then.
+            await Eventually.IsSoAsync(
+                () => Task.FromResult(process.Output.Contains("Actors agent started", StringComparison.Ordinal)), "the agent has started", Patience);
+            await agent.Api.ReadyAsync(nodes: 1, Patience);
             return agent;
         }
         catch (TimeoutException e)
@@ -40,7 +46,7 @@ internal sealed class RunningAgent : IAsyncDisposable
 
     /// <summary>Runs a command against it.</summary>
     public Task<(int ExitCode, string Output)> PbmAsync(params string[] args) =>
-        PbmProcess.RunAsync(args, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://127.0.0.1:{Ports[0]}" }, TimeSpan.FromSeconds(120));
+        PbmProcess.RunAsync(args, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://127.0.0.1:{Ports[0]}" }, Patience);
 
     /// <summary>Stops a job and waits until its tasks have ended. An agent that is killed leaves them running.</summary>
     public async Task StopJobAsync(string job)
@@ -48,7 +54,9 @@ internal sealed class RunningAgent : IAsyncDisposable
         var (exitCode, output) = await PbmAsync("stop", "-yes", job);
         Assert.True(exitCode == 0, output);
         await Eventually.IsSoAsync(
-            async () => (await Api.AllocationsAsync(job)).All(a => (string)a["ClientStatus"]! is "complete" or "failed" or "lost"), $"the tasks of {job} have ended", TimeSpan.FromSeconds(60));
+            async () => (await Api.AllocationsAsync(job)).All(a => (string)a["ClientStatus"]! is "complete" or "failed" or "lost"),
+            $"the tasks of {job} have ended",
+            Patience);
     }
 
     public async ValueTask DisposeAsync()

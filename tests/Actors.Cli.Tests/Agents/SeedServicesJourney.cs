@@ -28,7 +28,7 @@ public sealed class SeedServicesJourney
         await using var second = Start(hosts, 1, folder.At("two"), "two", "-client", "-servers", $"{hosts.Address(0)}:{LinkPort}");
         try
         {
-            await api.ReadyAsync(nodes: 2, TimeSpan.FromSeconds(120));
+            await api.ReadyAsync(nodes: 2, RunningAgent.Patience);
 
             await RunAsync(api, "redis.nomad.hcl", 16379);
             await RunAsync(api, "grouped-service.nomad.hcl", 13306);
@@ -76,13 +76,17 @@ public sealed class SeedServicesJourney
 
     private static async Task IsReachedAsync(TestHosts hosts, string service, int stablePort, string expected)
     {
-        await Eventually.IsSoAsync(async () => (await OnSecondAsync(hosts, "dig", "+short", "@127.0.0.1", "-p", $"{DnsPort}", $"{service}.service.consul", "SRV")).Length > 0, $"{service} has a name", TimeSpan.FromSeconds(60));
+        await Eventually.IsSoAsync(
+            async () => (await OnSecondAsync(hosts, "dig", "+short", "@127.0.0.1", "-p", $"{DnsPort}", $"{service}.service.consul", "SRV")).Length > 0,
+            $"{service} has a name",
+            RunningAgent.Patience);
         var record = (await OnSecondAsync(hosts, "dig", "+short", "@127.0.0.1", "-p", $"{DnsPort}", $"{service}.service.consul", "SRV")).Split(' ');
         var address = (await OnSecondAsync(hosts, "dig", "+short", "@127.0.0.1", "-p", $"{DnsPort}", record[3].Trim())).Trim();
         Assert.Equal(hosts.Address(0), address);
 
         Assert.Equal(expected, await ReadAsync(hosts, $"{address}:{record[2]}"));
-        await Eventually.BecomesAsync(() => ReadAsync(hosts, $"127.0.0.1:{stablePort}"), answer => answer == expected, $"{service} answers at its stable port", TimeSpan.FromSeconds(60));
+        await Eventually.BecomesAsync(
+            () => ReadAsync(hosts, $"127.0.0.1:{stablePort}"), answer => answer == expected, $"{service} answers at its stable port", RunningAgent.Patience);
     }
 
     private static async Task<string> ReadAsync(TestHosts hosts, string address) =>

@@ -45,7 +45,10 @@ public sealed partial class ServiceJourney
         Assert.Equal("No service registrations found\n", (await agent.PbmAsync("service", "list")).Output);
         Assert.Equal(0, (await agent.PbmAsync("run", "-detach", file)).ExitCode);
 
-        await Eventually.IsSoAsync(async () => (await agent.PbmAsync("service", "info", "web")).Output.Contains("true", StringComparison.Ordinal), "the service is ready");
+        await Eventually.IsSoAsync(
+            async () => (await agent.PbmAsync("service", "info", "web")).Output.Contains("true", StringComparison.Ordinal),
+            "the service is ready",
+            RunningAgent.Patience);
 
         Assert.Matches(@"Service Name +Tags\nweb +\[v1\]\n", (await agent.PbmAsync("service", "list")).Output);
         Assert.Matches(@"web +default +\[v1\]", (await agent.PbmAsync("service", "list", "-namespace", "*")).Output);
@@ -61,7 +64,7 @@ public sealed partial class ServiceJourney
         var id = (await agent.PbmAsync("service", "info", "-t", "{{range .}}{{.ID}}{{end}}", "web")).Output.Trim();
         Assert.Equal((0, "Successfully deleted service registration\n"), await agent.PbmAsync("service", "delete", "web", id));
         Assert.Equal((0, "No service registrations found\n"), await agent.PbmAsync("service", "info", "web"));
-        await Eventually.IsSoAsync(async () => await DigAsync(dns, "web.service.consul") == "", "the name is gone");
+        await Eventually.IsSoAsync(async () => await DigAsync(dns, "web.service.consul") == "", "the name is gone", RunningAgent.Patience);
         Assert.Contains("service registration not found", (await agent.PbmAsync("service", "delete", "web", "none")).Output, StringComparison.Ordinal);
         await agent.StopJobAsync("shop");
     }
@@ -71,7 +74,8 @@ public sealed partial class ServiceJourney
     {
         using var folder = new TemporaryFolder("pbm-shop-");
         await using var shop = PbmProcess.Start(["quickstart", "shop", "-data-dir", folder.At("data")]);
-        var output = await Eventually.BecomesAsync(() => Task.FromResult(shop.Output), output => Address().IsMatch(output), "the shop is healthy", TimeSpan.FromSeconds(150));
+        var output = await Eventually.BecomesAsync(
+            () => Task.FromResult(shop.Output), output => Address().IsMatch(output), "the shop is healthy", RunningAgent.Patience);
         using var http = new HttpClient();
 
         var instances = new HashSet<string>();
@@ -81,7 +85,7 @@ public sealed partial class ServiceJourney
             Assert.Contains("<li>pears 7</li>", text, StringComparison.Ordinal);
             instances.Add(Regex.Match(text, "instance [01]").Value);
             return instances.Count == 2;
-        }, "both instances of the API answer");
+        }, "both instances of the API answer", RunningAgent.Patience);
 
         Assert.Equal(0, await shop.StopAsync());
     }

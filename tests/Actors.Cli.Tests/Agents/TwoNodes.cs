@@ -7,7 +7,7 @@ namespace Actors.Cli.Tests.Agents;
 /// <summary>A region on two hosts with networks of their own: <c>node-0</c> is server and client, <c>node-1</c> a client.</summary>
 internal sealed class TwoNodes : IAsyncDisposable
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private readonly PbmProcess?[] _agents = new PbmProcess?[2];
 
@@ -23,7 +23,14 @@ internal sealed class TwoNodes : IAsyncDisposable
 
     public TemporaryFolder Folder { get; } = new("pbm-two-");
 
-    public static async Task<TwoNodes> CreateAsync() => new(await TestHosts.CreateAsync(2));
+    /// <summary>The hosts drop forwarded packets, as machines with Docker or ufw do.</summary>
+    public static async Task<TwoNodes> CreateAsync()
+    {
+        var hosts = await TestHosts.CreateAsync(2);
+        foreach (var (program, arguments) in Enumerable.Range(0, hosts.Count).Select(host => hosts.On(host, "iptables", "--policy", "FORWARD", "DROP")))
+            await BaseImage.RunAsync(program, arguments);
+        return new TwoNodes(hosts);
+    }
 
     /// <summary>Starts the agent of a node. One that runs is killed first, which leaves its tasks and its proxy running.</summary>
     /// <param name="settings">The contents of the block <c>actors</c> of its configuration.</param>
@@ -40,15 +47,14 @@ internal sealed class TwoNodes : IAsyncDisposable
         string[] role = node == 0 ? ["-dev"] : ["-client", "-servers", $"{Hosts.Address(0)}:4647"];
         var (program, arguments) = Hosts.InNetworkOf(
             node, "dotnet", ["exec", PbmProcess.Program, "agent", .. role, "-config", file, "-node-name", $"node-{node}", "-data-dir", Folder.At($"{node}"), "-bind", Hosts.Address(node)]);
-        _agents[node] = PbmProcess.StartProgram(program, arguments);
+        _agents[node] = PbmProcess.StartProgram(program, arguments, new Dictionary<string, string> { ["ACTORS_FIREWALL"] = "true" });
     }
 
     /// <summary>Runs a command that must succeed, and returns what it wrote.</summary>
     public async Task<string> PbmAsync(params string[] arguments)
     {
         var (exitCode, output) = await PbmProcess.RunAsync(arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{Api.Address}" }, Patience);
-        Assert.True(exitCode == 0, output);
-        return output;
+        return exitCode == 0 ? output : throw new InvalidOperationException($"pbm {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
     }
 
     /// <summary>What a task has written to its standard output.</summary>

@@ -59,7 +59,10 @@ public sealed class VolumeJourney
         Assert.Contains("1 with a volume \"database\" already", again.Output, StringComparison.Ordinal);
 
         var log = Path.Combine(path, "log");
-        await Eventually.IsSoAsync(async () => File.Exists(log) && (await File.ReadAllTextAsync(log)) == "started\n", "the job that waited writes to its volume");
+        await Eventually.IsSoAsync(
+            async () => File.Exists(log) && (await File.ReadAllTextAsync(log)) == "started\n",
+            "the job that waited writes to its volume",
+            RunningAgent.Patience);
         var refused = await agent.PbmAsync("volume", "delete", "-type", "host", id[..8]);
         Assert.Equal(1, refused.ExitCode);
         Assert.Contains("uses it", refused.Output, StringComparison.Ordinal);
@@ -67,13 +70,18 @@ public sealed class VolumeJourney
 
         await agent.Process.KillHardAsync();
         await using var later = await RunningAgent.StartAsync(folder.At("data"), agent.Ports);
-        await Eventually.IsSoAsync(async () => (string?)(await later.Api.GetAsync($"/v1/volume/host/{id}"))["State"] == "ready", "the volume is ready again");
+        await Eventually.IsSoAsync(
+            async () => (string?)(await later.Api.GetAsync($"/v1/volume/host/{id}"))["State"] == "ready", "the volume is ready again", RunningAgent.Patience);
         Assert.Equal("started\n", await File.ReadAllTextAsync(log));
         Assert.Equal(0, (await later.PbmAsync("job", "restart", "writer")).ExitCode);
-        await Eventually.IsSoAsync(async () => (await File.ReadAllTextAsync(log)) == "started\nstarted\n", "the restarted task writes to the same volume");
+        await Eventually.IsSoAsync(
+            async () => (await File.ReadAllTextAsync(log)) == "started\nstarted\n", "the restarted task writes to the same volume", RunningAgent.Patience);
 
         Assert.Equal(0, (await later.PbmAsync("stop", "-purge", "writer")).ExitCode);
-        await Eventually.IsSoAsync(async () => (await later.PbmAsync("volume", "delete", id)).ExitCode == 0, "the volume is deleted once its allocation has ended");
+        await Eventually.IsSoAsync(
+            async () => (await later.PbmAsync("volume", "delete", id)).ExitCode == 0,
+            "the volume is deleted once its allocation has ended",
+            RunningAgent.Patience);
         Assert.False(Directory.Exists(path));
         Assert.Contains("No dynamic host volumes", (await later.PbmAsync("volume", "status")).Output, StringComparison.Ordinal);
     }

@@ -25,7 +25,7 @@ public sealed class BuildScriptSpecs
     [InlineData("publish", "dotnet publish {root}/src/Actors.Cli -c Release -r linux-x64 --self-contained false -p:PublishReadyToRun=true -o artifacts/pbm-linux-x64")]
     [InlineData("deb", "bash {root}/src/packaging/build deb artifacts")]
     [InlineData("image", "bash {root}/src/packaging/build image artifacts")]
-    [InlineData("quickstart", "dotnet run -c Release --project {root}/src/Actors.Cli -- quickstart")]
+    [InlineData("quickstart", "dotnet run -c Release -p:RunAnalyzers=false --project {root}/src/Actors.Cli -- quickstart")]
     public void Each_target_only_calls_what_anyone_could_type(string target, string call)
     {
         var (calls, errors) = Run(target, exitCode: 0);

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Cli.Commands;
+using Microsoft.Extensions.Time.Testing;
 
 namespace Actors.Cli.Tests.Commands;
 
@@ -32,9 +33,9 @@ public sealed class HealthWaitsSpecs
     public void Says_nothing_of_what_does_not_run_is_judged_or_has_just_begun()
     {
         var job = Json("""{"TaskGroups": [{"Name": "app"}]}""");
-        JsonElement[] allocations = [Allocation("pending"), Allocation("running", "\"DeploymentStatus\": {\"Healthy\": false},"), Allocation("running", created: DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() * 1_000_000)];
+        JsonElement[] allocations = [Allocation("pending"), Allocation("running", "\"DeploymentStatus\": {\"Healthy\": false},"), Allocation("running", created: PbmRun.Now.ToUnixTimeMilliseconds() * 1_000_000)];
 
-        Assert.Empty(HealthWaits.Lines(job, Deployment, allocations, TimeProvider.System));
+        Assert.Empty(HealthWaits.Lines(job, Deployment, allocations, new FakeTimeProvider(PbmRun.Now)));
     }
 
     private static JsonElement Allocation(string status, string more = "", long created = 1_700_000_000_000_000_000) =>

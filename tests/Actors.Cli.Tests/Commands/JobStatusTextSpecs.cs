@@ -11,19 +11,19 @@ public sealed class JobStatusTextSpecs
     [InlineData("pending", """{"web":{"Queued":1,"Lost":1}}""", "failing")]
     [InlineData("running", """{"web":{"Starting":1}}""", "starting")]
     [InlineData("pending", """{"web":{"Queued":1}}""", "pending")]
-    [InlineData("dead", """{"backup":{"Complete":1,"Failed":1}}""", "complete")]
-    [InlineData("dead", """{"backup":{"Failed":2},"report":{"Complete":1}}""", "failed")]
+    [InlineData("dead", """{"backup":{"Complete":1,"Failed":1}}""", "dead (complete)")]
+    [InlineData("dead", """{"backup":{"Failed":2},"report":{"Complete":1}}""", "dead (failed)")]
     [InlineData("dead", "{}", "dead")]
     public void Allocations_decide_the_status(string status, string groups, string expected) =>
         Assert.Equal(expected, JobStatusText.Of(Json($$"""{"Status":"{{status}}"}"""), Json($$"""{"Summary":{{groups}}}""")));
 
     [Theory]
     [InlineData("""{"Status":"dead","Stop":true}""", "dead (stopped)")]
-    [InlineData("""{"Status":"running","Periodic":true,"ParameterizedJob":false}""", "scheduled")]
-    [InlineData("""{"Status":"running","Periodic":{"Enabled":true}}""", "scheduled")]
-    [InlineData("""{"Status":"running","Periodic":false,"ParameterizedJob":true}""", "ready")]
+    [InlineData("""{"Status":"running","Periodic":true,"ParameterizedJob":false}""", "running (scheduled)")]
+    [InlineData("""{"Status":"running","Periodic":{"Enabled":true}}""", "running (scheduled)")]
+    [InlineData("""{"Status":"running","Periodic":false,"ParameterizedJob":true}""", "running (ready)")]
     [InlineData("""{"Status":"running","ParameterizedJob":{},"Dispatched":true}""", "running")]
-    public void A_job_that_launches_others_is_not_running(string job, string expected) => Assert.Equal(expected, JobStatusText.Of(Json(job), default));
+    public void A_job_that_launches_others_says_so(string job, string expected) => Assert.Equal(expected, JobStatusText.Of(Json(job), default));
 
     private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;
 }

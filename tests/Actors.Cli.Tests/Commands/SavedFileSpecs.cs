@@ -33,7 +33,7 @@ public sealed class SavedFileSpecs
     {
         await using var agent = await RecordedAgent.StartAsync();
 
-        var run = await PipeAsync(agent, command, Encoding.Latin1.GetBytes("\n# Köln\n"));
+        var run = await PipeAsync(agent, command, Encoding.Latin1.GetBytes("\ncity = \"Köln\"\n"));
 
         Assert.Equal(1, run.ExitCode);
         Assert.Contains("standard input is not in UTF-8: line 2 has the byte 0xF6", run.Error, StringComparison.Ordinal);

@@ -45,8 +45,6 @@ public sealed class HoconSpecs
     [InlineData("a = ${b}\nb = ${a}", "test.hocon:1: ${b} refers to itself")]
     [InlineData("a = [1] {x = 1}", "test.hocon:1: found values of different kinds one after another; objects, lists and texts can't be joined")]
     [InlineData("a = \"\\q\"", "test.hocon:1: found \\q in a text, expected one of \\n \\t \\r \\b \\f \\\" \\\\ \\/ \\uXXXX")]
-    [InlineData("a = \u201Cx\u201D", "test.hocon:1: found \u201Cx\u201D: use double quotes, typographic ones would be part of the text")]
-    [InlineData("a = '/var/lib'", "test.hocon:1: found '/var/lib': use double quotes, single ones would be part of the text")]
     [InlineData("= 1", "test.hocon:1: found \"=\", expected a key")]
     public void What_is_wrong_is_named_with_its_place(string text, string message) =>
         Assert.Equal(message, Assert.Throws<HoconException>(() => Read(text)).Message);

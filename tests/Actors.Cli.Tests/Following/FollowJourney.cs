@@ -19,6 +19,9 @@ public sealed class FollowJourney
         }
         """;
 
+    // On a busy machine, a task that fails at once can seem to run for longer than 100 ms.
+    private const string SlowUpdate = "update {\n min_healthy_time = \"1m\"\n auto_revert = true\n }";
+
     private const string AfterDatabase = """meta { after = "db" }""";
 
     private static string Job(string name, string script, string inJob = "update {\n min_healthy_time = \"100ms\"\n auto_revert = true\n }", string inGroup = "") => $$"""
@@ -98,7 +101,7 @@ public sealed class FollowJourney
 
         // A force push, with a job that fails: the old version returns, and the job after it is not touched.
         git.ResetTo(first);
-        var failing = git.Push("Rewrite history", (Database, Job("db", "/bin/false 0", inGroup: Service)), (Web, WebJob(603)));
+        var failing = git.Push("Rewrite history", (Database, Job("db", "/bin/false 0", SlowUpdate, Service)), (Web, WebJob(603)));
         Assert.Contains("Exit code 1", (string?)(await api.FollowsAsync("failed", failing))["Reason"], StringComparison.Ordinal);
         Assert.Contains("Exit code 1", (string?)(await receiver.WaitForAsync("deployment-failed", "db"))["reason"], StringComparison.Ordinal);
         await api.FollowsAsync("failed", git.Push("Change no job", ("prod/README.md", "Still no job")));
@@ -117,7 +120,13 @@ public sealed class FollowJourney
         // Neither an unreachable server nor an empty folder stops anything.
         var versions = await VersionsAsync(api);
         await git.StopAsync();
-        Assert.Contains(git.Host.Split(':')[1], (string?)(await api.FollowsAsync("unreachable", fixedCommit))["Reason"], StringComparison.Ordinal);
+
+        // A check that was under way fails with another text, such as that of a closed connection.
+        await Eventually.BecomesAsync(
+            async () => (string)(await api.FollowsAsync("unreachable", fixedCommit))["Reason"]!,
+            problem => problem.Contains(git.Host.Split(':')[1], StringComparison.Ordinal),
+            "the reason names the port",
+            RegionCommands.Patience);
         var empty = git.Push("Delete everything", (Web, null), (Database, null), (Migration, null));
         await git.StartAsync();
         Assert.Contains("has no job files", (string?)(await api.FollowsAsync("invalid", empty))["Reason"], StringComparison.Ordinal);
@@ -128,6 +137,10 @@ public sealed class FollowJourney
         await Eventually.BecomesAsync(() => api.GetAsync("/v1/follow/prod"), status => status["Jobs"]!.AsArray() is [{ } only] && (string?)only["ID"] == "report", "only one job is left", RegionCommands.Patience);
         foreach (var job in (string[])["web", "db"])
             await Eventually.IsSoAsync(async () => (await api.AllocationsAsync(job)).All(a => (string?)a["ClientStatus"] is "complete" or "failed"), $"{job} has ended", RegionCommands.Patience);
+
+        // The end of an earlier incident may be reported late, and would be a second alert that waits. That of a service is reported after 15 s.
+        await Eventually.IsSoAsync(
+            async () => (int)(await api.GetAsync("/v1/alerts"))["Waiting"]! == 0 && receiver.IsAllResolved, "all incidents are over", RegionCommands.Patience);
 
         // An alert waits for its receiver, and has the reason of "pbm why".
         await api.AlertsAsync(waiting: 0, "");

@@ -50,6 +50,28 @@ public sealed class GitRepositorySpecs : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_server_that_refuses_size_limits_sends_only_the_job_files_and_all_at_once()
+    {
+        _git.RefuseFilter("blob:limit");
+        _git.Push("Add jobs", [.. Enumerable.Range(10, 30).Select(i => ($"{i}.nomad", (string?)$"job {i}")), ("video", Noise(3 << 20))]);
+
+        var snapshot = await ReadAsync(Source, GitLimits.Default with { MaxBytes = 1 << 20 });
+
+        Assert.Equal(Enumerable.Range(10, 30).Select(i => $"job {i}"), snapshot.Files.Select(file => file.Text));
+        Assert.InRange(_git.Requests, 1, 20);
+    }
+
+    [Fact]
+    public async Task A_server_that_refuses_all_filters_sends_the_whole_commit()
+    {
+        _git.RefuseFilter("blob:limit");
+        _git.RefuseFilter("blob:none");
+        _git.Push("Add a job", ("web.nomad", "text"));
+
+        Assert.Equal("text", Assert.Single((await ReadAsync(Source)).Files).Text);
+    }
+
+    [Fact]
     public async Task Each_failure_has_its_reason_and_leaves_no_files()
     {
         Assert.Contains("no default branch", await ProblemAsync(Source), StringComparison.Ordinal);

@@ -25,6 +25,12 @@ internal sealed class GitServer : LoopbackServer
     /// <summary>Requests get no answer.</summary>
     public bool Hangs { get; set; }
 
+    /// <summary>How many requests git's program has answered.</summary>
+    public int Requests { get; private set; }
+
+    /// <summary>Makes clones with a kind of filter fail, such as <c>blob:limit</c>.</summary>
+    public void RefuseFilter(string kind) => Git("-C", _folder.At("jobs.git"), "config", $"uploadpackfilter.{kind}.allow", "false");
+
     /// <summary>A path in the working copy.</summary>
     public string At(string path) => _folder.At("work", path);
 
@@ -70,6 +76,7 @@ internal sealed class GitServer : LoopbackServer
             return;
         }
 
+        Requests++;
         var start = Command("http-backend");
         start.RedirectStandardInput = true;
         foreach (var (name, value) in new[]

@@ -5,7 +5,7 @@ namespace Actors.Cli.Tests.Following;
 
 internal static class RegionCommands
 {
-    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+    public static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     /// <summary>Runs a command line whose words contain no spaces, and checks its exit code.</summary>
     /// <returns>All that it wrote.</returns>

@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Cli.Tests.Agents;
 using Actors.Testing;
@@ -7,7 +8,7 @@ namespace Actors.Cli.Tests.Telemetry;
 /// <summary>The sample job runs a real Prometheus, which answers every query of the sample dashboard from a live agent.</summary>
 public sealed class DashboardJourney
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Patience = RunningAgent.Patience;
 
     /// <summary>What dashboards for Nomad ask for. Counters have no <c>_total</c> there.</summary>
     private static readonly string[] OfNomad =
@@ -35,22 +36,28 @@ public sealed class DashboardJourney
         var dashboard = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "observability", "dashboard.json")))!;
         var queries = dashboard["panels"]!.AsArray().SelectMany(panel => panel!["targets"]?.AsArray() ?? []).Select(target => (string)target!["expr"]!).ToList();
         Assert.NotEmpty(queries);
-        List<string> empty = [];
-        foreach (var query in queries.Concat(OfNomad))
+        try
         {
-            if ((await AskAsync(prometheus, query.Replace("$__rate_interval", "1m", StringComparison.Ordinal).Replace("$job", ".*", StringComparison.Ordinal))).Count == 0)
-                empty.Add(query);
+            // A scrape may take only its interval of 1 s. After one that timed out, no series has a value until the next one succeeds.
+            foreach (var template in queries.Concat(OfNomad))
+            {
+                var query = template.Replace("$__rate_interval", "1m", StringComparison.Ordinal).Replace("$job", ".*", StringComparison.Ordinal);
+                await Eventually.IsSoAsync(async () => await AskAsync(prometheus, query) is { Count: > 0 }, $"{query} has an answer", Patience);
+            }
         }
-
-        await agent.StopJobAsync("prometheus");
-        Assert.True(empty.Count == 0, "without an answer:\n" + string.Join('\n', empty));
+        finally
+        {
+            await agent.StopJobAsync("prometheus");
+        }
     }
 
     private static async Task<JsonArray> AskAsync(HttpClient prometheus, string query)
     {
         using var response = await prometheus.GetAsync($"/api/v1/query?query={Uri.EscapeDataString(query)}");
         var answer = await response.Content.ReadAsStringAsync();
-        Assert.True(response.IsSuccessStatusCode, $"{query}: {answer}");
+        Assert.False(response.StatusCode is HttpStatusCode.BadRequest or HttpStatusCode.UnprocessableEntity, $"{query}: {answer}");
+        if (!response.IsSuccessStatusCode)
+            throw new HttpRequestException($"{query}: {answer}");
         return JsonNode.Parse(answer)!["data"]!["result"]!.AsArray();
     }
 }

@@ -27,7 +27,9 @@ public sealed class ExportJourney
         }
         """;
 
-    /// <summary>Longer than any other step takes.</summary>
+    private static readonly TimeSpan Patience = RunningAgent.Patience;
+
+    /// <summary>How long a test holds up the placement.</summary>
     private static readonly TimeSpan Slow = TimeSpan.FromSeconds(3);
 
     [Fact]
@@ -44,30 +46,44 @@ public sealed class ExportJourney
         var run = PbmProcess.RunAsync(
             ["run", file],
             new Dictionary<string, string> { ["NOMAD_ADDR"] = http.BaseAddress!.ToString(), ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.Addresses[0], ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf" },
-            TimeSpan.FromSeconds(60));
-        await Eventually.IsSoAsync(async () => (await agent.Api.GetAsync("/v1/job/traced/evaluations")).AsArray().Count > 0, "the job is registered", TimeSpan.FromSeconds(30));
-        await Task.Delay(Slow);
+            Patience);
+        await Eventually.IsSoAsync(
+            async () => (await agent.Api.GetAsync("/v1/job/traced/evaluations")).AsArray().Count > 0, "the job is registered", Patience);
+        var delay = await DelayAsync();
         await PauseEvaluationsAsync(http, false);
         Assert.Equal(0, (await run).ExitCode);
-        await Eventually.IsSoAsync(() => Task.FromResult(collector.Spans.Any(s => s.Span.Name == "start allocation") && collector.Spans.Any(s => s.Service == "pbm")), "the trace arrives", TimeSpan.FromSeconds(30));
-
+        await Eventually.IsSoAsync(() => Task.FromResult(collector.Spans.Any(s => s.Service == "pbm")), "the command's span arrives", Patience);
         var root = collector.Spans.Single(s => s.Service == "pbm").Span;
-        var trace = collector.Spans.Where(s => s.Span.TraceId == root.TraceId).Select(s => s.Span).ToList();
+        string[] expected =
+        [
+            "RegisterJob", "write log", "wait for turn", "ProcessEvaluation", "reconcile", "place", "find nodes",
+            "start allocation", "start task say", "driver raw_exec",
+        ];
+
+        // Spans arrive in batches, and a parent may end after its children.
+        var trace = await Eventually.BecomesAsync(
+            () => Task.FromResult(collector.Spans.Where(s => s.Span.TraceId == root.TraceId).Select(s => s.Span).ToList()),
+            spans => expected.All(name => spans.Exists(s => s.Name == name))
+                && spans.TrueForAll(s => s == root || spans.Exists(parent => parent.SpanId == s.ParentSpanId)),
+            "all steps arrive, each with its parent",
+            Patience);
+
         var names = trace.Select(s => s.Name).ToList();
         Assert.Equal("pbm job run", root.Name);
-        string[] expected = ["RegisterJob", "write log", "wait for turn", "ProcessEvaluation", "reconcile", "place", "find nodes", "start allocation", "start task say", "driver raw_exec"];
-        Assert.True(expected.All(names.Contains), string.Join(", ", names));
         Assert.Contains(names, name => name.StartsWith("PUT /v1/jobs", StringComparison.Ordinal) || name.StartsWith("POST /v1/jobs", StringComparison.Ordinal));
-        Assert.All(trace.Where(s => s != root), step => Assert.Contains(trace, parent => parent.SpanId == step.ParentSpanId));
 
         // Requests wait for the steps, so they are not steps themselves.
-        var slowest = trace.Where(s => s != root && !s.Name.Contains("/v1/", StringComparison.Ordinal)).MaxBy(Milliseconds)!;
+        var slowest = trace.Where(s => s != root && !s.Name.Contains("/v1/", StringComparison.Ordinal)).MaxBy(s => MillisecondsWithin(s, delay))!;
         Assert.Equal("wait for turn", slowest.Name);
         Assert.True(Milliseconds(slowest) >= Slow.TotalMilliseconds - 100, Milliseconds(slowest).ToString(CultureInfo.InvariantCulture));
 
         // Only the agent sends metrics and logs, again and again.
-        await Eventually.IsSoAsync(() => Task.FromResult(collector.Headers.Contains("Authorization=Bearer secret", StringComparer.OrdinalIgnoreCase)), "the agent sends its headers", TimeSpan.FromSeconds(30));
-        await Eventually.IsSoAsync(() => Task.FromResult(collector.Metrics.ContainsKey("actors.commands.duration") && !collector.Logs.IsEmpty), "metrics and logs arrive", TimeSpan.FromSeconds(30));
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(collector.Headers.Contains("Authorization=Bearer secret", StringComparer.OrdinalIgnoreCase)),
+            "the agent sends its headers",
+            Patience);
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(collector.Metrics.ContainsKey("actors.commands.duration") && !collector.Logs.IsEmpty), "metrics and logs arrive", Patience);
     }
 
     [Fact]
@@ -82,12 +98,18 @@ public sealed class ExportJourney
         var job = await agent.Api.ParseAsync(Job);
         using var request = new HttpRequestMessage(HttpMethod.Put, "/v1/jobs") { Content = JsonContent.Create(new { Job = job }), Headers = { { "traceparent", $"00-{Trace}-00f067aa0ba902b7-01" } } };
         (await agent.Api.Http.SendAsync(request)).EnsureSuccessStatusCode();
-        await Eventually.IsSoAsync(async () => (await agent.Api.GetAsync("/v1/job/traced/evaluations")).AsArray().Any(e => (string?)e!["Status"] == "blocked"), "the job waits for room", TimeSpan.FromSeconds(30));
-        await Task.Delay(Slow);
+        await Eventually.IsSoAsync(
+            async () => (await agent.Api.GetAsync("/v1/job/traced/evaluations")).AsArray().Any(e => (string?)e!["Status"] == "blocked"),
+            "the job waits for room",
+            Patience);
+        var delay = await DelayAsync();
         Assert.Equal(0, (await agent.PbmAsync("node", "eligibility", "-enable", "-self")).ExitCode);
-        await Eventually.IsSoAsync(() => Task.FromResult(collector.Spans.Any(s => s.Span.Name == "start allocation")), "the trace arrives", TimeSpan.FromSeconds(30));
+        foreach (var name in (string[])["wait for room", "start allocation"])
+            await Eventually.IsSoAsync(() => Task.FromResult(collector.Spans.Any(s => s.Span.Name == name)), $"the span \"{name}\" arrives", Patience);
 
-        var slowest = collector.Spans.Select(s => s.Span).Where(s => Convert.ToHexStringLower(s.TraceId.ToByteArray()) == Trace).MaxBy(Milliseconds)!;
+        var slowest = collector.Spans.Select(s => s.Span)
+            .Where(s => Convert.ToHexStringLower(s.TraceId.ToByteArray()) == Trace)
+            .MaxBy(s => MillisecondsWithin(s, delay))!;
         Assert.Equal("wait for room", slowest.Name);
         Assert.True(Milliseconds(slowest) >= Slow.TotalMilliseconds, Milliseconds(slowest).ToString(CultureInfo.InvariantCulture));
     }
@@ -106,6 +128,18 @@ public sealed class ExportJourney
     }
 
     private static double Milliseconds(Span span) => (span.EndNanoseconds - span.StartNanoseconds) / 1e6;
+
+    // On a busy machine, a step before or after the delay may take even longer, such as the start of the task.
+    private static double MillisecondsWithin(Span span, (long Start, long End) delay) =>
+        Math.Min(span.EndNanoseconds / 1e6, delay.End) - Math.Max(span.StartNanoseconds / 1e6, delay.Start);
+
+    /// <returns>Unix times in milliseconds.</returns>
+    private static async Task<(long Start, long End)> DelayAsync()
+    {
+        var start = DateTimeOffset.UtcNow.ToUnixTimeMilliseconds();
+        await Task.Delay(Slow);
+        return (start, DateTimeOffset.UtcNow.ToUnixTimeMilliseconds());
+    }
 
     private static async Task PauseEvaluationsAsync(HttpClient http, bool pause)
     {

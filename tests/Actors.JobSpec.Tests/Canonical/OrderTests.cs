@@ -33,6 +33,15 @@ public sealed class OrderTests
         Assert.Contains("meta.after is ignored", found.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_value_that_names_nothing_is_doubtful()
+    {
+        var found = Assert.Single(Check("", "2025-01-01 06:00", ""));
+
+        Assert.Equal(DiagnosticSeverity.Warning, found.Severity);
+        Assert.Contains("meta.after is no start order", found.Message, StringComparison.Ordinal);
+    }
+
     private static IEnumerable<Diagnostic> Check(string job, string web, string db)
     {
         var parsed = JobFile.Parse($"job \"j\" {{\n{job}\n{Group("web", web, "")}{Group("db", db, "service {\n name = \"postgres\"\n}")}}}\n");

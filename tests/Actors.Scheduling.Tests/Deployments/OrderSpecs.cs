@@ -48,6 +48,18 @@ public class OrderSpecs
         Assert.Equal(before, Live(job, "web").Select(a => a.Id));
     }
 
+    [Theory]
+    [InlineData("2025-01-01")]
+    [InlineData("2025-01-01T06:00:00Z")]
+    [InlineData("lunch, or after the meeting")]
+    public void Free_text_in_the_key_causes_no_wait(string text)
+    {
+        var job = _region.Register(JobOf(Group("web", after: text)));
+        _region.Settle();
+
+        Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
+    }
+
     [Fact]
     public void An_unchanged_healthy_group_causes_no_wait()
     {

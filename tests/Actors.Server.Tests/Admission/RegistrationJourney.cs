@@ -16,7 +16,8 @@ public sealed class RegistrationJourney
     [Fact]
     public async Task A_job_whose_namespace_is_deleted_before_it_is_written_is_refused()
     {
-        await using var server = await TestServer.StartAsync(options => options with { Admission = new AdmissionOptions { MaxUnplaced = 1, MaxWait = TestServer.Patience } });
+        var admission = new AdmissionOptions { MaxUnplaced = 1, MaxWait = TestServer.Patience, MaxPlacement = TestServer.Patience };
+        await using var server = await TestServer.StartAsync(options => options with { Admission = admission });
         await server.SendAsync<CommandAccepted>(c => new ApplyNamespace(c, new Namespace { Name = "team" }));
 
         // While nothing is placed, the second job waits to be accepted.

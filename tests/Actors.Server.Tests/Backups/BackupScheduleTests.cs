@@ -78,7 +78,7 @@ public sealed class BackupScheduleTests : IDisposable
             await File.WriteAllTextAsync(_folder.At(name), "");
         await using var server = await Hosting.TestServer.StartAsync(o => o with { Backups = new BackupOptions { Target = _folder.Path, Keep = 3 } });
 
-        await Eventually.IsSoAsync(() => Task.FromResult(!File.Exists(_folder.At(old[0]))), "the oldest backup is deleted");
+        await Eventually.IsSoAsync(() => Task.FromResult(!File.Exists(_folder.At(old[0]))), "the oldest backup is deleted", Hosting.TestServer.Patience);
 
         var files = Directory.GetFiles(_folder.Path).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal).ToList();
         Assert.Equal(4, files.Count);

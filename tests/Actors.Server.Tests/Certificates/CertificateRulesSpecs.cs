@@ -42,6 +42,31 @@ public sealed class CertificateRulesSpecs
         Assert.Equal(Now.AddMinutes(others), CertificateRules.DueAt(new HostRecord("other.test"), Options, paused));
     }
 
+    [Theory]
+    [InlineData(40 * 24 * 60, 40 * 24 * 60 + 30)]
+    [InlineData(-600, 16)]
+    [InlineData(100 * 24 * 60, 81 * 24 * 60)]
+    public void A_suggested_window_counts_unless_it_is_right_after_the_order_or_too_late(int start, int expected)
+    {
+        var record = CertificateRules.Succeed(Begun, "pem", Now.AddDays(90), Options, Now);
+
+        var advised = CertificateRules.Advise(record, new RenewalWindow(Now.AddMinutes(start), Now.AddMinutes(start + 60)), 0.5, Options);
+
+        Assert.Equal(Now.AddMinutes(expected), CertificateRules.DueAt(advised, Options, default));
+        Assert.Null(CertificateRules.Begin(advised, Options with { Directory = new Uri("https://other.test/") }, Now).Window);
+    }
+
+    [Theory]
+    [InlineData(null, 0, 360)]
+    [InlineData(null, 3, 8)]
+    [InlineData(null, 7, 360)]
+    [InlineData(0, 0, 1)]
+    [InlineData(90, 0, 90)]
+    [InlineData(10_000, 0, 24 * 60)]
+    public void Renewal_information_is_fetched_as_often_as_the_authority_wants_within_limits(int? asked, int outages, int expected) => Assert.Equal(
+        TimeSpan.FromMinutes(expected),
+        CertificateRules.AskAgainAfter(asked is null ? null : TimeSpan.FromMinutes(asked.Value), outages, Options));
+
     [Fact]
     public void Another_directory_is_asked_at_once()
     {

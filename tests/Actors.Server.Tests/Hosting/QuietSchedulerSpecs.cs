@@ -20,10 +20,14 @@ public sealed class QuietSchedulerSpecs : IDisposable
     [Fact]
     public async Task Actions_run_when_they_are_due_in_whatever_order_they_were_added()
     {
-        Timers.ScheduleOnce(TimeSpan.FromMilliseconds(400), () => _done.Enqueue("last"));
-        Timers.ScheduleOnce(TimeSpan.FromMinutes(1), () => _done.Enqueue("much later"));
-        Timers.ScheduleOnce(TimeSpan.FromMilliseconds(200), () => _done.Enqueue("second"));
-        Timers.ScheduleOnce(TimeSpan.Zero, () => _done.Enqueue("first"));
+        // On the scheduler's own thread, so that none runs before all are added.
+        Timers.ScheduleOnce(TimeSpan.Zero, () =>
+        {
+            Timers.ScheduleOnce(TimeSpan.FromMilliseconds(400), () => _done.Enqueue("last"));
+            Timers.ScheduleOnce(TimeSpan.FromMinutes(1), () => _done.Enqueue("much later"));
+            Timers.ScheduleOnce(TimeSpan.FromMilliseconds(200), () => _done.Enqueue("second"));
+            Timers.ScheduleOnce(TimeSpan.Zero, () => _done.Enqueue("first"));
+        });
 
         await Eventually.IsSoAsync(() => Task.FromResult(_done.Count >= 3), "three are due");
 
@@ -39,7 +43,11 @@ public sealed class QuietSchedulerSpecs : IDisposable
         await Eventually.IsSoAsync(() => Task.FromResult(_done.Count >= 5), "five times");
 
         cancelable.Cancel();
-        await Task.Delay(50);
+
+        // Actions run one after another, so one that had begun has ended by then.
+        var passed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        Timers.ScheduleOnce(TimeSpan.Zero, () => passed.SetResult());
+        await passed.Task.WaitAsync(TestServer.Patience);
         var count = _done.Count;
         await Task.Delay(100);
 

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
+using Actors.Testing;
 
 namespace Actors.Server.Tests.Hosting;
 
@@ -12,7 +13,9 @@ internal sealed class TcpGate : IAsyncDisposable
 {
     private readonly int _target;
     private readonly ConcurrentBag<Task> _tasks = [];
-    private TcpListener _listener = new(IPAddress.Loopback, 0);
+
+    // Not port 0: while the gate refuses, any connection of the machine could be given such a port.
+    private TcpListener _listener = new(IPAddress.Loopback, FreePorts.Take(1)[0]);
     private CancellationTokenSource _ended = new();
     private volatile TaskCompletionSource _open = new();
 
@@ -79,7 +82,10 @@ internal sealed class TcpGate : IAsyncDisposable
         {
             await _open.Task.WaitAsync(over.Token);
             await far.ConnectAsync(IPAddress.Loopback, _target, over.Token);
-            Task[] flows = [FlowAsync(near, far, over.Token), FlowAsync(far, near, over.Token)];
+
+            // Taken once, because GetStream throws after the other flow has seen a reset.
+            var (nearStream, farStream) = (near.GetStream(), far.GetStream());
+            Task[] flows = [FlowAsync(nearStream, farStream, over.Token), FlowAsync(farStream, nearStream, over.Token)];
             await Task.WhenAny(flows);
             await over.CancelAsync();
             await Task.WhenAll(flows);
@@ -90,15 +96,15 @@ internal sealed class TcpGate : IAsyncDisposable
         }
     }
 
-    private async Task FlowAsync(TcpClient from, TcpClient to, CancellationToken cancellation)
+    private async Task FlowAsync(NetworkStream from, NetworkStream to, CancellationToken cancellation)
     {
         var buffer = new byte[64 << 10];
         try
         {
-            while (await from.GetStream().ReadAsync(buffer, cancellation) is > 0 and var count)
+            while (await from.ReadAsync(buffer, cancellation) is > 0 and var count)
             {
                 await _open.Task.WaitAsync(cancellation);
-                await to.GetStream().WriteAsync(buffer.AsMemory(0, count), cancellation);
+                await to.WriteAsync(buffer.AsMemory(0, count), cancellation);
             }
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)

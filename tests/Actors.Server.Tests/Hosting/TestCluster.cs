@@ -17,6 +17,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>The database of each server, by its name; null: an SQLite file that they share.</summary>
     public Func<string, StorageOptions>? Storage { get; init; }
 
+    /// <summary>Further HOCON for the servers of <see cref="AddAsync"/>.</summary>
+    public string Hocon { get; init; } = "";
+
     public TestServer Leader => Servers.Single(s => s.Options.Name == Servers[^1].Region.Leader!.Name);
 
     public static async Task<TestCluster> StartAsync(int count)
@@ -31,10 +34,14 @@ internal sealed class TestCluster : IAsyncDisposable
     {
         for (var i = Servers.Count + 1; i <= count; i++)
             await AddAsync($"server-{i}");
+        await WaitUntilAllAreKnownAsync();
+    }
 
-        // All know of all: before that, a cut would find a smaller cluster than the test means.
+    /// <summary>Before all servers know of all, a cut would find a smaller cluster than the test means.</summary>
+    public async Task WaitUntilAllAreKnownAsync()
+    {
         using var deadline = new CancellationTokenSource(TestServer.Patience);
-        while (Servers.Any(s => s.Region.Members.Count(m => m.Status == "alive") != count))
+        while (Servers.Any(s => s.Region.Members.Count(m => m.Status == "alive") != Servers.Count))
             await Task.Delay(20, deadline.Token);
     }
 
@@ -47,7 +54,7 @@ internal sealed class TestCluster : IAsyncDisposable
                 Name = name,
                 Seeds = seeds,
                 Storage = Storage?.Invoke(name) ?? new StorageOptions { ConnectionString = $"Data Source={Path.Combine(_folder, "shared.db")}" },
-                ActorSystemConfig = "akka.remote.dot-netty.tcp.applied-adapters = [trttl]",
+                ActorSystemConfig = $"akka.remote.dot-netty.tcp.applied-adapters = [trttl]\n{Hocon}",
             },
             Path.Combine(_folder, name),
             time);

@@ -1,6 +1,8 @@
 using System.Net;
 using Actors.Contracts;
+using Actors.Server.Admission;
 using Actors.Server.Hosting;
+using Actors.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -26,7 +28,8 @@ internal sealed class TestServer : IAsyncDisposable
         Options = options;
     }
 
-    public static TimeSpan Patience => TimeSpan.FromSeconds(30);
+    /// <summary>Only guards against hanging.</summary>
+    public static TimeSpan Patience => TimeSpan.FromMinutes(2);
 
     public string DataDir { get; }
 
@@ -42,16 +45,21 @@ internal sealed class TestServer : IAsyncDisposable
 
     public Uri Link => new(_app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
 
-    /// <summary>The options of a server that is quick to judge, for tests.</summary>
-    public static ServerOptions QuickOptions(string dataDir) => new()
+    /// <summary>The options of a server that neither drops clients nor rejects jobs because the machine is busy.</summary>
+    public static ServerOptions PatientOptions(string dataDir) => new()
     {
         DataDir = dataDir,
         Name = "server-1",
         ClusterPort = 0,
         HeartbeatTtl = TimeSpan.FromSeconds(2),
-        HeartbeatGrace = TimeSpan.FromSeconds(1),
-        FailoverHeartbeatTtl = TimeSpan.FromSeconds(10),
+        HeartbeatGrace = Patience,
+        FailoverHeartbeatTtl = Patience,
+        Admission = new AdmissionOptions { MaxWait = Patience, MaxDelay = Patience },
     };
+
+    /// <summary>For tests of silent clients: their nodes are down after 5 s.</summary>
+    public static ServerOptions WithShortGrace(ServerOptions options) =>
+        options with { HeartbeatGrace = TimeSpan.FromSeconds(1), FailoverHeartbeatTtl = TimeSpan.FromSeconds(10) };
 
     public static string NewFolder() => Directory.CreateTempSubdirectory("actors-server-").FullName;
 
@@ -67,7 +75,7 @@ internal sealed class TestServer : IAsyncDisposable
     public static async Task<TestServer> LaunchAsync(Func<ServerOptions, ServerOptions>? change = null, string? dataDir = null, TimeProvider? time = null)
     {
         var folder = dataDir ?? NewFolder();
-        var options = QuickOptions(folder);
+        var options = PatientOptions(folder);
         options = change?.Invoke(options) ?? options;
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
@@ -87,6 +95,18 @@ internal sealed class TestServer : IAsyncDisposable
     {
         var context = new CommandContext(requestId ?? Guid.NewGuid().ToString(), _time.GetUtcNow() + Patience);
         var reply = await Region.SendAsync(command(context), CancellationToken.None);
+        return reply is TReply expected ? expected : throw new InvalidOperationException($"expected a {typeof(TReply).Name}, found {reply}");
+    }
+
+    /// <summary>Sends a command as the SDK does: again with the same request ID while the region has no leader or no storage.</summary>
+    public async Task<TReply> SendWhenAvailableAsync<TReply>(Func<CommandContext, IRegionCommand> command) where TReply : ICommandReply
+    {
+        var requestId = Guid.NewGuid().ToString();
+        var reply = await Eventually.BecomesAsync(
+            () => SendAsync<ICommandReply>(command, requestId),
+            answer => answer is not CommandRefused { Kind: RefusalKind.Unavailable or RefusalKind.Timeout },
+            $"{Options.Name} takes commands",
+            Patience);
         return reply is TReply expected ? expected : throw new InvalidOperationException($"expected a {typeof(TReply).Name}, found {reply}");
     }
 

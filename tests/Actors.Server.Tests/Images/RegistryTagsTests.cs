@@ -1,4 +1,5 @@
 using System.Net;
+using System.Security.Cryptography;
 using System.Text;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
@@ -14,19 +15,29 @@ namespace Actors.Server.Tests.Images;
 /// <summary>Against a registry with the token authentication of Docker Hub.</summary>
 public sealed class RegistryTagsTests : IAsyncLifetime
 {
-    private static readonly string Digest = $"sha256:{new string('a', 64)}";
+    private const string Manifest = """{"schemaVersion":2,"layers":[]}""";
+    private const string Login = "auth {\n username = \"ann\"\n password = \"secret\"\n}";
+
+    private static readonly string Digest = $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(Manifest)))}";
 
     private WebApplication _registry = null!;
     private string? _realm;
     private bool _isDown;
+    private string _redirect = "";
 
     private string Host => new Uri(_registry.Urls.First()).Authority;
+
+    private string OtherHost => new Uri(_registry.Urls.Last()).Authority;
 
     public async Task InitializeAsync()
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        builder.WebHost.ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, 0));
+        builder.WebHost.ConfigureKestrel(kestrel =>
+        {
+            kestrel.Listen(IPAddress.Loopback, 0);
+            kestrel.Listen(IPAddress.Loopback, 0);
+        });
         _registry = builder.Build();
         _registry.Run(AnswerAsync);
         await _registry.StartAsync();
@@ -55,6 +66,32 @@ public sealed class RegistryTagsTests : IAsyncLifetime
 
         Assert.Contains(reason, Assert.Single(resolved.Warnings), StringComparison.Ordinal);
         Assert.Equal($"{Host}/{name}", ImageOf(resolved.Job));
+    }
+
+    [Theory]
+    [InlineData("http://OTHER/v2/public/web/manifests/1", "", null)]
+    [InlineData("/v2/private/web/manifests/1", Login, null)]
+    [InlineData("http://OTHER/storage/manifest", "", null)]
+    [InlineData("http://OTHER/storage/page", "", "sent no digest")]
+    [InlineData("http://OTHER/v2/private/web/manifests/1", Login, "requires a login")]
+    [InlineData("ftp://OTHER/v2/public/web/manifests/1", "", "without HTTPS")]
+    [InlineData("/v2/moved/manifests/1", "", "redirects too often")]
+    public async Task Redirects_are_followed_and_the_login_stays_with_its_registry(string location, string config, string? reason)
+    {
+        _redirect = location.Replace("OTHER", OtherHost, StringComparison.Ordinal);
+
+        var resolved = await ResolveAsync(JobOf($"{Host}/moved:1", config));
+
+        if (reason is null) Assert.Equal($"{Host}/moved:1@{Digest}", ImageOf(resolved.Job));
+        else Assert.Contains(reason, Assert.Single(resolved.Warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_login_is_for_its_host_in_any_spelling()
+    {
+        var job = JobOf("MyCompany.registry.test/web:1", "auth {\n username = \"ann\"\n server_address = \"mycompany.registry.test\"\n}");
+
+        Assert.NotNull(RegistryImage.Of(job.TaskGroups[0].Tasks[0])!.Login);
     }
 
     [Fact]
@@ -110,6 +147,14 @@ public sealed class RegistryTagsTests : IAsyncLifetime
         {
             context.Abort();
         }
+        else if (request.Path == "/v2/moved/manifests/1")
+        {
+            response.Redirect(_redirect, permanent: false, preserveMethod: true);
+        }
+        else if (request.Path.StartsWithSegments("/storage"))
+        {
+            await response.WriteAsync(request.Path == "/storage/manifest" ? Manifest : "<html>");
+        }
         else if (request.Path == "/token")
         {
             var scope = request.Query["scope"].ToString();
@@ -120,7 +165,8 @@ public sealed class RegistryTagsTests : IAsyncLifetime
         else if (request.Headers.Authorization != "Bearer granted")
         {
             response.StatusCode = 401;
-            response.Headers.WWWAuthenticate = $"Bearer realm=\"{_realm ?? $"http://{Host}/token"}\",service=\"test\"";
+            var scope = $"repository:{string.Join('/', request.Path.Value!.Split('/')[2..^2])}:pull";
+            response.Headers.WWWAuthenticate = $"Bearer realm=\"{_realm ?? $"http://{Host}/token"}\",service=\"test\",scope=\"{scope}\"";
         }
         else
         {

@@ -86,9 +86,11 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         await cluster.CutAsync(old);
         var cut = Stopwatch.StartNew();
         while (!await RegisterAsync(cluster.Servers[1], $"after-{cut.ElapsedMilliseconds}", acknowledged, within: TimeSpan.FromSeconds(2)))
-            Assert.True(cut.Elapsed < TimeSpan.FromSeconds(30), "no leader within 30 s");
+            Assert.True(cut.Elapsed < TestServer.Patience, "no leader in time");
         output.WriteLine($"written again after {cut.Elapsed.TotalSeconds:0.0} s");
-        await RegisterAsync(cluster.Servers[2], "last", acknowledged);
+        await RegisterUnderNextLeaderAsync(cluster.Servers[2], "last");
+        lock (acknowledged)
+            acknowledged.Add("last");
         var placed = await client.RunningAsync(1, "last");
         output.WriteLine($"placed again after {cut.Elapsed.TotalSeconds:0.0} s");
         Assert.Single(placed);
@@ -117,7 +119,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
 
         foreach (var node in nodes)
             await alone.SendAsync<ICommandReply>(c => new RegisterNode(c, node));
-        Assert.All(await SendAllAsync(TimeSpan.FromSeconds(30)), reply => Assert.False(IsOpen(reply), $"{reply}"));
+        Assert.All(await SendAllAsync(TestServer.Patience), reply => Assert.False(IsOpen(reply), $"{reply}"));
 
         // The others may have started these jobs again, or drained these nodes.
         await cluster.CutAsync(alone);
@@ -173,7 +175,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         var stop = old.StopAsync();
         var acknowledged = new List<string>();
         while (!await RegisterAsync(cluster.Servers[0], $"after-{stopping.ElapsedMilliseconds}", acknowledged, within: TimeSpan.FromSeconds(5)))
-            Assert.True(stopping.Elapsed < TimeSpan.FromSeconds(30), "no leader within 30 s");
+            Assert.True(stopping.Elapsed < TestServer.Patience, "no leader in time");
         output.WriteLine($"written again after {stopping.Elapsed.TotalSeconds:0.0} s");
         await client.RunningAsync(1, acknowledged[^1]);
         output.WriteLine($"placed again after {stopping.Elapsed.TotalSeconds:0.0} s");
@@ -197,6 +199,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
 
         await cluster.LaunchAsync("server-3", ports[2], ports);
         await cluster.Servers[2].Node.Ready.WaitAsync(TestServer.Patience);
+        await cluster.WaitUntilAllAreKnownAsync();
         Assert.Single(cluster.Servers.Select(s => s.Region.Leader!.Name).Distinct());
     }
 
@@ -209,6 +212,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
             await cluster.LaunchAsync($"server-{i}", ports[i], ports);
         foreach (var server in cluster.Servers)
             await server.Node.Ready.WaitAsync(TestServer.Patience);
+        await cluster.WaitUntilAllAreKnownAsync();
         var acknowledged = new List<string>();
         foreach (var server in cluster.Servers)
             Assert.True(await RegisterAsync(server, $"{server.Options.Name}-before", acknowledged));
@@ -218,7 +222,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
 
         foreach (var server in cluster.Servers.Where(s => s != leader))
         {
-            Assert.True(await RegisterAsync(server, $"{server.Options.Name}-after", acknowledged), $"{server.Options.Name} took nothing after {leader.Options.Name} was gone");
+            await RegisterUnderNextLeaderAsync(server, $"{server.Options.Name}-after");
             Assert.NotEqual(leader.Options.Name, server.Region.Leader!.Name);
         }
     }
@@ -232,15 +236,16 @@ public sealed class FailoverJourney(ITestOutputHelper output)
             await cluster.LaunchAsync($"server-{i}", ports[i], ports, "akka.cluster.split-brain-resolver.stable-after = 10 minutes");
         foreach (var server in cluster.Servers)
             await server.Node.Ready.WaitAsync(TestServer.Patience);
+        await cluster.WaitUntilAllAreKnownAsync();
         var leader = cluster.Leader;
         var others = cluster.Servers.Where(s => s != leader).ToList();
 
         var gone = Stopwatch.StartNew();
         await TestCluster.KillAsync(leader);
 
-        Assert.True(await RegisterAsync(others[0], "after", []));
+        await RegisterUnderNextLeaderAsync(others[0], "after");
         output.WriteLine($"written again after {gone.Elapsed.TotalSeconds:0.0} s");
-        Assert.True(await RegisterAsync(others[1], "after-too", []));
+        await RegisterUnderNextLeaderAsync(others[1], "after-too");
         Assert.NotEqual(leader.Options.Name, others[1].Region.Leader!.Name);
     }
 
@@ -254,6 +259,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
             await cluster.LaunchAsync($"server-{i}", ports[i], ports, throttled);
         foreach (var server in cluster.Servers)
             await server.Node.Ready.WaitAsync(TestServer.Patience);
+        await cluster.WaitUntilAllAreKnownAsync();
         var stopped = cluster.Servers[0];
         var address = TestCluster.AddressOf(stopped);
         cluster.Servers.RemoveAt(0);
@@ -267,7 +273,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         Assert.Null(cluster.Servers[2].Region.Leader);
         await cluster.BlockAsync(address, blocked: false);
 
-        await cluster.Servers[2].Node.Ready.WaitAsync(TimeSpan.FromSeconds(60));
+        await cluster.Servers[2].Node.Ready.WaitAsync(TestServer.Patience);
         Assert.Same(first, cluster.Servers[2].Node.Latest);
         // It is ready once it counts itself among them; the others hear of it with the next gossip.
         await WaitForAsync(() => cluster.Servers[1].Region.Members.Select(m => m.Name).SequenceEqual(["server-0", "server-1", "server-2"]));
@@ -278,8 +284,16 @@ public sealed class FailoverJourney(ITestOutputHelper output)
     private static async Task WriteUntilAsync(TestServer server, List<string> acknowledged, CancellationToken enough)
     {
         for (var i = 0; !enough.IsCancellationRequested; i++)
-            await RegisterAsync(server, $"{server.Options.Name}-{i}", acknowledged, within: TimeSpan.FromSeconds(1));
+        {
+            // A server without a cluster refuses at once. Without the pause, this loop would take a core from the others.
+            if (!await RegisterAsync(server, $"{server.Options.Name}-{i}", acknowledged, within: TimeSpan.FromSeconds(1)))
+                await Task.Delay(50, CancellationToken.None);
+        }
     }
+
+    /// <summary>A server waits only some seconds for a new leader before it refuses, and a busy machine can need longer.</summary>
+    private static Task<JobChanged> RegisterUnderNextLeaderAsync(TestServer server, string name) =>
+        server.SendWhenAvailableAsync<JobChanged>(c => new RegisterJob(c, Samples.Id(name), Samples.Service(name, cpu: 1, memory: 10)));
 
     private static async Task WaitForAsync(Func<bool> condition)
     {

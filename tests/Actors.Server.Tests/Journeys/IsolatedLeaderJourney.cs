@@ -26,12 +26,12 @@ public sealed class IsolatedLeaderJourney(PostgresFixture postgres) : IClassFixt
         };
         await cluster.GrowAsync(3);
         var (old, other) = (cluster.Servers[0], cluster.Servers[1]);
-        await other.SendAsync<JobChanged>(c => new RegisterJob(c, Samples.Id("before"), Samples.Service("before")));
+        await other.SendWhenAvailableAsync<JobChanged>(c => new RegisterJob(c, Samples.Id("before"), Samples.Service("before")));
         Assert.Equal("server-1", other.Region.Leader!.Name);
 
         gate.Refuse();
         await cluster.CutAsync(old);
-        await Eventually.IsSoAsync(async () => await RegisterAsync(other, "after"), "another server leads");
+        await Eventually.IsSoAsync(async () => await RegisterAsync(other, "after"), "another server leads", TestServer.Patience);
 
         // It is removed from the cluster sooner or later, and joins again when it can: whatever it answers must be up to date.
         for (var i = 0; i < 20; i++)

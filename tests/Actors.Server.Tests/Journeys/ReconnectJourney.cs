@@ -20,7 +20,7 @@ public sealed class ReconnectJourney
     [InlineData("longest_running", true)]
     public async Task What_runs_on_a_client_that_comes_back_is_kept_or_stopped_as_the_job_wants_it(string reconcile, bool keepsOriginals)
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         await using var fleet = await Fleet.StartAsync(server, 3);
         var job = Samples.Id("web");
         await server.SendAsync<JobChanged>(c => new RegisterJob(c, job, Outliving(Samples.Service("web", count: 9), reconcile)));
@@ -41,7 +41,7 @@ public sealed class ReconnectJourney
     [Fact]
     public async Task All_clients_but_one_are_cut_off_and_come_back_while_a_new_version_is_rolled_out()
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         await using var fleet = await Fleet.StartAsync(server, 4);
         var job = Samples.Id("web");
         await server.SendAsync<JobChanged>(c => new RegisterJob(c, job, Outliving(Samples.Service("web", count: 6), "")));
@@ -63,7 +63,7 @@ public sealed class ReconnectJourney
     [Fact]
     public async Task Operators_are_warned_while_many_nodes_are_silent_at_once()
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         await using var fleet = await Fleet.StartAsync(server, 6);
         Assert.Null(server.Region.Warning);
 
@@ -76,7 +76,7 @@ public sealed class ReconnectJourney
     [Fact]
     public async Task What_was_lost_with_a_node_that_was_down_is_stopped_there_when_it_comes_back()
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         await using var fleet = await Fleet.StartAsync(server, 3);
         var job = Samples.Id("web");
         await server.SendAsync<JobChanged>(c => new RegisterJob(c, job, Samples.Service("web", count: 6)));

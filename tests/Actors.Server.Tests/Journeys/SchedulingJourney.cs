@@ -68,7 +68,7 @@ public sealed class SchedulingJourney
     [Fact]
     public async Task Allocations_of_a_node_that_falls_silent_are_lost_and_placed_elsewhere()
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         var doomed = await FakeClient.ConnectAsync(server.Link, Samples.Node("doomed"));
         await doomed.WelcomeAsync();
         await server.SendAsync<JobChanged>(c => new RegisterJob(c, Samples.Id("moves"), Samples.Service("moves", count: 2)));
@@ -87,7 +87,7 @@ public sealed class SchedulingJourney
     [Fact]
     public async Task A_node_that_comes_back_after_it_was_down_is_ready_again_and_stops_what_was_replaced()
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         var node = Samples.Node("returns");
         var first = await FakeClient.ConnectAsync(server.Link, node);
         await first.WelcomeAsync();

@@ -26,6 +26,6 @@ public sealed class SilentServerJourney
         });
         var first = server.Node.Latest;
 
-        await Eventually.IsSoAsync(() => Task.FromResult(server.Node.Latest != first), "the server has a new actor system", TimeSpan.FromSeconds(60));
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Node.Latest != first), "the server has a new actor system", TestServer.Patience);
     }
 }

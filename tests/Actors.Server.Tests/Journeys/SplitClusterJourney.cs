@@ -14,24 +14,31 @@ public sealed class SplitClusterJourney
     [Fact]
     public async Task A_server_and_the_others_that_took_each_other_for_lost_find_together_again()
     {
-        await using var cluster = await TestCluster.StartAsync(3);
+        // The test decides who is down. The resolver would do so 2 s after the loss is noticed, and end the smaller side.
+        await using var cluster = new TestCluster { Hocon = "akka.cluster.split-brain-resolver.stable-after = 10 minutes" };
+        await cluster.GrowAsync(3);
         var (one, others) = (cluster.Servers[2], cluster.Servers.Take(2).ToList());
         var (own, theirs, address) = (ClusterOf(one), others.ConvertAll(ClusterOf), TestCluster.AddressOf(one));
         await cluster.CutAsync(one);
-        await Eventually.IsSoAsync(() => Task.FromResult(own.State.Unreachable.Count == 2 && theirs.TrueForAll(c => c.State.Unreachable.Count == 1)), "nobody hears the other side");
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(own.State.Unreachable.Count == 2 && theirs.TrueForAll(c => c.State.Unreachable.Count == 1)),
+            "nobody hears the other side",
+            TestServer.Patience);
         foreach (var other in theirs)
         {
             own.Down(other.SelfAddress);
             other.Down(address);
         }
 
-        await Eventually.IsSoAsync(() => Task.FromResult(own.State.Members.Count == 1 && theirs.TrueForAll(c => c.State.Members.Count == 2)), "there are two clusters");
+        // The single server leaves its own cluster after some seconds, however far the others are.
+        await Eventually.IsSoAsync(() => Task.FromResult(own.State.Members.Count == 1), "the server has a cluster of its own", TestServer.Patience);
+        await Eventually.IsSoAsync(() => Task.FromResult(theirs.TrueForAll(c => c.State.Members.Count == 2)), "the others have theirs", TestServer.Patience);
         await cluster.HealAsync(one);
 
         await Eventually.IsSoAsync(
             () => Task.FromResult(cluster.Servers.TrueForAll(server => ClusterOf(server).UpServers().Count() == 3)),
             "all are in one cluster",
-            TimeSpan.FromSeconds(60));
+            TestServer.Patience);
         Assert.All(theirs, c => Assert.False(c.IsTerminated));
     }
 
@@ -48,8 +55,9 @@ public sealed class SplitClusterJourney
         var handOver = typeof(ClusterSingletonManager).Assembly.GetType("Akka.Cluster.Tools.Singleton.HandOverToMe", throwOnError: true)!.GetProperty("Instance")!.GetValue(null);
         system.ActorSelection(singleton).Tell(handOver);
 
-        await system.WhenTerminated.WaitAsync(TimeSpan.FromSeconds(90));
-        await Eventually.IsSoAsync(() => Task.FromResult(server.Node.Current is { } next && next.System != system), "the server is ready again", TimeSpan.FromSeconds(60));
+        await system.WhenTerminated.WaitAsync(TestServer.Patience);
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(server.Node.Current is { } next && next.System != system), "the server is ready again", TestServer.Patience);
         await server.SendAsync<JobChanged>(c => new RegisterJob(c, Samples.Id("web"), Samples.Service("web")));
     }
 

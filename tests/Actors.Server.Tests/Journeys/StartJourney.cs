@@ -27,7 +27,10 @@ public sealed class StartJourney
 
             await server.Node.Latest!.System.Terminate();
 
-            await Eventually.IsSoAsync(() => Task.FromResult(server.Node.Current is not null), $"the server is ready after its actor system ended {moment} ms after the start");
+            await Eventually.IsSoAsync(
+                () => Task.FromResult(server.Node.Current is not null),
+                $"the server is ready after its actor system ended {moment} ms after the start",
+                TestServer.Patience);
             await server.Node.Ready;
         }
     }
@@ -68,13 +71,14 @@ public sealed class StartJourney
             $"akka.remote.dot-netty.tcp.applied-adapters = [trttl]\nakka.persistence.journal.sql.class = \"{typeof(SlowJournal).AssemblyQualifiedName}\"");
         var slow = cluster.Servers[2];
         var first = slow.Node.Latest!;
-        var read = await Eventually.BecomesAsync(() => Task.FromResult(slow.Region.State.Index), i => i > 0, "the first page is read");
-        await Eventually.IsSoAsync(() => Task.FromResult(Cluster.Get(first.System).SelfMember.Status == MemberStatus.Up), "the slow server is in the cluster");
+        var read = await Eventually.BecomesAsync(() => Task.FromResult(slow.Region.State.Index), i => i > 0, "the first page is read", TestServer.Patience);
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(Cluster.Get(first.System).SelfMember.Status == MemberStatus.Up), "the slow server is in the cluster", TestServer.Patience);
         Cluster.Get(first.System).Down(TestCluster.AddressOf(slow));
 
-        await Eventually.IsSoAsync(() => Task.FromResult(slow.Node.Latest != first), "the server starts again");
+        await Eventually.IsSoAsync(() => Task.FromResult(slow.Node.Latest != first), "the server starts again", TestServer.Patience);
         Assert.True(slow.Region.State.Index >= read, $"index {slow.Region.State.Index} after {read}");
-        await slow.Node.Ready.WaitAsync(TimeSpan.FromSeconds(120));
+        await slow.Node.Ready.WaitAsync(2 * TestServer.Patience);
         Assert.True(slow.Region.State.Index >= index);
         SlowJournal.Pause = TimeSpan.Zero;
     }

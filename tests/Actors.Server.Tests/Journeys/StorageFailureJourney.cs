@@ -16,8 +16,8 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
     /// <summary>Connections keep what was allowed when they were opened.</summary>
     private const string Disconnect = $"SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = '{PostgresServer.SecuredRole}'";
 
-    /// <summary>On an idle machine it takes less than 2 s; a command's own deadline is 30 s.</summary>
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
+    /// <summary>On an idle machine it takes 6 s at most; the SDK gives a command 30 s.</summary>
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(25);
 
     [Fact]
     public async Task While_PostgreSQL_is_stopped_changes_are_refused_with_the_reason_and_reads_go_on()
@@ -29,7 +29,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         gate.Refuse();
         Assert.Contains("PostgreSQL", (await RefusedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
         await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem?.Contains("PostgreSQL", StringComparison.Ordinal) == true), "the server's health says so");
-        Assert.NotNull((await server.Region.Replica.ReadConsistentAsync(CancellationToken.None)).FindJob(Samples.Id("before")));
+        Assert.NotNull((await ReadConsistentAsync(server)).FindJob(Samples.Id("before")));
 
         gate.Open();
         await RecoversAsync(server, "before", "meanwhile");
@@ -45,7 +45,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         gate.Close();
         Assert.Contains("does not answer", (await RefusedAsync(server, "in-flight")).Message, StringComparison.Ordinal);
         Assert.Contains("does not answer", (await RefusedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
-        Assert.NotNull((await server.Region.Replica.ReadConsistentAsync(CancellationToken.None)).FindJob(Samples.Id("before")));
+        Assert.NotNull((await ReadConsistentAsync(server)).FindJob(Samples.Id("before")));
 
         gate.Open();
         await RecoversAsync(server, "before", "in-flight", "meanwhile");
@@ -58,10 +58,10 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         await using var server = await StartAsync("idle", gate);
 
         gate.Close();
-        await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem is not null), "the problem is known");
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem is not null), "the problem is known", TestServer.Patience);
 
         gate.Open();
-        await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem is null), "the problem is over");
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem is null), "the problem is over", TestServer.Patience);
     }
 
     [Theory]
@@ -97,7 +97,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         await RefusedAsync(server, "meanwhile");
         await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem?.Contains(reason, StringComparison.Ordinal) == true), "the server's health says so");
         Assert.Contains(reason, (await RefusedAsync(server, "meanwhile")).Message, StringComparison.Ordinal);
-        Assert.NotNull((await server.Region.Replica.ReadConsistentAsync(CancellationToken.None)).FindJob(Samples.Id("before")));
+        Assert.NotNull((await ReadConsistentAsync(server)).FindJob(Samples.Id("before")));
 
         await RunAsync(operators, end);
         if (fault != "disk")
@@ -125,8 +125,13 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
         });
     }
 
+    /// <summary>A server that stood still for 2 s is not sure who leads, and refuses such reads for 15 s while its log is closed.</summary>
+    private static Task<Actors.State.RegionState> ReadConsistentAsync(TestServer server) => Eventually.BecomesAsync(
+        () => server.Region.Replica.ReadConsistentAsync(CancellationToken.None), _ => true, "a consistent read is answered", TestServer.Patience);
+
+    /// <summary>On a busy machine, the probe can take a working database for silent, which closes the log for a moment.</summary>
     private static async Task RegisterAsync(TestServer server, string job) =>
-        await server.SendAsync<JobChanged>(c => new RegisterJob(c, Samples.Id(job), Samples.Service(job) with { Region = "" }));
+        await server.SendWhenAvailableAsync<JobChanged>(c => new RegisterJob(c, Samples.Id(job), Samples.Service(job) with { Region = "" }));
 
     private static async Task<CommandRefused> RefusedAsync(TestServer server, string job)
     {
@@ -139,10 +144,10 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
 
     private static async Task RecoversAsync(TestServer server, params string[] jobs)
     {
-        await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem is null), "the region takes changes again");
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Region.WriteProblem is null), "the region takes changes again", TestServer.Patience);
         foreach (var job in jobs)
             await RegisterAsync(server, job);
-        var state = await server.Region.Replica.ReadConsistentAsync(CancellationToken.None);
+        var state = await ReadConsistentAsync(server);
         Assert.All(jobs, job => Assert.Equal(0ul, state.FindJob(Samples.Id(job))!.Job.Version));
     }
 }

@@ -135,7 +135,7 @@ public sealed class UnusualOrderJourney : IAsyncLifetime
             var restored = _server.SendAsync<CommandAccepted>(c => new RestoreRegion(c, saved));
             do
             {
-                await _server.Operations.CollectGarbageAsync(CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+                await _server.Operations.CollectGarbageAsync(CancellationToken.None).WaitAsync(TestServer.Patience);
             }
             while (!restored.IsCompleted);
             await restored;

@@ -38,6 +38,21 @@ public sealed class LivenessRulesSpecs
     }
 
     [Fact]
+    public void A_node_that_does_not_connect_to_a_new_leader_is_unheard_long_before_it_is_dead()
+    {
+        var rules = NewRules();
+        var (silent, alive) = (NewNode(), NewNode());
+        rules.Watch(silent, Begin, reloaded: true);
+        rules.Watch(alive, Begin, reloaded: true);
+        rules.Heard(alive, Ttl, Begin + Ttl);
+
+        Assert.Empty(rules.TakeUnheard(Begin + (24 * Second)));
+        Assert.Equal([silent], rules.TakeUnheard(Begin + (25 * Second)));
+        Assert.Empty(rules.TakeUnheard(Begin + (26 * Second)));
+        Assert.DoesNotContain(silent, SweepUntil(rules, Begin, Begin + Options.FailoverHeartbeatTtl - Second));
+    }
+
+    [Fact]
     public void The_first_heartbeat_after_a_failover_ends_its_grace()
     {
         var rules = NewRules();

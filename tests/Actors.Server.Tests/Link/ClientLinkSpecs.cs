@@ -204,12 +204,12 @@ public sealed class ClientLinkSpecs
         await client.EventuallyAsync(() => client.Calls.Count(f => f.StreamData is not null) == 4 ? "window" : null, "the window to be full");
         Assert.False(writing.IsCompleted);
         await client.SendAsync(new ClientFrame { StreamCredit = new StreamCredit { StreamId = open.StreamId, Bytes = 128 * 1024 } });
-        await writing.WaitAsync(TimeSpan.FromSeconds(20));
+        await writing.WaitAsync(TestServer.Patience);
         await client.EventuallyAsync(() => client.Calls.Count(f => f.StreamData is not null) == 5 ? "the rest" : null, "the rest");
 
         var held = call.WriteAsync(new byte[5 * 64 * 1024], CancellationToken.None);
         await client.SendAsync(new ClientFrame { StreamEnd = new StreamEnd { StreamId = open.StreamId, Status = 200 } });
-        Assert.Equal(409, (await Assert.ThrowsAsync<ClientCallException>(() => held.WaitAsync(TimeSpan.FromSeconds(20)))).Status);
+        Assert.Equal(409, (await Assert.ThrowsAsync<ClientCallException>(() => held.WaitAsync(TestServer.Patience))).Status);
     }
 
     [Fact]
@@ -256,6 +256,11 @@ public sealed class ClientLinkSpecs
     public async Task A_call_waits_for_a_client_that_has_just_lost_its_connection()
     {
         await using var server = await TestServer.StartAsync();
+
+        // The call waits for 3 s, and the first connection of a process can take longer.
+        await using var earlier = await FakeClient.ConnectAsync(server.Link, Samples.Node("earlier"));
+        await earlier.WelcomeAsync();
+
         var node = Samples.Node("client-1");
         await server.SendAsync<ICommandReply>(c => new RegisterNode(c, node));
         await server.SendAsync<ICommandReply>(c => new UpdateNodeStatus(c, node.Id, NodeStatus.Ready, ""));
@@ -303,7 +308,7 @@ public sealed class ClientLinkSpecs
     [Fact]
     public async Task Any_message_of_a_client_is_a_sign_of_life()
     {
-        await using var server = await TestServer.StartAsync();
+        await using var server = await TestServer.StartAsync(TestServer.WithShortGrace);
         await using var client = await FakeClient.ConnectAsync(server.Link, Samples.Node("client-1"), heartbeats: false);
         await client.WelcomeAsync();
 

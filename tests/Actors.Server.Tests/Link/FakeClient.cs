@@ -6,6 +6,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
+using Actors.Server.Tests.Hosting;
 using Google.Protobuf;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -107,7 +108,7 @@ internal sealed class FakeClient : IAsyncDisposable
     /// <summary>Waits for something that the server says.</summary>
     public async Task<T> EventuallyAsync<T>(Func<T?> find, string what, TimeSpan? within = null) where T : class
     {
-        using var deadline = new CancellationTokenSource(within ?? TimeSpan.FromSeconds(30));
+        using var deadline = new CancellationTokenSource(within ?? TestServer.Patience);
         while (true)
         {
             var changed = _changed.Task;

@@ -1,11 +1,12 @@
 using Actors.Server.Link;
+using Microsoft.Extensions.Time.Testing;
 using Xunit;
 
 namespace Actors.Server.Tests.Link;
 
 public sealed class HelloGateSpecs
 {
-    private readonly ManualTime _time = new();
+    private readonly FakeTimeProvider _time = new();
 
     [Fact]
     public async Task Only_so_many_clients_are_registered_at_the_same_time_and_the_others_wait_for_their_turn()

@@ -2,6 +2,7 @@ using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
 using Actors.Server.Replica;
 using Actors.Server.Storage;
+using Actors.Server.Tests.Hosting;
 using Akka.Actor;
 using Akka.Configuration;
 
@@ -24,7 +25,12 @@ internal sealed class LogServer : IAsyncDisposable
     {
         Region = "global",
         Server = server,
-        AppendTimeout = TimeSpan.FromSeconds(10),
+
+        // A busy machine must not fail a write or have it sent twice. The journal of entities gives up after 30 s.
+        AppendTimeout = TimeSpan.FromSeconds(28),
+        ResendAfter = TimeSpan.FromSeconds(20),
+        SmallWriteTime = TestServer.Patience,
+        MaxWriteTime = TestServer.Patience,
         MinRetryPause = TimeSpan.FromMilliseconds(50),
         MaxRetryPause = TimeSpan.FromMilliseconds(500),
         BeatInterval = TimeSpan.FromMilliseconds(100),
@@ -34,7 +40,7 @@ internal sealed class LogServer : IAsyncDisposable
     public static async Task<LogServer> StartAsync(StorageOptions storage, string dataDir, RegionLogOptions? options = null, bool withLog = true, string hocon = "", Func<string>? pragmas = null)
     {
         var server = Create(storage, dataDir, options, withLog, hocon, pragmas);
-        await server.Replica.Started.WaitAsync(TimeSpan.FromSeconds(30));
+        await server.Replica.Started.WaitAsync(TestServer.Patience);
         return server;
     }
 

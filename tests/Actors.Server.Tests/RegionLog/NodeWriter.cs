@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
 using Actors.Server.RegionLog;
+using Actors.Server.Tests.Hosting;
 using Actors.State.Nodes;
 using Akka.Actor;
 using Akka.Persistence;
@@ -83,16 +84,16 @@ internal sealed class NodeWriter(LogServer server, int number)
 
     public NodeStatusChanged Status(string description) => new(Id, NodeStatus.Ready, description, [], Noon);
 
-    public Task<WriteResult> WriteAsync(params IRegionEvent[] events) => Entity.Ask<WriteResult>(events, TimeSpan.FromSeconds(20));
+    public Task<WriteResult> WriteAsync(params IRegionEvent[] events) => Entity.Ask<WriteResult>(events, TestServer.Patience);
 
     public async Task<ulong> RegisterAsync() => (await WriteAsync(Registered)).Index;
 
     public async Task<(long SequenceNr, Node? Node)> RecoverAsync()
     {
         if (_entity is not null)
-            await _entity.GracefulStop(TimeSpan.FromSeconds(5));
+            await _entity.GracefulStop(TestServer.Patience);
         _entity = null;
-        return await Entity.Ask<(long, Node?)>("state", TimeSpan.FromSeconds(15));
+        return await Entity.Ask<(long, Node?)>("state", TestServer.Patience);
     }
 
     public SerializedEvent Serialized(long sequenceNr, IRegionEvent e) => new(

@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
+using Actors.Server.Tests.Hosting;
 using Actors.Testing;
 using Akka.Cluster;
 using Xunit;
@@ -30,7 +31,9 @@ public sealed class RegionLogClusterSpec(PostgresFixture postgres) : IClassFixtu
         var storage = new StorageOptions { Kind = StorageKind.PostgreSql, ConnectionString = await postgres.Server.CreateDatabaseAsync($"cluster{Guid.NewGuid():N}") };
         for (var i = 0; i < 3; i++)
         {
-            var server = await LogServer.StartAsync(storage, _folder.Path, LogServer.Options($"server-{i}"), hocon: Hocon);
+            // Requests can get lost with a leader that leaves.
+            var options = LogServer.Options($"server-{i}") with { ResendAfter = TimeSpan.FromSeconds(2) };
+            var server = await LogServer.StartAsync(storage, _folder.Path, options, hocon: Hocon);
             _servers.Add(server);
             await Cluster.Get(server.System).JoinAsync(Cluster.Get(_servers[0].System).SelfAddress);
         }
@@ -57,7 +60,7 @@ public sealed class RegionLogClusterSpec(PostgresFixture postgres) : IClassFixtu
 
         foreach (var server in _servers)
         {
-            var state = await server.Replica.WaitForIndexAsync(indexes.Max()).WaitAsync(TimeSpan.FromSeconds(10));
+            var state = await server.Replica.WaitForIndexAsync(indexes.Max()).WaitAsync(TestServer.Patience);
             Assert.Equal(90, state.Nodes.Count);
             Assert.Equal(indexes.Max(), (await server.Replica.ReadConsistentAsync()).Index);
         }
@@ -75,7 +78,10 @@ public sealed class RegionLogClusterSpec(PostgresFixture postgres) : IClassFixtu
         var large = await node.WriteAsync(node.Status(new string('x', 10 << 20)));
         Assert.True(large.Index > 0, large.Error?.Message);
         foreach (var server in _servers)
-            Assert.Equal(10 << 20, (await server.Replica.WaitForIndexAsync(large.Index).WaitAsync(TimeSpan.FromSeconds(20))).FindNode(node.Id)!.StatusDescription.Length);
+        {
+            var state = await server.Replica.WaitForIndexAsync(large.Index).WaitAsync(TestServer.Patience);
+            Assert.Equal(10 << 20, state.FindNode(node.Id)!.StatusDescription.Length);
+        }
 
         var larger = await node.WriteAsync(node.Status(new string('x', 33 << 20)));
         Assert.Equal((RefusalKind.Invalid, false), (Assert.IsType<RegionLogException>(larger.Error).Kind, larger.Stopped));

@@ -7,6 +7,7 @@ using Actors.Server.Hosting;
 using Actors.Server.Leader.Writing;
 using Actors.Server.RegionLog;
 using Actors.Server.Serialization;
+using Actors.Server.Tests.Hosting;
 using Actors.State;
 using Actors.Testing;
 using Akka.Actor;
@@ -56,6 +57,9 @@ public abstract class RegionLogSpec : IDisposable
         Assert.Equal(Enumerable.Range(2, 1100).Select(i => (ulong)i), indexes.SelectMany(i => i).Order());
         var state = await Within(server.Replica.WaitForIndexAsync(1101));
         Assert.Equal(1101ul, state.Index);
+
+        // Subscribers hear of a state after it can be read. This waits for them.
+        subscription.Dispose();
         Assert.Equal(Enumerable.Range(2, 1100).Select(i => (ulong)i), seen.Select(e => e.Index));
         Assert.Equal(100, state.Nodes.Count);
         Assert.All(Enumerable.Range(1, 100), n => Assert.Equal(11, state.PositionOf(server.Node(n).PersistenceId).SequenceNr));
@@ -206,8 +210,8 @@ public abstract class RegionLogSpec : IDisposable
         await one.Node(1).RegisterAsync();
 
         await using var two = await LogServer.StartAsync(storage, DataDir, LogServer.Options("two"));
-        await two.Node(2).RegisterAsync();
-        Assert.Equal(2, two.Replica.State.Term);
+        var registered = await two.Node(2).RegisterAsync();
+        Assert.Equal(2, (await Within(two.Replica.WaitForIndexAsync(registered))).Term);
 
         // The first one has not noticed yet: its write collides.
         var refused = await one.Node(3).WriteAsync(one.Node(3).Registered);
@@ -301,7 +305,8 @@ public abstract class RegionLogSpec : IDisposable
                     await server.Node(99).WriteAsync(server.Node(99).Registered);
                     return (await RowsAsync(storage)) is { Count: < 100 } rows && rows[0].FirstIndex > 300;
                 },
-                "most rows are deleted");
+                "most rows are deleted",
+                TestServer.Patience);
             before = (await server.Replica.ReadConsistentAsync());
         }
 
@@ -319,7 +324,8 @@ public abstract class RegionLogSpec : IDisposable
                 await again.Node(1).WriteAsync(again.Node(1).Status("more"));
                 return await CountAsync(storage, "SELECT COUNT(*) FROM snapshot WHERE persistence_id = 'region-state-global'") == 1;
             },
-            "a new manifest takes the place of the old one");
+            "a new manifest takes the place of the old one",
+            TestServer.Patience);
     }
 
     [Fact]
@@ -332,11 +338,14 @@ public abstract class RegionLogSpec : IDisposable
         var updates = new List<ReplicaUpdate>();
         using var subscription = follower.Replica.Subscribe(updates.Add);
         await WriteAsync(leader, nodes: 30, each: 20);
-        await Eventually.IsSoAsync(async () => (await RowsAsync(storage))[0].FirstIndex > 100, "rows are deleted");
+        await Eventually.IsSoAsync(async () => (await RowsAsync(storage))[0].FirstIndex > 100, "rows are deleted", TestServer.Patience);
 
         follower.Log.ReplicaActor.Tell(new LogBeat(1, leader.Replica.State.Index));
 
         AssertSame(leader.Replica.State, await Within(follower.Replica.WaitForIndexAsync(leader.Replica.State.Index)));
+
+        // Subscribers hear of a state after it can be read. This waits for them.
+        subscription.Dispose();
         Assert.Contains(updates, u => u.Changes is null && u.State.Index > 100);
     }
 
@@ -346,7 +355,7 @@ public abstract class RegionLogSpec : IDisposable
         await using var server = await LogServer.StartAsync(await StorageAsync(), DataDir);
         var node = server.Node(1);
         await node.RegisterAsync();
-        var failure = await node.Entity.Ask<SaveSnapshotFailure>("save", TimeSpan.FromSeconds(5));
+        var failure = await node.Entity.Ask<SaveSnapshotFailure>("save", TestServer.Patience);
         Assert.Contains("must not save", failure.Cause.GetBaseException().Message, StringComparison.Ordinal);
     }
 
@@ -447,7 +456,7 @@ public abstract class RegionLogSpec : IDisposable
     {
         var stored = new TaskCompletionSource();
         server.System.ActorOf(Props.Create(() => new EarlierWriter(row, stored)));
-        await stored.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        await stored.Task.WaitAsync(TestServer.Patience);
     }
 
     private sealed class EarlierWriter : UntypedActor
@@ -535,5 +544,5 @@ public abstract class RegionLogSpec : IDisposable
         return (long)(await command.ExecuteScalarAsync())!;
     }
 
-    private protected static Task<T> Within<T>(Task<T> task) => task.WaitAsync(TimeSpan.FromSeconds(20));
+    private protected static Task<T> Within<T>(Task<T> task) => task.WaitAsync(TestServer.Patience);
 }

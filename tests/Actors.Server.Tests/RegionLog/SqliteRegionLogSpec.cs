@@ -5,6 +5,7 @@ using Actors.Contracts;
 using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
 using Actors.Server.Storage;
+using Actors.Server.Tests.Hosting;
 using Actors.Testing;
 using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
@@ -26,7 +27,7 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
             RedirectStandardOutput = true,
         })!;
         var acknowledged = new List<(int Node, int Event, ulong Index)>();
-        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        using var patience = new CancellationTokenSource(2 * TestServer.Patience);
         while (acknowledged.Count < 3000 && await process.StandardOutput.ReadLineAsync(patience.Token) is { } line)
             acknowledged.Add(Read(line));
         process.Kill();
@@ -78,7 +79,8 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
     public async Task A_write_that_stands_still_for_long_is_finished_in_its_term()
     {
         var suspensions = 0;
-        await using var server = await LogServer.StartAsync(new StorageOptions(), DataDir, pragmas: () =>
+        var options = LogServer.Options() with { AppendTimeout = TimeSpan.FromSeconds(10), SmallWriteTime = TimeSpan.FromSeconds(5) };
+        await using var server = await LogServer.StartAsync(new StorageOptions(), DataDir, options, pragmas: () =>
         {
             // As in a process that is suspended, for longer than PostgreSQL gets for a write.
             if (Interlocked.Exchange(ref suspensions, 0) > 0)
@@ -102,7 +104,11 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
     public async Task While_nothing_can_be_stored_consistent_reads_are_answered_only_where_nobody_else_can_lead(bool reachesMajority)
     {
         var pages = 1_000_000;
-        await using var server = await LogServer.StartAsync(new StorageOptions(), DataDir, LogServer.Options() with { ReachesMajority = () => reachesMajority }, pragmas: () => $"PRAGMA max_page_count={Volatile.Read(ref pages)}");
+
+        // The first row of a term has the server's name. With a short one it fits on the full disk, and the log opens again after 50 ms.
+        var options = LogServer.Options(new string('s', 100_000)) with { ReachesMajority = () => reachesMajority };
+        await using var server = await LogServer.StartAsync(
+            new StorageOptions(), DataDir, options, pragmas: () => $"PRAGMA max_page_count={Volatile.Read(ref pages)}");
         var node = server.Node(1);
         await node.RegisterAsync();
         Volatile.Write(ref pages, 1);
@@ -114,9 +120,15 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
         await Eventually.IsSoAsync(() => Task.FromResult(server.Replica.WriteProblem is not null), "the problem is known");
 
         if (reachesMajority)
-            Assert.NotNull((await server.Replica.ReadConsistentAsync()).FindNode(node.Id));
+        {
+            // A server that stood still for 2 s is not sure who leads, and refuses for 15 s.
+            var state = await Eventually.BecomesAsync(() => server.Replica.ReadConsistentAsync(), _ => true, "a read is answered", TestServer.Patience);
+            Assert.NotNull(state.FindNode(node.Id));
+        }
         else
+        {
             await Assert.ThrowsAsync<RegionUnavailableException>(() => server.Replica.ReadConsistentAsync());
+        }
     }
 
     [Theory]

@@ -1,4 +1,5 @@
 using Actors.Server.Remoting;
+using Actors.Server.Tests.Hosting;
 using Actors.Testing;
 using Actors.Tls;
 using Akka.Actor;
@@ -27,7 +28,8 @@ public sealed class TlsTransportTests : IAsyncLifetime
     {
         var (one, other) = (Start(_region.Make("server")), Start(_region.Make("server")));
         var echo = Echo(one, other);
-        var answers = await Task.WhenAll(Enumerable.Range(0, 200).Select(i => echo.Ask<string>(new string((char)('a' + (i % 26)), i * i * 10), TimeSpan.FromSeconds(30))));
+        var answers = await Task.WhenAll(Enumerable.Range(0, 200)
+            .Select(i => echo.Ask<string>(new string((char)('a' + (i % 26)), i * i * 10), TestServer.Patience)));
         Assert.All(answers.Select((text, i) => (text, i)), answer => Assert.Equal(answer.i * answer.i * 10, answer.text.Length));
     }
 
@@ -47,9 +49,14 @@ public sealed class TlsTransportTests : IAsyncLifetime
 
         Assert.False(one.WhenTerminated.IsCompleted);
         Assert.False(wrong.WhenTerminated.IsCompleted);
-        Assert.Equal("hello", await Echo(one, other).Ask<string>("hello", TimeSpan.FromSeconds(30)));
-        lock (_refused)
-            Assert.Contains(_refused, refused => refused.Peer == $"127.0.0.1:{PortOf(wrong)}" && refused.Reason.StartsWith(reason, StringComparison.Ordinal));
+        Assert.Equal("hello", await Echo(one, other).Ask<string>("hello", TestServer.Patience));
+        await Eventually.IsSoAsync(() => Task.FromResult(IsNamed()), $"the peer is refused, because its certificate {reason}", TestServer.Patience);
+
+        bool IsNamed()
+        {
+            lock (_refused)
+                return _refused.Exists(refused => refused.Peer == $"127.0.0.1:{PortOf(wrong)}" && refused.Reason.StartsWith(reason, StringComparison.Ordinal));
+        }
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using System.Diagnostics;
 using Actors.Server.Hosting;
+using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.RegionLog;
 using Actors.State;
 using Actors.Testing;
@@ -42,15 +43,18 @@ public sealed class RegionReplicaTests : IAsyncLifetime
         using var held = server.Replica.Subscribe(_ => goesOn.Wait());
         goesOn.Reset();
 
-        await server.Node(2).RegisterAsync();
+        var second = await server.Node(2).RegisterAsync();
+
+        // Otherwise the replica can apply this row together with the next one before it is held.
+        await Eventually.IsSoAsync(() => Task.FromResult(server.Replica.State.Index >= second), "the replica is held", TestServer.Patience);
         var last = await server.Node(3).RegisterAsync();
         var consistent = server.Replica.ReadConsistentAsync();
 
-        Assert.InRange((await server.Replica.ReadAcknowledgedAsync().WaitAsync(TimeSpan.FromSeconds(10))).Index, known, last - 1);
+        Assert.InRange((await server.Replica.ReadAcknowledgedAsync().WaitAsync(TestServer.Patience)).Index, known, last - 1);
         Assert.False(consistent.IsCompleted);
 
         goesOn.Set();
-        Assert.InRange((await consistent.WaitAsync(TimeSpan.FromSeconds(30))).Index, last, ulong.MaxValue);
+        Assert.InRange((await consistent.WaitAsync(TestServer.Patience)).Index, last, ulong.MaxValue);
     }
 
     [Fact]
@@ -60,16 +64,16 @@ public sealed class RegionReplicaTests : IAsyncLifetime
         var second = _server.Node(2);
         var index = Math.Max(await first.RegisterAsync(), await second.RegisterAsync());
         await _server.Replica.WaitForIndexAsync(index);
-        var one = _server.Replica.WaitForChangeAsync(WatchTarget.Of(first.Id), index, TimeSpan.FromSeconds(30));
-        var table = _server.Replica.WaitForChangeAsync(WatchTarget.Nodes, index, TimeSpan.FromSeconds(30));
-        var allocations = _server.Replica.WaitForChangeAsync(WatchTarget.AllocationsOf(first.Id), index, TimeSpan.FromSeconds(30));
+        var one = _server.Replica.WaitForChangeAsync(WatchTarget.Of(first.Id), index, 2 * TestServer.Patience);
+        var table = _server.Replica.WaitForChangeAsync(WatchTarget.Nodes, index, 2 * TestServer.Patience);
+        var allocations = _server.Replica.WaitForChangeAsync(WatchTarget.AllocationsOf(first.Id), index, 2 * TestServer.Patience);
 
         var changed = (await second.WriteAsync(second.Status("changed"))).Index;
-        Assert.Equal(changed, (await table.WaitAsync(TimeSpan.FromSeconds(10))).Index);
+        Assert.Equal(changed, (await table.WaitAsync(TestServer.Patience)).Index);
         Assert.False(one.IsCompleted);
 
         changed = (await first.WriteAsync(first.Status("changed"))).Index;
-        Assert.Equal(changed, (await one.WaitAsync(TimeSpan.FromSeconds(10))).Index);
+        Assert.Equal(changed, (await one.WaitAsync(TestServer.Patience)).Index);
         Assert.False(allocations.IsCompleted);
     }
 
@@ -112,7 +116,7 @@ public sealed class RegionReplicaTests : IAsyncLifetime
 
         for (var i = 2; i <= 100; i++)
             index = await _server.Node(i).RegisterAsync();
-        Assert.Equal(index, (await _server.Replica.WaitForIndexAsync(index).WaitAsync(TimeSpan.FromSeconds(10))).Index);
+        Assert.Equal(index, (await _server.Replica.WaitForIndexAsync(index).WaitAsync(TestServer.Patience)).Index);
         Assert.Equal(10_000, _server.Replica.Waiting);
         await end.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => Task.WhenAll(waiting));
@@ -129,6 +133,8 @@ public sealed class RegionReplicaTests : IAsyncLifetime
         var written = node.Status("as it was written");
         await _server.Replica.WaitForIndexAsync((await node.WriteAsync(written)).Index);
 
+        // Subscribers hear of a state after it can be read. This waits for them.
+        subscription.Dispose();
         Assert.Same(written, updates.SelectMany(update => update.Changes?.Entries ?? []).Last().Event);
     }
 

@@ -14,7 +14,7 @@ namespace Actors.Server.Tests.Storage;
 /// <summary>The replicated log of three servers, without their actor systems.</summary>
 public sealed class RaftNodeTests : IAsyncLifetime
 {
-    private static readonly TimeSpan Long = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan Long = TimeSpan.FromMinutes(2);
     private static readonly Action Ignore = () => { };
 
     private readonly TemporaryFolder _folder = new("actors-raft-");
@@ -138,11 +138,11 @@ public sealed class RaftNodeTests : IAsyncLifetime
         await StopAndDamageAsync(number);
         await damaged.StartAsync(null, CancellationToken.None);
         Assert.Equal(RaftRole.New, damaged.Status.Role);
+        (leader, _) = await LeaderAsync();
         Assert.True(await leader.Node.RemoveAsync(damaged.Address, CancellationToken.None));
-        await Eventually.IsSoAsync(() => Task.FromResult(!leader.Node.Status.Members.Contains(damaged.Address)), "it is removed");
 
         using var system = ActorSystem.Create("members");
-        var directory = new ServerDirectory { RaftServers = [leader.Node.Status] };
+        var directory = new ServerDirectory { RaftServers = [await LeaderStatusWithoutAsync(damaged)] };
         var isRemoved = new TaskCompletionSource();
         system.ActorOf(Props.Create(() => new RaftMembershipActor(damaged, directory, 3, () => new AutopilotConfiguration(), isRemoved.SetResult, Ignore, TimeProvider.System)));
 
@@ -159,11 +159,12 @@ public sealed class RaftNodeTests : IAsyncLifetime
         var (leader, _) = await LeaderAsync();
         var away = _servers.First(s => s != leader)!.Node;
         await away.DisposeAsync();
+        (leader, _) = await LeaderAsync();
         Assert.True(await leader.Node.RemoveAsync(away.Address, CancellationToken.None));
         await away.StartAsync(null, CancellationToken.None);
 
         using var system = ActorSystem.Create("members");
-        var directory = new ServerDirectory { RaftServers = [leader.Node.Status] };
+        var directory = new ServerDirectory { RaftServers = [await LeaderStatusWithoutAsync(away)] };
         var isRemoved = new TaskCompletionSource();
         var members = system.ActorOf(Props.Create(() => new RaftMembershipActor(away, directory, 3, () => new AutopilotConfiguration(), isRemoved.SetResult, Ignore, TimeProvider.System)));
 
@@ -248,6 +249,17 @@ public sealed class RaftNodeTests : IAsyncLifetime
         var first = await Task.WhenAny(elections);
         await found.CancelAsync();
         return await first;
+    }
+
+    /// <summary>The status of a leader that has removed a server. A busy machine can have another leader, or none, at any time.</summary>
+    private async Task<RaftStatus> LeaderStatusWithoutAsync(RaftNode removed)
+    {
+        var found = await Eventually.BecomesAsync(
+            () => Task.FromResult(_servers.Select(s => s!.Node.Status).Where(s => s.Role == RaftRole.Leader && !s.Members.Contains(removed.Address)).ToList()),
+            leaders => leaders.Count == 1,
+            $"server {removed.Address} is removed",
+            Long);
+        return found[0];
     }
 
     private Server Create(int number)

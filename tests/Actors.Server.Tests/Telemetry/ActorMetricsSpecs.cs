@@ -1,4 +1,5 @@
 using Actors.Server.Telemetry;
+using Actors.Server.Tests.Hosting;
 using Actors.Testing;
 using Akka.Actor;
 using Akka.Configuration;
@@ -28,13 +29,15 @@ public sealed class ActorMetricsSpecs
         worker.Tell(gate);
         worker.Tell("one");
         worker.Tell("two");
-        await Eventually.IsSoAsync(() => Task.FromResult(metrics.Totals is { Received: 4, Waiting: 2 }), "two messages wait behind the third", TimeSpan.FromSeconds(10));
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(metrics.Totals is { Received: 4, Waiting: 2 }), "two messages wait behind the third", TestServer.Patience);
         Assert.Equal((1, 1), (metrics.Totals.Actors, metrics.Totals.Restarts));
 
-        await Task.Delay(20);
+        // Longer than the 20 ms below, because timers use a coarser clock and can end early.
+        await Task.Delay(40);
         gate.Set();
-        Assert.Equal("two", await worker.Ask<string>("last", TimeSpan.FromSeconds(10)));
-        await worker.GracefulStop(TimeSpan.FromSeconds(10));
+        Assert.Equal("two", await worker.Ask<string>("last", TestServer.Patience));
+        await worker.GracefulStop(TestServer.Patience);
         Assert.Equal((0, 0), (metrics.Totals.Waiting, metrics.Totals.Actors));
         Assert.True(System.Diagnostics.Stopwatch.GetElapsedTime(0, metrics.Totals.Ticks) >= TimeSpan.FromMilliseconds(20));
     }

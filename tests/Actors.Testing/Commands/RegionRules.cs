@@ -23,7 +23,10 @@ internal static class RegionRules
 
     private static IEnumerable<CommandsProblem> CheckEvaluations(RegionFacts facts) => facts.Evaluations
         .Where(evaluation => evaluation is { Status: "pending", IsDelayed: false })
-        .Select(evaluation => new CommandsProblem("an evaluation stays pending", $"{evaluation.Id[..8]} of {evaluation.Job} ({evaluation.Cause})"));
+        .Select(evaluation => new CommandsProblem("an evaluation stays pending", $"{evaluation.Id[..8]} of {evaluation.Job} ({evaluation.Cause})"))
+        .Concat(facts.Evaluations
+            .Where(evaluation => evaluation.Status == "blocked" && !facts.Jobs.Any(job => job.Id == evaluation.Job && !job.IsStopped))
+            .Select(evaluation => new CommandsProblem("a blocked evaluation outlives its job", $"{evaluation.Id[..8]} of {evaluation.Job}")));
 
     private static IEnumerable<CommandsProblem> CheckNodes(RegionFacts facts, int nodes)
     {

@@ -50,7 +50,7 @@ public sealed class AcknowledgedWrites : IAsyncDisposable
     public Task MoreAsync(int count)
     {
         var from = Count;
-        return Eventually.IsSoAsync(() => Task.FromResult(Count >= from + count), $"{count} more writes are acknowledged", TimeSpan.FromSeconds(90));
+        return Eventually.IsSoAsync(() => Task.FromResult(Count >= from + count), $"{count} more writes are acknowledged", TimeSpan.FromMinutes(4));
     }
 
     public async Task StopAsync()
@@ -66,7 +66,7 @@ public sealed class AcknowledgedWrites : IAsyncDisposable
         var states = new List<Dictionary<string, ulong>>();
         foreach (var server in _servers)
         {
-            var jobs = (await server.GetAsync("/v1/jobs")).AsArray().ToDictionary(j => (string)j!["ID"]!, j => (ulong)j!["JobModifyIndex"]!);
+            var jobs = (await server.GetWhenAvailableAsync("/v1/jobs")).AsArray().ToDictionary(j => (string)j!["ID"]!, j => (ulong)j!["JobModifyIndex"]!);
             problems.AddRange(_acknowledged.Where(a => !jobs.TryGetValue(a.Key, out var index) || index != a.Value)
                 .Select(a => $"{server.Address} has {a.Key} at {(jobs.TryGetValue(a.Key, out var index) ? index : "no index")}; it was acknowledged at {a.Value}"));
             states.Add(jobs);

@@ -148,7 +148,7 @@ public sealed class ServerFaults
     private async Task LeaveAsync(int server)
     {
         using var answer = await _region.Servers[server].Http.PutAsync("/v1/operator/cmd", new StringContent("""{"Command":"cluster leave"}"""));
-        await _region.Process(server).EndAsync(TimeSpan.FromSeconds(90));
+        await _region.Process(server).EndAsync(TimeSpan.FromMinutes(3));
         _region.StartServer(server);
     }
 

@@ -139,9 +139,7 @@ public sealed class OverloadRun : IAsyncDisposable
                 await Task.Delay(_options.Length / 2);
                 var from = Stopwatch.GetTimestamp();
                 var paused = _options.Kind == OverloadKind.PausedLeader ? _agent : _fleet!;
-                await paused.PauseAsync();
-                await Task.Delay(_options.Pause);
-                await paused.ResumeAsync();
+                await paused.PauseForAsync(_options.Pause);
                 if (_options.Kind == OverloadKind.PausedLeader)
                     _pause = (from, Stopwatch.GetTimestamp());
                 await load;

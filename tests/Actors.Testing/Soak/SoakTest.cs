@@ -164,9 +164,9 @@ public sealed class SoakTest : IAsyncDisposable
         foreach (var path in (string[])["/v1/jobs", "/v1/allocations?resources=true", "/v1/nodes?resources=true", "/v1/evaluations", "/v1/deployments"])
         {
             string[] answers = [];
-            for (var attempt = 0; attempt < 20; attempt++)
+            for (var attempt = 0; attempt < 60; attempt++)
             {
-                answers = await Task.WhenAll(_region.Apis.Select(async api => (await api.GetAsync(path)).ToJsonString()));
+                answers = await Task.WhenAll(_region.Apis.Select(async api => (await api.GetWhenAvailableAsync(path)).ToJsonString()));
                 if (answers.Distinct().Count() == 1) break;
                 await Task.Delay(1000, cancellationToken);
             }

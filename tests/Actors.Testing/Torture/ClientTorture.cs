@@ -10,7 +10,7 @@ namespace Actors.Testing.Torture;
 /// </summary>
 public sealed class ClientTorture : IAsyncDisposable
 {
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     private readonly TortureOptions _options;
     private readonly Random _random;
@@ -116,7 +116,9 @@ public sealed class ClientTorture : IAsyncDisposable
     {
         var (changes, tasks, agents, engines) = (0, 0, 0, 0);
         var watch = Stopwatch.StartNew();
-        while (watch.Elapsed < _options.Length)
+
+        // On a busy machine, one restart of the agent or the start of the first tasks may take all the time.
+        while (watch.Elapsed < _options.Length || ((changes == 0 || tasks == 0) && watch.Elapsed < _options.Length + Patience))
         {
             switch (_random.Next(20))
             {

@@ -28,7 +28,7 @@ internal sealed class TortureEngine(string root) : IAsyncDisposable
                 $"exec unshare --net -- dockerd --bridge=none --iptables=false --ip-forward=false --data-root {root}/data --exec-root {root}/exec --pidfile {root}/pid --host {Endpoint} >>{root}/log 2>&1",
             },
         })!;
-        await Eventually.IsSoAsync(async () => (await DockerAsync("version")).ExitCode == 0, $"the engine answers (its log: {root}/log)", TimeSpan.FromSeconds(90));
+        await Eventually.IsSoAsync(async () => (await DockerAsync("version")).ExitCode == 0, $"the engine answers (its log: {root}/log)", TimeSpan.FromMinutes(3));
     }
 
     /// <summary>Makes the image.</summary>
@@ -54,7 +54,7 @@ internal sealed class TortureEngine(string root) : IAsyncDisposable
         if (_process is { HasExited: false } process)
         {
             await Shell.RunAsync($"kill -TERM {process.Id}");
-            await process.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(60));
+            await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
         }
 
         _process?.Dispose();

@@ -37,6 +37,7 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     private readonly TestHosts _hosts;
     private readonly CancellationToken _cancellation;
     private AgentApi[] _servers = [];
+    private AgentApi[] _writers = [];
     private string _token = "";
 
     private UpgradeTest(UpgradeOptions options, TestHosts hosts, CancellationToken cancellationToken) => (_options, _hosts, _cancellation) = (options, hosts, cancellationToken);
@@ -58,7 +59,7 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     /// <inheritdoc/>
     public async ValueTask DisposeAsync()
     {
-        foreach (var server in _servers)
+        foreach (var server in _servers.Concat(_writers))
             server.Dispose();
         foreach (var agent in Enumerable.Reverse(_agents))
         {
@@ -81,7 +82,7 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     {
         await BeginAsync();
         var before = await TasksAsync();
-        await using var writes = new AcknowledgedWrites(_servers, writers: 3, pause: TimeSpan.FromMilliseconds(50));
+        await using var writes = new AcknowledgedWrites(_writers, writers: 3, pause: TimeSpan.FromMilliseconds(50));
         await writes.MoreAsync(50);
         for (var i = 0; i < Servers; i++)
         {
@@ -103,7 +104,7 @@ public sealed partial class UpgradeTest : IAsyncDisposable
         if (Starts() != Tasks)
             _problems.Add($"{Tasks} tasks were started {Starts()} times");
         await _servers[0].DeleteAsync("/v1/job/steady?purge=true");
-        await Eventually.IsSoAsync(async () => !(await _servers[0].AllocationsAsync("steady")).Any(a => (string?)a["ClientStatus"] == "running"), "the tasks stop", TimeSpan.FromSeconds(60));
+        await Eventually.IsSoAsync(async () => !(await _servers[0].AllocationsAsync("steady")).Any(a => (string?)a["ClientStatus"] == "running"), "the tasks stop");
         return new UpgradeOutcome(writes.Count, _pauses, _problems);
     }
 
@@ -113,12 +114,14 @@ public sealed partial class UpgradeTest : IAsyncDisposable
             Start(i, _options.Released);
         if (_options.IsEncrypted)
             _token = await Eventually.BecomesAsync(async () => SecretId().Match(await PbmAsync("acl", "bootstrap")).Groups[1].Value, secret => secret.Length > 0, "the region exists", TimeSpan.FromMinutes(4));
-        _servers = [.. Enumerable.Range(0, Servers).Select(Api)];
+        // Writers soon ask another server. All other requests are sent once, and a server that has just started answers them slowly.
+        _writers = [.. Enumerable.Range(0, Servers).Select(server => Api(server, TimeSpan.FromSeconds(10)))];
+        _servers = [.. Enumerable.Range(0, Servers).Select(server => Api(server, TimeSpan.FromMinutes(1)))];
         foreach (var server in _servers)
-            await server.ReadyAsync(within: TimeSpan.FromMinutes(2));
+            await server.ReadyAsync(within: TimeSpan.FromMinutes(4));
         for (var i = Servers; i < Servers + Clients; i++)
-            Start(i, _options.Released, _options.IsEncrypted ? ["-join-token", (await PbmAsync("node", "token")).Trim()] : []);
-        await _servers[0].ReadyAsync(Clients, TimeSpan.FromMinutes(2));
+            Start(i, _options.Released, _options.IsEncrypted ? ["-join-token", await CreateJoinTokenAsync()] : []);
+        await _servers[0].ReadyAsync(Clients, TimeSpan.FromMinutes(4));
 
         await _servers[0].RunAsync($$"""
             job "steady" {
@@ -143,19 +146,19 @@ public sealed partial class UpgradeTest : IAsyncDisposable
               }
             }
             """);
-        await _servers[0].RunningAsync("steady", Tasks, TimeSpan.FromMinutes(2));
+        await _servers[0].RunningAsync("steady", Tasks, TimeSpan.FromMinutes(4));
         _options.Tell($"3 servers and {Clients} clients of the release run {Tasks} tasks");
     }
 
     private Task ReplaceServerAsync(AcknowledgedWrites writes, int server, string program, string step) => StepAsync(writes, step, async () =>
     {
         await ReplaceAsync(server, program);
-        var expected = (ulong)(await _servers[(server + 1) % Servers].GetAsync("/v1/jobs")).AsArray().Max(job => (ulong)job!["ModifyIndex"]!);
+        var expected = (ulong)(await _servers[(server + 1) % Servers].GetWhenAvailableAsync("/v1/jobs")).AsArray().Max(job => (ulong)job!["ModifyIndex"]!);
         await Eventually.IsSoAsync(
             async () => (await _servers[server].GetAsync("/v1/agent/health?type=server"))["server"]?["ok"]?.GetValue<bool>() == true
                 && (await _servers[server].GetAsync("/v1/jobs")).AsArray().Max(job => (ulong)job!["ModifyIndex"]!) >= expected,
             $"server {server + 1} is back",
-            TimeSpan.FromMinutes(2));
+            TimeSpan.FromMinutes(4));
     });
 
     /// <summary>Does something, and goes on when writes were acknowledged again for a moment and everybody is there.</summary>
@@ -166,9 +169,9 @@ public sealed partial class UpgradeTest : IAsyncDisposable
         writes.Restart();
         await act();
         await writes.MoreAsync(50);
-        await _servers[0].ReadyAsync(Clients, TimeSpan.FromMinutes(2));
+        await _servers[0].ReadyAsync(Clients, TimeSpan.FromMinutes(4));
         _pauses.Add((step, writes.LongestGap));
-        var services = (await _servers[0].GetAsync("/v1/service/steady")).AsArray().Count;
+        var services = (await _servers[0].GetWhenAvailableAsync("/v1/service/steady")).AsArray().Count;
         if (services != Tasks)
             _problems.Add($"{step}: {services} of {Tasks} services are registered");
         _options.Tell(string.Create(CultureInfo.InvariantCulture, $"{step}: {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s, writes paused for at most {writes.LongestGap.TotalSeconds:0.0} s"));
@@ -183,8 +186,10 @@ public sealed partial class UpgradeTest : IAsyncDisposable
 
     private void Start(int agent, string program, params string[] more)
     {
-        var config = _folder.At("agent.hocon");
-        File.WriteAllText(config, "actors.client.cloud-metadata = \"\"");
+        // On a busy machine, a client may need longer to restart than the 30 s after which its tasks are replaced by default.
+        var config = _folder.At($"agent-{agent}.hocon");
+        var grace = agent < Servers ? "actors.server.heartbeat-grace = 2m" : "";
+        File.WriteAllText(config, $"actors.client.cloud-metadata = \"\"\n{grace}");
         string[] role = agent < Servers
             ? ["-server", "-bootstrap-expect", $"{Servers}", "-join", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4648"))]
             : ["-client", "-servers", string.Join(',', Enumerable.Range(0, Servers).Select(i => $"{_hosts.Address(i)}:4647"))];
@@ -195,9 +200,9 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     private (string Program, string[] Arguments) On(int host, string program, string[] arguments) =>
         program.EndsWith(".dll", StringComparison.Ordinal) ? _hosts.On(host, "dotnet", ["exec", program, .. arguments]) : _hosts.On(host, program, arguments);
 
-    private AgentApi Api(int server)
+    private AgentApi Api(int server, TimeSpan timeout)
     {
-        var api = new AgentApi($"{(_options.IsEncrypted ? "https" : "http")}://{_hosts.Address(server)}:4646", new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true }, TimeSpan.FromSeconds(10));
+        var api = new AgentApi($"{(_options.IsEncrypted ? "https" : "http")}://{_hosts.Address(server)}:4646", new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true }, timeout);
         api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", _token);
         return api;
     }
@@ -213,6 +218,9 @@ public sealed partial class UpgradeTest : IAsyncDisposable
         await process.WaitForExitAsync();
         return text;
     }
+
+    private Task<string> CreateJoinTokenAsync() =>
+        Eventually.BecomesAsync(async () => (await PbmAsync("node", "token")).Trim(), token => token.Length > 0, "the region makes a join token");
 
     /// <summary>What runs, and since when.</summary>
     private async Task<IReadOnlyList<string>> TasksAsync()

@@ -5,6 +5,9 @@ namespace Actors.Web.Tests.Browser;
 /// <summary>The browser of the machine. <c>tests/run</c> installs it.</summary>
 public sealed class BrowserFixture : IAsyncLifetime
 {
+    /// <summary>Only guards against hanging. On a busy machine, a page can take longer than Puppeteer's default of 30 s.</summary>
+    internal const int TimeoutMilliseconds = 120_000;
+
     private static readonly string[] Places = ["/usr/bin/chromium", "/usr/bin/chromium-browser", "/usr/bin/google-chrome"];
 
     private IBrowser? _browser;
@@ -15,6 +18,8 @@ public sealed class BrowserFixture : IAsyncLifetime
         Headless = true,
         Args = ["--no-sandbox", "--disable-gpu"],
         DefaultViewport = new ViewPortOptions { Width = 1360, Height = 900 },
+        Timeout = 2 * TimeoutMilliseconds,
+        ProtocolTimeout = 4 * TimeoutMilliseconds,
     });
 
     public async Task DisposeAsync() => await _browser!.CloseAsync();
@@ -22,7 +27,10 @@ public sealed class BrowserFixture : IAsyncLifetime
     /// <summary>A tab that shows a page.</summary>
     public async Task<Tab> OpenAsync(Uri address, int width = 1360)
     {
-        var page = await _browser!.NewPageAsync();
+        _browser!.DefaultWaitForTimeout = TimeoutMilliseconds;
+        var page = await _browser.NewPageAsync();
+        page.DefaultTimeout = TimeoutMilliseconds;
+        page.DefaultNavigationTimeout = TimeoutMilliseconds;
         await page.SetViewportAsync(new ViewPortOptions { Width = width, Height = 900 });
         var tab = new Tab(page);
         await page.GoToAsync(address.ToString());
@@ -58,7 +66,8 @@ public sealed class Tab : IAsyncDisposable
     {
         try
         {
-            await _page.WaitForFunctionAsync("(selector, text) => [...document.querySelectorAll(selector)].some(e => e.innerText?.includes(text))", new WaitForFunctionOptions { Timeout = 15_000 }, selector, text);
+            const string HasText = "(selector, text) => [...document.querySelectorAll(selector)].some(e => e.innerText?.includes(text))";
+            await _page.WaitForFunctionAsync(HasText, new WaitForFunctionOptions { Timeout = BrowserFixture.TimeoutMilliseconds }, selector, text);
         }
         catch (Exception e) when (e is WaitTaskTimeoutException or TimeoutException)
         {

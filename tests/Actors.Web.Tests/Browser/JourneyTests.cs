@@ -117,7 +117,9 @@ public sealed class JourneyTests(BrowserFixture browser) : IClassFixture<Browser
         await using var host = await WebHost.StartAsync();
         var filled = FilledRegion.In(host.Region);
         var shell = new FakeCall();
-        host.Region.Client = (_, _, _) => shell;
+
+        // The page of the allocation asks for statistics at each refresh, and must not take the output of the shell.
+        host.Region.Client = (_, method, _) => method == "alloc.exec" ? shell : FakeCall.Answering("{}");
         await using var tab = await browser.OpenAsync(new Uri(host.Address, $"allocations/{filled.First}"));
 
         await tab.ClickAsync("Terminal");
@@ -126,7 +128,7 @@ public sealed class JourneyTests(BrowserFixture browser) : IClassFixture<Browser
         await tab.Page.Keyboard.PressAsync("x");
 
         var typed = $"\"data\":\"{Convert.ToBase64String("x"u8)}\"";
-        await foreach (var message in shell.Input.Reader.ReadAllAsync(new CancellationTokenSource(TimeSpan.FromSeconds(15)).Token))
+        await foreach (var message in shell.Input.Reader.ReadAllAsync(new CancellationTokenSource(BrowserFixture.TimeoutMilliseconds).Token))
         {
             if (message.Contains(typed, StringComparison.Ordinal)) break;
         }
@@ -180,7 +182,8 @@ public sealed class JourneyTests(BrowserFixture browser) : IClassFixture<Browser
     [Fact]
     public async Task Go_on_after_the_agent_was_restarted()
     {
-        await using var first = await WebHost.StartAsync();
+        // Any connection could take a port that the system chose while the agent is away. Browsers refuse port 10080.
+        await using var first = await WebHost.StartAsync(port: FreePorts.Take(2).First(free => free != 10080));
         FilledRegion.In(first.Region);
         await using var tab = await browser.OpenAsync(first.Address);
         await tab.SeesAsync("No problems");

@@ -58,5 +58,33 @@ public sealed class NeedsTests
         Assert.Equal((NeedKind.NodeDown, "node-7"), (need.Kind, need.Subject));
     }
 
+    [Fact]
+    public void A_node_that_has_not_been_heard_from_is_named_with_its_services()
+    {
+        _ = new RunningShop(_region);
+        _region.Append(new NodeStatusChanged(RunningShop.Node.Id, NodeStatus.Initializing, "no heartbeat", [], FixedTime.Now));
+
+        Assert.Equal([("shop", "is down: 0 of 1 healthy"), ("node-1", "has not been heard from")], Found(null).Select(need => (need.Subject, need.What)));
+    }
+
+    [Theory]
+    [InlineData("check", RunningShop.CheckProblem)]
+    [InlineData("crash", "Exit code 3: out of ideas")]
+    [InlineData("engine", "Driver docker is unhealthy on node node-1")]
+    [InlineData("node", "the data of volume shop-data is on that node")]
+    public void A_service_that_breaks_after_its_deployment_is_named_with_the_cause(string how, string cause)
+    {
+        var shop = new RunningShop(_region);
+        Assert.Empty(Found(null));
+
+        shop.Break(how);
+
+        var need = Found(null)[0];
+        Assert.Equal(("shop", "is down: 0 of 1 healthy"), (need.Subject, need.What));
+        Assert.Contains(cause, need.Reason, StringComparison.Ordinal);
+        var page = Jobs.JobModel.Of(_region.State, _region.State.FindJob(RunningShop.Id)!, withTags: false, FixedTime.Now);
+        Assert.Equal(("Failing", need.Reason), (page.Head.State, Assert.Single(page.Failing).Reason));
+    }
+
     private IReadOnlyList<Need> Found(string? problem) => Needs.VisibleTo(new PageAccess(_region.State, Rights.Management), Needs.Of(_region.State, problem, FixedTime.Now));
 }

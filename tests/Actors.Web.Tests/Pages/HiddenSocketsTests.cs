@@ -17,6 +17,7 @@ namespace Actors.Web.Tests.Pages;
 public sealed class HiddenSocketsTests : IAsyncLifetime
 {
     private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private WebHost _host = null!;
     private HiddenNamespace _hidden = null!;
@@ -44,7 +45,8 @@ public sealed class HiddenSocketsTests : IAsyncLifetime
         Assert.True(leaks.Count == 0, string.Join("\n", leaks.Take(40)));
 
         // The same requests reach the task for whoever may send them.
-        Assert.Contains("-output", await ListenAsync(_hidden.Management, $"/v1/client/allocation/{_hidden.Allocation}/exec{Query("x")}", ""), StringComparison.Ordinal);
+        var output = await ListenAsync(_hidden.Management, $"/v1/client/allocation/{_hidden.Allocation}/exec{Query("x")}", "", mustAnswer: true);
+        Assert.Contains("-output", output, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -52,7 +54,8 @@ public sealed class HiddenSocketsTests : IAsyncLifetime
     {
         var job = _host.Region.State.FindAllocation(_hidden.Allocation)!.JobId;
         var question = $"{_host.Region.State.Index.ToString(CultureInfo.InvariantCulture)}\n{LiveSocket.Around(_host.Region)}\n{Watched.Text([WatchTarget.Of(job), WatchTarget.AllocationsOf(job), WatchTarget.Of(_hidden.Allocation)])}";
-        var (visitor, manager) = (ListenAsync(_hidden.Callers["reader of another namespace"], "/ui/live", question), ListenAsync(_hidden.Management, "/ui/live", question));
+        var visitor = ListenAsync(_hidden.Callers["reader of another namespace"], "/ui/live", question);
+        var manager = ListenAsync(_hidden.Management, "/ui/live", question, mustAnswer: true);
         await Task.Delay(Quiet / 4);
         _host.Region.Append(new AllocationsReported(_hidden.Node, [new AllocationReport(_hidden.Allocation, AllocationClientStatus.Failed, "", new Dictionary<string, TaskState>(), null, FixedTime.Now)], [], FixedTime.Now));
 
@@ -68,10 +71,16 @@ public sealed class HiddenSocketsTests : IAsyncLifetime
         var region = _host.Region;
         var visible = region.State.Allocations.WithPrefix(Beginning).First();
         Assert.Equal(JobId.DefaultNamespace, visible.JobId.Namespace);
-        _host.Region.Client = (_, _, arguments) => FakeCall.Answering(arguments.Contains(visible.Id.ToString(), StringComparison.Ordinal) ? "visible\n" : $"{HiddenNamespace.Mark}\n");
+        var followed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _host.Region.Client = (_, _, arguments) =>
+        {
+            followed.TrySetResult();
+            return FakeCall.Answering(arguments.Contains(visible.Id.ToString(), StringComparison.Ordinal) ? "visible\n" : $"{HiddenNamespace.Mark}\n");
+        };
         Start(visible);
-        var heard = ListenAsync(_hidden.Callers["owner of another namespace"], $"/ui/logs/stream?of=alloc:{Beginning}", "", TimeSpan.FromSeconds(4));
-        await Task.Delay(Quiet);
+        var owner = _hidden.Callers["owner of another namespace"];
+        var heard = ListenAsync(owner, $"/ui/logs/stream?of=alloc:{Beginning}", "", TimeSpan.FromSeconds(4), mustAnswer: true);
+        await followed.Task.WaitAsync(Patience);
         var first = AllocationId.Parse("00000000-0000-4000-8000-000000000000");
         var placed = Samples.Placed(region.State.FindJob(region.State.FindAllocation(_hidden.Allocation)!.JobId)!.Job, _hidden.Evaluation, _hidden.Node, _hidden.Deployment, first);
         region.Append(placed with { Placements = [.. placed.Placements.Select(placement => placement with { TaskGroup = $"{HiddenNamespace.Mark}-group" })] });
@@ -90,20 +99,21 @@ public sealed class HiddenSocketsTests : IAsyncLifetime
     private static string Query(string id) => $"?task={HiddenNamespace.Mark}-task&command=%5B%22sh%22%5D&action=x&namespace={HiddenNamespace.Mark}-ns&of=alloc:{id}";
 
     /// <summary>All that a WebSocket says until it is silent or closed, with the reason; "": it could not be opened.</summary>
-    private async Task<string> ListenAsync(string token, string address, string greeting, TimeSpan? quiet = null)
+    /// <param name="mustAnswer">Silence counts only after the first message.</param>
+    private async Task<string> ListenAsync(string token, string address, string greeting, TimeSpan? quiet = null, bool mustAnswer = false)
     {
         using var socket = new ClientWebSocket();
         if (token.Length > 0) socket.Options.SetRequestHeader("X-Nomad-Token", token);
         var said = new StringBuilder();
         try
         {
-            await socket.ConnectAsync(new Uri($"ws://{_host.Address.Authority}{address}"), CancellationToken.None).WaitAsync(TimeSpan.FromSeconds(20));
+            await socket.ConnectAsync(new Uri($"ws://{_host.Address.Authority}{address}"), CancellationToken.None).WaitAsync(Patience);
             if (greeting.Length > 0) await socket.SendAsync(Encoding.UTF8.GetBytes(greeting), WebSocketMessageType.Text, true, CancellationToken.None);
             var buffer = new byte[16 * 1024];
             using var silence = new CancellationTokenSource();
             while (socket.State == WebSocketState.Open)
             {
-                silence.CancelAfter(quiet ?? Quiet);
+                silence.CancelAfter(mustAnswer && said.Length == 0 ? Patience : quiet ?? Quiet);
                 var received = await socket.ReceiveAsync(buffer, silence.Token);
                 said.Append(Encoding.UTF8.GetString(buffer, 0, received.Count));
             }

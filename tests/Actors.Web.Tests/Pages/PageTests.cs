@@ -65,6 +65,19 @@ public sealed class PageTests
     }
 
     [Fact]
+    public async Task Meters_of_reserved_resources_do_not_claim_to_show_their_use()
+    {
+        await using var host = await WebHost.StartAsync();
+        var filled = FilledRegion.In(host.Region);
+
+        foreach (var address in (string[])["", $"clients/{filled.Node}"])
+        {
+            var section = (await host.GetAsync(address)).QuerySelector(".meters")!.ParentElement!;
+            Assert.StartsWith("Reserved resources", section.QuerySelector("h2")!.TextContent, StringComparison.Ordinal);
+        }
+    }
+
+    [Fact]
     public async Task The_page_of_an_allocation_says_what_its_client_knows()
     {
         await using var host = await WebHost.StartAsync();

@@ -9,12 +9,13 @@ namespace Actors.Cli.Commands.Access;
 internal static class AclAuthMethodCommands
 {
     // The last five are Nomad's, and have no effect here.
-    private static readonly string[] ConfigKeys =
-    [
+    private static readonly KnownKeys ConfigKeys = new(
         "JWTValidationPubKeys", "JWKSURL", "JWKSCACert", "OIDCDiscoveryURL", "OIDCClientID", "OIDCClientSecret", "OIDCScopes", "OIDCDisableUserInfo",
         "BoundAudiences", "BoundIssuer", "AllowedRedirectURIs", "DiscoveryCaPem", "SigningAlgs", "ClockSkewLeeway", "ClaimMappings", "ListClaimMappings",
-        "ExpirationLeeway", "NotBeforeLeeway", "OIDCClientAssertion", "OIDCEnablePKCE", "VerboseLogging",
-    ];
+        "ExpirationLeeway", "NotBeforeLeeway", "OIDCClientAssertion", "OIDCEnablePKCE", "VerboseLogging")
+    {
+        IsClosed = true,
+    };
 
     private static readonly Flag[] Contents =
     [
@@ -83,7 +84,7 @@ internal static class AclAuthMethodCommands
         try
         {
             using var parsed = JsonDocument.Parse(config);
-            if (isOfUser) KnownKeys.Check(parsed.RootElement, ConfigKeys);
+            if (isOfUser) _ = ConfigKeys.FindIgnored(parsed.RootElement);
             return parsed.RootElement.Clone();
         }
         catch (JsonException e)

@@ -36,7 +36,7 @@ internal static class AclPolicyCommands
         var flags = invocation.Flags;
         if ((flags.Has("group") && !flags.Has("job")) || (flags.Has("task") && !flags.Has("group")))
             throw new UsageException("-group needs -job, and -task needs -group");
-        var rules = await AclFiles.ReadAsync(invocation, invocation.Arguments[1]).ConfigureAwait(false);
+        var rules = await AclFiles.ReadAsync(invocation, invocation.Arguments[1], hasComments: true).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
         await api.PutAsync(
             PathOf(invocation),

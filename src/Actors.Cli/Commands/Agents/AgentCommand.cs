@@ -45,6 +45,7 @@ internal static class AgentCommand
             Flag.Number("bootstrap-expect", "count", "Number of servers in the region. A leader is elected when a majority of them is connected. Default: 1."),
             Flag.Switch("accept-data-loss", "Start a server even if its database has lost acknowledged changes, for example after restoring an old backup. The lost changes are listed in server/data-loss.log in the data directory. Use it for one start only."),
             new("resolve-tags", FlagKind.Switch, "Ask container registries for the digests of image tags when a job is registered. Default: true.", Variable: "ACTORS_RESOLVE_TAGS"),
+            new("firewall", FlagKind.Switch, "Admit only the region's nodes and client.allow-from to dynamic ports. Default: true in new regions.", Variable: "ACTORS_FIREWALL"),
             new("cloud-metadata", FlagKind.Switch, "Set to false to never ask a cloud's metadata service about this machine, whatever the configuration says.", Variable: "ACTORS_CLOUD_METADATA"),
             Flag.Text("log-level", "level", "Log level: trace, debug, info, warn or error. Default: info."),
         ],
@@ -55,6 +56,7 @@ internal static class AgentCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
+        InlineSockets.Avoid();
         AgentSettings settings;
         var warnings = new List<string>();
         try
@@ -72,8 +74,10 @@ internal static class AgentCommand
             CollectorSettings.Ensure(typeof(Pbm).Assembly);
 
         // The process may have begun anew until here.
-        foreach (var warning in warnings)
+        foreach (var warning in warnings.Concat(IneffectiveSettings.Find(settings)))
             await invocation.Cli.Error.WriteLineAsync($"Warning: {warning}").ConfigureAwait(false);
+        var (advertise, bind) = (settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress));
+        await AddressWait.WaitAsync(settings, () => AgentAddresses.Advertise(advertise, bind), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
         settings = await AutomaticTls.PrepareAsync(settings, invocation.Setting("join-token"), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
 
         settings = FirstToken.Prepare(settings);
@@ -94,7 +98,12 @@ internal static class AgentCommand
         var flags = invocation.Flags;
         var settings = new AgentSettings();
         if (flags.IsOn("dev"))
-            settings = (settings with { Dev = true, ServerEnabled = true, ClientEnabled = true, BindAddress = "127.0.0.1", Client = settings.Client with { CloudMetadata = "" } }).WithDriver(MockDriver.DriverName, new JsonObject { ["enabled"] = true });
+        {
+            var client = settings.Client with { CloudMetadata = "", Networks = settings.Client.Networks with { Firewall = false } };
+            settings = settings with { Dev = true, ServerEnabled = true, ClientEnabled = true, BindAddress = "127.0.0.1", Client = client };
+            settings = settings.WithDriver(MockDriver.DriverName, new JsonObject { ["enabled"] = true });
+        }
+
         try
         {
             settings = SettingsReader.Read(settings, flags.List("config"), invocation.Cli.FullPath, invocation.Cli.Variable, warnings.Add);
@@ -131,6 +140,8 @@ internal static class AgentCommand
             settings = settings with { Server = settings.Server with { Images = settings.Server.Images with { ResolvesTags = resolves == "true" } } };
         if (invocation.Setting("cloud-metadata") == "false")
             settings = settings with { Client = settings.Client with { CloudMetadata = "" } };
+        if (invocation.Setting("firewall") is { } firewall)
+            settings = settings with { Client = settings.Client with { Networks = settings.Client.Networks with { Firewall = firewall == "true" } } };
         if (flags.IsOn("accept-data-loss"))
             settings = settings with { Server = settings.Server with { Storage = settings.Server.Storage with { AcceptDataLoss = true } } };
         if (Addresses(flags, "servers") is { Count: > 0 } servers)
@@ -157,6 +168,8 @@ internal static class AgentCommand
             throw new UsageException("SQLite supports only one server. For several servers, set server.storage.kind to raft (their default) or postgresql");
         if (settings.Server.Storage is { Kind: StorageKind.PostgreSql, ConnectionString: null })
             throw new UsageException("server.storage.kind = postgresql needs server.storage.connection-string");
+        if (settings.Server.Acme is { EabKeyId.Length: > 0, EabHmacKey.Count: 0 } or { EabKeyId.Length: 0, EabHmacKey.Count: > 0 })
+            throw new UsageException("server.acme.eab needs both key-id and hmac-key");
         if (settings.Client.MinDynamicPort > settings.Client.MaxDynamicPort)
             throw new UsageException($"client.min-dynamic-port {settings.Client.MinDynamicPort} is above client.max-dynamic-port {settings.Client.MaxDynamicPort}");
         foreach (var (name, volume) in settings.Client.HostVolumes)

@@ -14,11 +14,11 @@ internal static class AlertCommands
     public static Command MakeSet() => new(
         "alert set",
         "",
-        "Send alerts to a webhook: failed deployments and periodic jobs, lost nodes and servers, expiring certificates, and followed folders that are not applied. Settings that are not given stay unchanged.\n\n  pbm alert set -url-file webhook.txt",
+        "Send alerts to a webhook: services that are down, failed deployments and periodic jobs, lost nodes and servers, full disks, expiring certificates, and followed folders that are not applied. Settings that are not given stay unchanged.\n\n  pbm alert set -url-file webhook.txt",
         [
             Flag.Text("url-file", "path", "File with the webhook's URL, which is a secret; - for standard input."),
-            Flag.Text("format", "slack|teams|generic", "Message format. Default: detected from the URL."),
-            Flag.Duration("interval", "Minimum time between two messages. Alerts in between are sent together. Default: 60s."),
+            Flag.Text("format", "slack|teams|discord|mattermost|generic", "Message format. Default: detected from the URL."),
+            Flag.Duration("interval", "Minimum time between two messages. Alerts in between are sent together; a new outage of a service waits 10s at most. Default: 60s."),
             Flag.Duration("certificate-warning", "Report certificates that expire within this time. Default: 168h."),
         ],
         0,
@@ -63,6 +63,7 @@ internal static class AlertCommands
             ("Last Delivery", Times.Show(alerts.Time("LastDelivery"), invocation.Cli.Time)),
             ("Waiting", alerts.Text("Waiting")),
             ("Problem", alerts.Text("Problem")),
+            ("Given Up", alerts.Text("GivenUp")),
         ])).ConfigureAwait(false);
     }
 

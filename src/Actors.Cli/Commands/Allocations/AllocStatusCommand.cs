@@ -5,6 +5,7 @@ using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Commands.Nodes;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands.Allocations;
 
@@ -128,7 +129,7 @@ internal static class AllocStatusCommand
             .. ports.Select(port => Output.Row(
                 "*" + port.Text("Label"),
                 "yes",
-                $"{port.Text("HostIP")}:{port.Text("Value")}{(port.Number("To") > 0 ? $" -> {port.Text("To")}" : "")}"))]);
+                $"{HostText.Bracket(port.Text("HostIP"))}:{port.Text("Value")}{(port.Number("To") > 0 ? $" -> {port.Text("To")}" : "")}"))]);
     }
 
     private static string TaskLines(JsonElement allocation, TimeProvider clock) => Columns.Table([
@@ -184,7 +185,7 @@ internal static class AllocStatusCommand
         foreach (var network in resources.Items("Networks"))
         {
             foreach (var port in network.Items("ReservedPorts").Concat(network.Items("DynamicPorts")))
-                yield return $"{port.Text("Label")}: {network.Text("IP")}:{port.Text("Value")}";
+                yield return $"{port.Text("Label")}: {HostText.Bracket(network.Text("IP"))}:{port.Text("Value")}";
         }
     }
 

@@ -32,6 +32,8 @@ internal static class ImageListCommand
             ? "No images"
             : Columns.Table([Output.Row("Image", "Digest", "Size", "Pushed", "Needed By"), .. images.EnumerateArray().Select(image => Row(image, invocation.Cli.Time))]);
         await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
+        if (images.EnumerateArray().Any(image => image.Flag("Incomplete")))
+            await invocation.Cli.Error.WriteLineAsync("\nWarning: no server that answers has all layers of the incomplete images, so nodes cannot pull them. Push them again.").ConfigureAwait(false);
         return 0;
     }
 
@@ -42,7 +44,7 @@ internal static class ImageListCommand
         return Output.Row(
             $"{image.Text("Namespace")}/{image.Text("Name")}{(tags.Length > 0 ? ":" : "")}{tags}",
             image.Text("Digest")["sha256:".Length..][..ShownDigest],
-            string.Create(CultureInfo.InvariantCulture, $"{image.Number("Size") / 1048576.0:0.0} MiB"),
+            image.Flag("Incomplete") ? "incomplete" : string.Create(CultureInfo.InvariantCulture, $"{image.Number("Size") / 1048576.0:0.0} MiB"),
             Times.Ago(image.Time("PushedAt"), time),
             string.Join(", ", users.Take(ShownJobs)) + (users.Count > ShownJobs ? $" and {users.Count - ShownJobs} more" : ""));
     }

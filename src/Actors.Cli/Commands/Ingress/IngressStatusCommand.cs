@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Ingress;
 
 namespace Actors.Cli.Commands.Ingress;
 
@@ -21,10 +22,11 @@ internal static class IngressStatusCommand
         if (Output.TryRaw(invocation, routes))
             return 0;
 
-        var wanted = routes.EnumerateArray().Where(route => invocation.Arguments.Count == 0 || route.Text("Host") == invocation.Arguments[0]).ToList();
+        var wanted = routes.EnumerateArray().Where(route => invocation.Arguments.Count == 0 || route.Text("Host") == HostNames.Normalize(invocation.Arguments[0])).ToList();
         var ports = invocation.Arguments.Count > 0 ? [] : (await api.GetAsync("/v1/ingress/ports", invocation.Cancellation).ConfigureAwait(false)).Body.EnumerateArray().ToList();
-        var rows = wanted.Select(route => Output.Row(route.Text("Url"), route.Text("Service"), Ready(route), Note(route)))
-            .Concat(ports.Select(port => Output.Row($"localhost:{port.Text("Port")}", port.Text("Service"), Ready(port), Note(port))))
+        List<JsonElement> listed = [.. routes.EnumerateArray(), .. ports];
+        var rows = wanted.Select(route => Output.Row(route.Text("Url"), ServiceOf(route, listed), Ready(route), Note(route)))
+            .Concat(ports.Select(port => Output.Row($"localhost:{port.Text("Port")}", ServiceOf(port, listed), Ready(port), Note(port))))
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
@@ -34,7 +36,24 @@ internal static class IngressStatusCommand
         return 0;
     }
 
-    private static string Note(JsonElement route) => string.Join(' ', route.Items("Problems").Select(problem => problem.Show()).Prepend(route.Text("Conflict")).Where(text => text.Length > 0));
+    /// <summary>The name of the service, with its job where other jobs have one of that name.</summary>
+    private static string ServiceOf(JsonElement item, List<JsonElement> listed)
+    {
+        var jobs = listed.Where(other => other.Text("Service") == item.Text("Service")).SelectMany(JobsOf).Distinct();
+        var name = jobs.Count() > 1 ? $"{item.Text("Service")} (job {string.Join(", ", JobsOf(item))})" : item.Text("Service");
+        return item.Text("RedirectsTo") is { Length: > 0 } host ? $"{name} (redirect to {host})" : name;
+    }
+
+    private static IEnumerable<string> JobsOf(JsonElement item) => item.Items("Jobs").Select(job => job.Show());
+
+    private static string Note(JsonElement route)
+    {
+        var maintenance = IsInMaintenance(route) ? "Shows the maintenance page." : "";
+        string[] notes = [route.Text("Conflict"), maintenance, .. route.Items("Problems").Select(problem => problem.Show())];
+        return string.Join(' ', notes.Where(text => text.Length > 0));
+    }
+
+    public static bool IsInMaintenance(JsonElement route) => route.TryGetProperty("InMaintenance", out var flag) && flag.GetBoolean();
 
     private static async Task ShowCertificatesAsync(Invocation invocation, List<JsonElement> routes)
     {
@@ -69,10 +88,14 @@ internal static class IngressStatusCommand
             return;
         }
 
-        var services = proxy.Items("Services").Select(service => Output.Row(service.Text("Name"), service.Text("Requests"), service.Text("Errors"), Average(service), service.Text("Open"))).ToList();
+        var names = proxy.Items("Services").ToLookup(service => service.Text("Name"));
+        var services = proxy.Items("Services").Select(service => Output.Row(NameOf(service), service.Text("Requests"), service.Text("Errors"), Average(service), service.Text("Open"))).ToList();
         await invocation.Cli.Out.WriteLineAsync($"\nProxy (process {proxy.Text("Pid")})").ConfigureAwait(false);
         if (services.Count > 0) await invocation.Cli.Out.WriteLineAsync(Columns.Table([Output.Row("Service", "Requests", "Errors", "Average", "Open"), .. services])).ConfigureAwait(false);
         foreach (var problem in proxy.Items("Ports").Select(port => port.Text("Problem")).Where(problem => problem.Length > 0).Concat(proxy.Items("Problems").Select(problem => problem.Show())).Distinct()) await invocation.Cli.Out.WriteLineAsync(problem).ConfigureAwait(false);
+
+        string NameOf(JsonElement service) =>
+            names[service.Text("Name")].Count() > 1 && service.Text("Job") is { Length: > 0 } job ? $"{service.Text("Name")} (job {job})" : service.Text("Name");
     }
 
     private static string Average(JsonElement service)

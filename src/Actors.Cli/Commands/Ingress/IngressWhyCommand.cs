@@ -1,6 +1,7 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands.Ingress;
 
@@ -19,12 +20,13 @@ internal static class IngressWhyCommand
         var output = invocation.Cli.Out;
         foreach (var reason in answer.Items("Reasons")) await output.WriteLineAsync(reason.Show()).ConfigureAwait(false);
         if (!answer.TryGetProperty("Route", out var route) || route.ValueKind == System.Text.Json.JsonValueKind.Null) return 1;
+        if (IngressStatusCommand.IsInMaintenance(route) || answer.Flag("IsPortClosed")) return 1;
 
         var instances = route.Items("Instances").ToList();
-        await output.WriteLineAsync(instances.Count == 0 ? "The service has no instances." : "\n" + Columns.Table(
+        await output.WriteLineAsync(instances.Count == 0 ? "The service has no instances, so the address answers 503." : "\n" + Columns.Table(
         [
             Output.Row("Alloc ID", "Address", "Gets Requests"),
-            .. instances.Select(i => Output.Row(Output.Id(i.Text("AllocID"), whole: false), $"{i.Text("Address")}:{i.Text("Port")}", Why(i))),
+            .. instances.Select(i => Output.Row(Output.Id(i.Text("AllocID"), whole: false), $"{HostText.Bracket(i.Text("Address"))}:{i.Text("Port")}", Why(i))),
         ])).ConfigureAwait(false);
         return instances.Any(i => i.GetProperty("Ready").GetBoolean()) ? 0 : 1;
     }

@@ -40,7 +40,7 @@ internal static class JobRunCommand
             // What follows the submission is asked of the same region.
             using var api = new ApiClient(invocation, loaded.RegionOf(invocation));
             var folder = invocation.Arguments[0] == "-" ? invocation.Cli.WorkingDirectory : Path.GetDirectoryName(invocation.Cli.FullPath(invocation.Arguments[0]))!;
-            var origin = invocation.Cli.TrustsJobFiles ? await SourceOrigin.FindAsync(folder, invocation.Cli.Variable, invocation.Cancellation).ConfigureAwait(false) : new SourceOrigin(null, $"assistant of {Environment.UserName}");
+            var origin = invocation.Cli.TrustsJobFiles ? await SourceOrigin.FindAsync(folder, invocation.Cli.Variable, invocation.Cancellation).ConfigureAwait(false) : new SourceOrigin(null, $"assistant of {Environment.UserName}", IsForUser: true);
             return await SubmitAsync(invocation, api, loaded, origin).ConfigureAwait(false);
         }
         finally

@@ -37,6 +37,7 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
         writer.WriteString("Variables", VariableFile);
         Output.TextMember(writer, "Commit", origin?.Commit);
         Output.TextMember(writer, "SubmittedBy", origin?.User);
+        Output.TextMember(writer, "StartedBy", origin is { IsForUser: true } ? origin.User : null);
         writer.WriteEndObject();
     }
 
@@ -166,11 +167,12 @@ internal static class JobSource
     }
 
     /// <summary>A file's text; of "-", standard input's.</summary>
+    /// <param name="hasComments">It is HCL.</param>
     /// <exception cref="CommandFailedException">There is no such file, or it is too large.</exception>
-    public static async Task<string> ReadAsync(Invocation invocation, string path)
+    public static async Task<string> ReadAsync(Invocation invocation, string path, bool hasComments = true)
     {
         if (path == "-")
-            return await StandardInput.ReadTextAsync(invocation, MaxBytes).ConfigureAwait(false);
+            return await StandardInput.ReadTextAsync(invocation, MaxBytes, hasComments).ConfigureAwait(false);
         var full = invocation.Cli.FullPath(path);
         var info = new FileInfo(full);
         if (Directory.Exists(full))
@@ -181,7 +183,7 @@ internal static class JobSource
             throw new CommandFailedException($"{path} has {info.Length} bytes, {MaxBytes} are allowed");
 
         // At once: what waiting takes is compiled when it is first done, and a short command would wait for that.
-        return TextFile.Read(full, path);
+        return TextFile.Read(full, path, hasComments);
     }
 
     private static Dictionary<string, string> Variables(IReadOnlyList<string> given)

@@ -59,7 +59,10 @@ internal static class JobStatusCommand
         var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
         var output = invocation.Cli.Out;
         var summary = await PartAsync(invocation, api, path, ns, "summary").ConfigureAwait(false);
-        await output.WriteLineAsync(Facts(job, summary, ns, invocation.Cli.Time, await PartAsync(invocation, api, path, ns, "submission").ConfigureAwait(false))).ConfigureAwait(false);
+        var submission = await PartAsync(invocation, api, path, ns, "submission").ConfigureAwait(false);
+        var health = await JobHealthView.OfJobAsync(api, id, ns, invocation.Cancellation).ConfigureAwait(false);
+        await output.WriteLineAsync(Facts(job, health.StatusOf(job, summary), ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
+        await ShowHealthAsync(invocation, health.Lines(withJob: false)).ConfigureAwait(false);
         if (invocation.Flags.IsOn("short"))
             return 0;
         if (job.Child("Periodic") is not null || IsParameterized(job))
@@ -67,6 +70,12 @@ internal static class JobStatusCommand
         else
             await ShowAllAsync(invocation, api, summary, path, ns).ConfigureAwait(false);
         return 0;
+    }
+
+    private static async Task ShowHealthAsync(Invocation invocation, IEnumerable<string> lines)
+    {
+        if (string.Join('\n', lines) is { Length: > 0 } text)
+            await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Health")}\n{text}").ConfigureAwait(false);
     }
 
     // A parent has no allocations of its own: what it launched takes their place.
@@ -111,26 +120,28 @@ internal static class JobStatusCommand
             return 0;
         }
 
+        var health = await JobHealthView.OfFailingAsync(api, null, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync(jobs.ValueKind != JsonValueKind.Array || jobs.GetArrayLength() == 0
             ? "No running jobs"
-            : List(jobs, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
+            : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
+        await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
         await OtherNamespaces.MentionAsync(invocation, api, "/v1/jobs", "jobs").ConfigureAwait(false);
         return 0;
     }
 
-    public static string List(JsonElement jobs, bool withNamespace, TimeProvider clock) => Columns.Table([
+    private static string List(JsonElement jobs, JobHealthView health, bool withNamespace, TimeProvider clock) => Columns.Table([
         withNamespace ? ["ID", "Namespace", "Type", "Priority", "Status", "Submit Date"] : ["ID", "Type", "Priority", "Status", "Submit Date"],
         .. jobs.EnumerateArray().Select(job =>
         {
             var type = job.Text("Type") + (job.Flag("Periodic") ? "/periodic" : "") + (job.Flag("ParameterizedJob") ? "/parameterized" : "");
-            var status = JobStatusText.Of(job, job.Child("JobSummary") ?? default);
+            var status = health.StatusOf(job, job.Child("JobSummary") ?? default);
             string[] rest = [type, job.Text("Priority"), status, Times.Show(job.Time("SubmitTime"), clock)];
             return withNamespace ? Output.Row([job.Text("ID"), job.Text("Namespace"), .. rest]) : Output.Row([job.Text("ID"), .. rest]);
         })]);
 
     /// <summary>The job's own facts.</summary>
     /// <param name="submission">From what the version was made, or undefined.</param>
-    private static string Facts(JsonElement job, JsonElement summary, string ns, TimeProvider clock, JsonElement submission) => Columns.Pairs([
+    private static string Facts(JsonElement job, string status, string ns, TimeProvider clock, JsonElement submission) => Columns.Pairs([
         ("ID", job.Text("ID")),
         ("Name", job.Text("Name")),
         ("Submit Date", Times.Show(job.Time("SubmitTime"), clock)),
@@ -139,7 +150,7 @@ internal static class JobStatusCommand
         ("Datacenters", string.Join(",", job.Items("Datacenters").Select(name => name.Show()))),
         ("Namespace", job.Text("Namespace") is { Length: > 0 } own ? own : ns),
         ("Node Pool", job.Text("NodePool")),
-        ("Status", JobStatusText.Of(job, summary)),
+        ("Status", status),
         ("Periodic", job.Child("Periodic") is null ? "false" : "true"),
         ("Parameterized", IsParameterized(job) ? "true" : "false"),
         .. NextLaunch(job, clock),

@@ -3,7 +3,10 @@ using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Jobs;
 
-/// <summary>A job's status for people. That of the API says only whether something of the job is left: a job whose allocations all fail is <c>running</c>, a finished one <c>dead</c>.</summary>
+/// <summary>
+/// A job's status for people. That of the API says only whether something of the job is left: a job whose allocations all fail is <c>running</c>,
+/// a finished one <c>dead</c>. The API's word comes first unless it is misleading, because scripts look for it.
+/// </summary>
 internal static class JobStatusText
 {
     /// <param name="job">A job, or its entry in the list of jobs.</param>
@@ -14,13 +17,15 @@ internal static class JobStatusText
         if (job.Flag("Stop"))
             return status + " (stopped)";
         if (status == "running" && job.Child("Periodic") is { ValueKind: not JsonValueKind.False })
-            return "scheduled";
+            return "running (scheduled)";
         if (status == "running" && job.Child("ParameterizedJob") is { ValueKind: not JsonValueKind.False } && !job.Flag("Dispatched"))
-            return "ready";
+            return "running (ready)";
 
         var groups = summary.Members("Summary").Select(group => group.Value).ToList();
+        if (status == "dead" && groups.Any(group => HasFailed(group) && group.Number("Complete") == 0))
+            return "dead (failed)";
         if (status == "dead")
-            return groups.Any(group => HasFailed(group) && group.Number("Complete") == 0) ? "failed" : groups.Any(group => group.Number("Complete") > 0) ? "complete" : status;
+            return groups.Any(group => group.Number("Complete") > 0) ? "dead (complete)" : status;
         if (groups.Count == 0 || groups.Any(group => group.Number("Running") > 0))
             return status;
         return groups.Any(HasFailed) ? "failing" : groups.Any(group => group.Number("Starting") > 0) ? "starting" : status;

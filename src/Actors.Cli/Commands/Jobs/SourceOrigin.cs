@@ -4,9 +4,12 @@ using System.Diagnostics;
 namespace Actors.Cli.Commands.Jobs;
 
 /// <param name="Commit">The commit and its subject, or null when the folder is in no git repository.</param>
-/// <param name="User">Who deploys.</param>
-internal sealed record SourceOrigin(string? Commit, string User)
+/// <param name="User">Who deploys. The region shows the name of the token instead, if it has one.</param>
+/// <param name="IsForUser">A CI system or an assistant deploys for the user, so the name of its token is not enough.</param>
+internal sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
 {
+    private const string WithChanges = " (with changes)";
+
     /// <summary>A repository can be so large, or lie on so slow a disk, that nobody wants to wait for git.</summary>
     private static readonly TimeSpan GitLimit = TimeSpan.FromSeconds(3);
 
@@ -15,11 +18,21 @@ internal sealed record SourceOrigin(string? Commit, string User)
 
     public static async Task<SourceOrigin> FindAsync(string folder, Func<string, string?> variable, CancellationToken cancellation)
     {
-        var user = UserVariables.Select(variable).FirstOrDefault(name => !string.IsNullOrEmpty(name)) ?? Environment.UserName;
+        var user = UserVariables.Select(variable).FirstOrDefault(name => !string.IsNullOrEmpty(name));
         var changes = GitAsync(folder, cancellation, "status", "--porcelain", "--", ".");
         var commit = await GitAsync(folder, cancellation, "log", "-1", "--format=%h %s").ConfigureAwait(false);
         var isChanged = await changes.ConfigureAwait(false) is { Length: > 0 };
-        return new SourceOrigin(commit is { Length: > 0 } ? commit + (isChanged ? " (with changes)" : "") : null, user);
+        return new SourceOrigin(commit is { Length: > 0 } ? commit + (isChanged ? WithChanges : "") : null, user ?? Environment.UserName, IsForUser: user is not null);
+    }
+
+    /// <summary>Whether a folder's commit contains another one and is later.</summary>
+    /// <param name="commit">The <see cref="Commit"/> of another deployment.</param>
+    public static async Task<bool> IsEarlierCommitAsync(string folder, string commit, CancellationToken cancellation)
+    {
+        var hash = commit.Split(' ')[0];
+        return hash.Length > 0 && hash.All(char.IsAsciiHexDigit) && !commit.EndsWith(WithChanges, StringComparison.Ordinal)
+            && await GitAsync(folder, cancellation, "merge-base", "--is-ancestor", hash, "HEAD").ConfigureAwait(false) is not null
+            && await GitAsync(folder, cancellation, "merge-base", "--is-ancestor", "HEAD", hash).ConfigureAwait(false) is null;
     }
 
     public static async Task<string?> GitAsync(string folder, CancellationToken cancellation, params string[] arguments)

@@ -25,8 +25,8 @@ internal sealed class AssistantTools(CommandRunner commands)
         yield return Tool(StopAsync, "stop", "Stop a job and its allocations. Its history is kept.", changes: true);
     }
 
-    private static McpServerTool Tool(Delegate method, string name, string description, bool changes = false) =>
-        McpServerTool.Create(method, new McpServerToolCreateOptions { Name = name, Description = description, ReadOnly = !changes, Destructive = changes, OpenWorld = false });
+    private static CheckedTool Tool(Delegate method, string name, string description, bool changes = false) =>
+        new(method, new McpServerToolCreateOptions { Name = name, Description = description, ReadOnly = !changes, Destructive = changes, OpenWorld = false });
 
     private Task<CallToolResult> StatusAsync(
         [Description("An ID or ID prefix. Without it, jobs are listed.")] string id = "",

@@ -1,6 +1,8 @@
+using System.IO.Pipelines;
 using Actors.Agent;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
+using ModelContextProtocol;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 
@@ -42,9 +44,19 @@ internal static class McpCommand
                 + (allowsChanges ? "Call plan before run." : "Nothing can be changed here, unless the user starts \"pbm mcp\" with -allow-changes."),
             ToolCollection = [.. new AssistantTools(new CommandRunner(invocation, timeout)).Create(allowsChanges)],
         };
-        await using var transport = new StreamServerTransport(invocation.Cli.OpenInput(), invocation.Cli.OpenOutput());
+        var messages = new Pipe();
+        await using var transport = new StreamServerTransport(messages.Reader.AsStream(), invocation.Cli.OpenOutput());
         await using var server = McpServer.Create(transport, options);
+
+        // A read of standard input cannot be cancelled, so nothing waits for this task.
+        _ = Task.Run(() => BoundedInput.CopyAsync(invocation.Cli.OpenInput(), messages.Writer, id => RefuseAsync(transport, id), invocation.Cancellation));
         await server.RunAsync(invocation.Cancellation).ConfigureAwait(false);
         return 0;
     }
+
+    private static Task RefuseAsync(StreamServerTransport transport, RequestId id) => transport.SendMessageAsync(new JsonRpcError
+    {
+        Id = id,
+        Error = new JsonRpcErrorDetail { Code = (int)McpErrorCode.InvalidRequest, Message = $"The message is longer than {BoundedInput.MaxBytes >> 20} MiB. Send a shorter one." },
+    });
 }

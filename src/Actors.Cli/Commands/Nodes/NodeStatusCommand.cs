@@ -67,7 +67,11 @@ internal static class NodeStatusCommand
         await invocation.Cli.Out.WriteLineAsync(List(nodes, invocation.Flags.IsOn("verbose"), counts, invocation.Flags.IsOn("os"))).ConfigureAwait(false);
         Output.ShowNextPage(invocation, "pbm node status", answer);
         foreach (var node in nodes.EnumerateArray())
+        {
             await RegionWarnings.WriteClockAsync(invocation.Cli, node.Text("Name"), node.Text("ClockOffset"), "the servers").ConfigureAwait(false);
+            await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Text("Name"), node.Text("CopiedTo")).ConfigureAwait(false);
+        }
+
         await RegionWarnings.WriteHealthAsync(api, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
         return 0;
     }
@@ -124,6 +128,7 @@ internal static class NodeStatusCommand
         var (output, whole) = (invocation.Cli.Out, invocation.Flags.IsOn("verbose"));
         await output.WriteLineAsync(NodeView.Facts(node)).ConfigureAwait(false);
         await RegionWarnings.WriteClockAsync(invocation.Cli, node.Text("Name"), node.Child("Attributes")?.Text(NodeAttributes.ClockOffset) ?? "", "the servers").ConfigureAwait(false);
+        await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Text("Name"), node.Child("Attributes")?.Text(NodeAttributes.CopiedTo) ?? "").ConfigureAwait(false);
         if (!invocation.Flags.IsOn("short"))
         {
             foreach (var (heading, text) in NodeView.Sections(node, list, whole, invocation.Cli.Time))

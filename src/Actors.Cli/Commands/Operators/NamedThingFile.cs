@@ -8,7 +8,7 @@ namespace Actors.Cli.Commands.Operators;
 
 /// <summary>A file that describes a namespace or a node pool, in HCL or JSON, as Nomad's commands take it.</summary>
 /// <param name="Body">For the API.</param>
-/// <param name="WithoutEffect">Settings of Nomad that Actors does not have.</param>
+/// <param name="WithoutEffect">Keys that Actors does not have.</param>
 internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<string> WithoutEffect)
 {
     private static readonly (string Key, string Field)[] Texts = [("description", "Description"), ("quota", "Quota")];
@@ -19,13 +19,20 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
         ("enabled_network_modes", "EnabledNetworkModes"), ("disabled_network_modes", "DisabledNetworkModes"),
     ];
 
-    private static readonly string[] KeysWithoutEffect = ["node_pool_config", "vault", "consul", "scheduler_config", "node_identity_ttl"];
+    private static readonly KnownKeys CapabilityKeys = new([.. Capabilities.Select(c => c.Key)]) { IsClosed = true };
+    private static readonly KnownKeys CapabilityFields = new([.. Capabilities.Select(c => c.Field)]) { IsClosed = true };
 
-    private static readonly string[] Fields =
-    [
-        "Name", "Description", "Quota", "Capabilities", "Meta", "Hash", "CreateIndex", "ModifyIndex",
-        "NodePoolConfiguration", "VaultConfiguration", "ConsulConfiguration", "SchedulerConfiguration", "NodeIdentityTTL",
-    ];
+    private static readonly KnownKeys Keys = new(["name", "capabilities", "meta", .. Texts.Select(t => t.Key)])
+    {
+        OfNomad = ["node_pool_config", "vault", "consul", "scheduler_config", "node_identity_ttl"],
+        Inner = CapabilityKeys.Keys,
+    };
+
+    private static readonly KnownKeys Fields = new("Name", "Description", "Quota", "Capabilities", "Meta", "Hash", "CreateIndex", "ModifyIndex")
+    {
+        OfNomad = ["NodePoolConfiguration", "VaultConfiguration", "ConsulConfiguration", "SchedulerConfiguration", "NodeIdentityTTL"],
+        Inner = CapabilityFields.Keys,
+    };
 
     /// <summary>Reads a file. That of a node pool has its content in a block <c>node_pool "name"</c>.</summary>
     /// <exception cref="CommandFailedException">It describes nothing of the kind.</exception>
@@ -36,18 +43,18 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
             if (text.AsSpan().TrimStart().StartsWith("{"))
             {
                 using var document = JsonDocument.Parse(text);
-                KnownKeys.Check(document.RootElement, Fields);
-                KnownKeys.Check(document.RootElement.Child("Capabilities"), [.. Capabilities.Select(c => c.Field)]);
-                return WithName(document.RootElement.Text("Name"), JsonText.Write(document.RootElement.WriteTo), []);
+                var thing = document.RootElement;
+                List<string> fields = [.. Fields.FindIgnored(thing), .. CapabilityFields.FindIgnored(thing.Child("Capabilities"))];
+                return WithName(thing.Text("Name"), JsonText.Write(thing.WriteTo), fields);
             }
 
             var root = HclReader.ReadText(text, file);
             var (name, content) = root.Members.GetValueOrDefault("node_pool")?.Value is HoconObject pools && pools.Members.FirstOrDefault() is { Value.Value: HoconObject pool } labeled
                 ? (labeled.Key, pool)
                 : (TextOf(root, "name"), root);
-            KnownKeys.Check(content, ["name", "capabilities", "meta", .. Texts.Select(t => t.Key), .. KeysWithoutEffect]);
-            KnownKeys.Check(content.Members.GetValueOrDefault("capabilities")?.Value as HoconObject, [.. Capabilities.Select(c => c.Key)]);
-            return WithName(name, JsonText.Write(json => Write(json, name, content)), [.. content.Members.Keys.Intersect(KeysWithoutEffect)]);
+            var capabilities = content.Members.GetValueOrDefault("capabilities")?.Value as HoconObject;
+            List<string> keys = [.. Keys.FindIgnored(content), .. CapabilityKeys.FindIgnored(capabilities)];
+            return WithName(name, JsonText.Write(json => Write(json, name, content)), keys);
         }
         catch (Exception e) when (e is HoconException or JsonException)
         {

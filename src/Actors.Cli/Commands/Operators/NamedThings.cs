@@ -116,9 +116,8 @@ internal sealed record NamedThings(string Command, string Word, string List, str
 
     private async Task<int> ApplyFileAsync(Invocation invocation, ApiClient api, string path)
     {
-        var file = NamedThingFile.Read(await AclFiles.ReadAsync(invocation, path).ConfigureAwait(false), path);
-        foreach (var key in file.WithoutEffect)
-            await invocation.Cli.Error.WriteLineAsync($"Warning: {key} in {path} has no effect").ConfigureAwait(false);
+        var file = NamedThingFile.Read(await AclFiles.ReadAsync(invocation, path, hasComments: true).ConfigureAwait(false), path);
+        await KnownKeys.WarnAsync(invocation, path, file.WithoutEffect).ConfigureAwait(false);
         await api.PutAsync(One + Uri.EscapeDataString(file.Name), file.Body, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{file.Name}\"!").ConfigureAwait(false);
         return 0;

@@ -14,6 +14,28 @@ internal static class QuotaCommands
 {
     private static readonly (string Key, string Field, string Title, string Unit)[] Resources = [("cpu", "CPU", "CPU", " MHz"), ("cores", "Cores", "Cores", ""), ("memory", "MemoryMB", "Memory", " MiB")];
 
+    private static readonly KnownKeys ResourceKeys = new([.. Resources.Select(resource => resource.Key)])
+    {
+        OfNomad = ["memory_max", "secrets", "disk", "device", "network", "storage"],
+        IsClosed = true,
+    };
+
+    private static readonly KnownKeys LimitKeys = new("region", "region_limit") { OfNomad = ["variables_limit"], Inner = ResourceKeys.Keys };
+    private static readonly KnownKeys QuotaKeys = new("name", "description", "limit") { Inner = [.. LimitKeys.Keys, .. ResourceKeys.Keys] };
+
+    private static readonly KnownKeys ResourceFields = new([.. Resources.Select(resource => resource.Field)])
+    {
+        OfNomad = ["MemoryMaxMB", "SecretsMB", "DiskMB", "Devices", "Networks", "Storage", "NUMA", "IOPS"],
+        IsClosed = true,
+    };
+
+    private static readonly KnownKeys LimitFields = new("Region", "RegionLimit", "Hash") { OfNomad = ["VariablesLimit"], Inner = ResourceFields.Keys };
+
+    private static readonly KnownKeys QuotaFields = new("Name", "Description", "Limits", "CreateIndex", "ModifyIndex")
+    {
+        Inner = ["RegionLimit", .. ResourceFields.Keys],
+    };
+
     public static Command MakeApply() => new(
         "quota apply",
         "<file|->",
@@ -50,26 +72,24 @@ internal static class QuotaCommands
     private static async Task<int> ApplyAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var text = await AclFiles.ReadAsync(invocation, invocation.Arguments[0]).ConfigureAwait(false);
-        var (name, body) = text.AsSpan().TrimStart().StartsWith("{") ? OfJson(text) : OfHcl(text, invocation.Arguments[0]);
+        var file = invocation.Arguments[0];
+        var text = await AclFiles.ReadAsync(invocation, file, hasComments: true).ConfigureAwait(false);
+        var (name, ignored, body) = text.AsSpan().TrimStart().StartsWith("{") ? OfJson(text) : OfHcl(text, file);
+        await KnownKeys.WarnAsync(invocation, file, ignored).ConfigureAwait(false);
         await api.PutAsync("/v1/quota", body, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied quota specification \"{name}\"!").ConfigureAwait(false);
         return 0;
     }
 
-    private static (string Name, byte[] Body) OfJson(string text)
+    private static (string Name, IReadOnlyList<string> Ignored, byte[] Body) OfJson(string text)
     {
         try
         {
             using var document = JsonDocument.Parse(text);
-            KnownKeys.Check(document.RootElement, "Name", "Description", "Limits", "CreateIndex", "ModifyIndex");
+            List<string> ignored = [.. QuotaFields.FindIgnored(document.RootElement)];
             foreach (var limit in document.RootElement.Items("Limits"))
-            {
-                KnownKeys.Check(limit, "Region", "RegionLimit");
-                KnownKeys.Check(limit.Child("RegionLimit"), [.. Resources.Select(resource => resource.Field)]);
-            }
-
-            return (document.RootElement.Text("Name"), JsonText.Write(document.RootElement.WriteTo));
+                ignored.AddRange([.. LimitFields.FindIgnored(limit), .. ResourceFields.FindIgnored(limit.Child("RegionLimit"))]);
+            return (document.RootElement.Text("Name"), ignored, JsonText.Write(document.RootElement.WriteTo));
         }
         catch (JsonException e)
         {
@@ -77,16 +97,14 @@ internal static class QuotaCommands
         }
     }
 
-    private static (string Name, byte[] Body) OfHcl(string text, string file)
+    private static (string Name, IReadOnlyList<string> Ignored, byte[] Body) OfHcl(string text, string file)
     {
         try
         {
             var root = HclReader.ReadText(text, file);
             var limit = Block(Block(root, "limit"), "region_limit");
-            KnownKeys.Check(root, "name", "description", "limit");
-            KnownKeys.Check(Block(root, "limit"), "region", "region_limit");
-            KnownKeys.Check(limit, [.. Resources.Select(resource => resource.Key)]);
-            return (Text(root, "name"), JsonText.Write(json =>
+            List<string> ignored = [.. QuotaKeys.FindIgnored(root), .. LimitKeys.FindIgnored(Block(root, "limit")), .. ResourceKeys.FindIgnored(limit)];
+            return (Text(root, "name"), ignored, JsonText.Write(json =>
             {
                 json.WriteStartObject();
                 json.WriteString("Name", Text(root, "name"));

@@ -37,19 +37,21 @@ internal static class RegionOverview
             var name = region.Text("Name");
             try
             {
-                return (Region: name, Jobs: (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("region", name), ("prefix", prefix)).ConfigureAwait(false)).Body.EnumerateArray().ToList(), Problem: "");
+                var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("region", name), ("prefix", prefix)).ConfigureAwait(false)).Body;
+                var health = await JobHealthView.OfFailingAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
+                return (Region: name, Jobs: jobs.EnumerateArray().ToList(), Health: health, Problem: "");
             }
             catch (ApiException e)
             {
-                return (Region: name, Jobs: (List<JsonElement>)[], Problem: e.Message);
+                return (Region: name, Jobs: (List<JsonElement>)[], Health: new JobHealthView([]), Problem: e.Message);
             }
         })).ConfigureAwait(false);
         var rows = answers.SelectMany(answer => answer.Jobs.Select(job => Output.Row(
-            job.Text("ID"), answer.Region, job.Text("Type"), job.Text("Priority"), JobStatusText.Of(job, job.Child("JobSummary") ?? default), Times.Show(job.Time("SubmitTime"), clock)))).ToList();
+            job.Text("ID"), answer.Region, job.Text("Type"), job.Text("Priority"), answer.Health.StatusOf(job, job.Child("JobSummary") ?? default), Times.Show(job.Time("SubmitTime"), clock)))).ToList();
         await output.WriteLineAsync(rows.Count == 0
             ? "\nNo jobs"
             : $"\n{Output.Heading(invocation, "Jobs")}\n{Columns.Table([["ID", "Region", "Type", "Priority", "Status", "Submit Date"], .. rows.OrderBy(row => row[0], StringComparer.Ordinal)])}").ConfigureAwait(false);
-        foreach (var (region, _, problem) in answers.Where(answer => answer.Problem.Length > 0))
+        foreach (var (region, _, _, problem) in answers.Where(answer => answer.Problem.Length > 0))
             await invocation.Cli.Error.WriteLineAsync($"\nWarning: the jobs of region {region} are missing: {problem}").ConfigureAwait(false);
         return 0;
     }

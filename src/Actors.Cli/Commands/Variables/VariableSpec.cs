@@ -10,6 +10,9 @@ namespace Actors.Cli.Commands.Variables;
 /// <summary>A variable as a file or the command line describes it.</summary>
 internal sealed record VariableSpec(string Path, string? Namespace, ulong ModifyIndex, SortedDictionary<string, string> Items)
 {
+    private static readonly KnownKeys Keys = new("path", "namespace", "items", "lock", "create_index", "modify_index", "create_time", "modify_time");
+    private static readonly KnownKeys Fields = new("Path", "Namespace", "Items", "Lock", "CreateIndex", "ModifyIndex", "CreateTime", "ModifyTime");
+
     /// <summary>Reads <c>&lt;path|@file|-&gt; [@file] key=value …</c>.</summary>
     /// <exception cref="UsageException">The arguments do not describe a variable.</exception>
     public static async Task<VariableSpec> ReadAsync(Invocation invocation)
@@ -17,13 +20,13 @@ internal sealed record VariableSpec(string Path, string? Namespace, ulong Modify
         var first = invocation.Arguments[0];
         var isFile = first is "-" or ['@', ..];
         var spec = isFile
-            ? Parse(await AclFiles.ReadAsync(invocation, first.TrimStart('@')).ConfigureAwait(false), invocation.Flags.Text("in"), first)
+            ? await ReadFileAsync(invocation, first).ConfigureAwait(false)
             : new VariableSpec(first, null, 0, new SortedDictionary<string, string>(StringComparer.Ordinal));
         foreach (var argument in invocation.Arguments.Skip(1))
         {
             if (argument is ['@', ..])
             {
-                var more = Parse(await AclFiles.ReadAsync(invocation, argument[1..]).ConfigureAwait(false), invocation.Flags.Text("in"), argument);
+                var more = await ReadFileAsync(invocation, argument).ConfigureAwait(false);
                 foreach (var (name, text) in more.Items) spec.Items[name] = text;
                 spec = spec with { Namespace = more.Namespace ?? spec.Namespace, ModifyIndex = more.ModifyIndex };
                 continue;
@@ -39,11 +42,21 @@ internal sealed record VariableSpec(string Path, string? Namespace, ulong Modify
         return spec.Path.Length > 0 ? spec : throw new UsageException("the variable has no path");
     }
 
-    private static VariableSpec Parse(string text, string? format, string name)
+    private static async Task<VariableSpec> ReadFileAsync(Invocation invocation, string argument)
+    {
+        var file = argument.TrimStart('@');
+        var text = await AclFiles.ReadAsync(invocation, file, hasComments: true).ConfigureAwait(false);
+        List<string> ignored = [];
+        var spec = Parse(text, invocation.Flags.Text("in"), argument, ignored);
+        await KnownKeys.WarnAsync(invocation, file, ignored).ConfigureAwait(false);
+        return spec;
+    }
+
+    private static VariableSpec Parse(string text, string? format, string name, List<string> ignored)
     {
         try
         {
-            return (format ?? (text.AsSpan().TrimStart().StartsWith("{") ? "json" : "hcl")) == "json" ? OfJson(text) : OfHcl(text, name);
+            return (format ?? (text.AsSpan().TrimStart().StartsWith("{") ? "json" : "hcl")) == "json" ? OfJson(text, ignored) : OfHcl(text, name, ignored);
         }
         catch (Exception e) when (e is JsonException or HoconException or FormatException)
         {
@@ -51,18 +64,18 @@ internal sealed record VariableSpec(string Path, string? Namespace, ulong Modify
         }
     }
 
-    private static VariableSpec OfJson(string text)
+    private static VariableSpec OfJson(string text, List<string> ignored)
     {
         using var document = JsonDocument.Parse(text);
         var root = document.RootElement;
-        KnownKeys.Check(root, "Path", "Namespace", "Items", "Lock", "CreateIndex", "ModifyIndex", "CreateTime", "ModifyTime");
+        ignored.AddRange(Fields.FindIgnored(root));
         return new VariableSpec(root.Text("Path"), root.Text("Namespace") is { Length: > 0 } home ? home : null, (ulong)root.Number("ModifyIndex"), Sorted(root.Members("Items").Select(item => (item.Name, item.Value.Show()))));
     }
 
-    private static VariableSpec OfHcl(string text, string name)
+    private static VariableSpec OfHcl(string text, string name, List<string> ignored)
     {
         var root = HclReader.ReadText(text, name);
-        KnownKeys.Check(root, "path", "namespace", "items", "lock", "create_index", "modify_index", "create_time", "modify_time");
+        ignored.AddRange(Keys.FindIgnored(root));
         string Text(string key) => root.Members.TryGetValue(key, out var member) && member.Value is HoconScalar scalar ? scalar.Text : "";
         var items = root.Members.TryGetValue("items", out var block) && block.Value is HoconObject body ? body.Members.Select(item => (item.Key, item.Value.Value is HoconScalar scalar ? scalar.Text : "")) : [];
         return new VariableSpec(Text("path"), Text("namespace") is { Length: > 0 } home ? home : null, ulong.TryParse(Text("modify_index"), out var index) ? index : 0, Sorted(items));

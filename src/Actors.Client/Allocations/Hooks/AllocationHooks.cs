@@ -12,6 +12,7 @@ internal sealed class AllocationHooks(IReadOnlyList<IAllocationHook> hooks)
         new PreviousHook(),
         new KeepLogsHook(),
         new DiskHook(),
+        new FirewallHook(),
         new NetworkHook(),
     ]);
 

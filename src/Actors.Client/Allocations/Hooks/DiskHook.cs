@@ -1,6 +1,7 @@
 using Actors.Client.Artifacts;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
+using Actors.Machine;
 
 namespace Actors.Client.Allocations.Hooks;
 
@@ -28,20 +29,15 @@ internal sealed class DiskHook : IAllocationHook
         return Task.CompletedTask;
     }
 
-    /// <summary>Bytes of all files beneath a directory; links are not followed, and what goes meanwhile does not count.</summary>
-    public static long UsedBy(string directory)
+    /// <summary>Bytes of disk that the files beneath a directory take. Links are not followed, and holes do not count, such as those in the spools of a task's output.</summary>
+    /// <param name="enough">Counting ends here.</param>
+    public static long UsedBy(string directory, long enough = long.MaxValue)
     {
         var bytes = 0L;
-        foreach (var file in new DirectoryInfo(directory).EnumerateFiles("*", Everything))
+        foreach (var file in Directory.EnumerateFiles(directory, "*", Everything))
         {
-            try
-            {
-                bytes += file.Length;
-            }
-            catch (FileNotFoundException)
-            {
-                continue;
-            }
+            bytes += Libc.DiskUseOf(file);
+            if (bytes >= enough) break;
         }
 
         return bytes;

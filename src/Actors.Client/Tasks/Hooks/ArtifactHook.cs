@@ -32,7 +32,7 @@ internal sealed class ArtifactHook : ITaskHook
         {
             try
             {
-                await fetcher.FetchAsync(start.Client.Images.Resolve(request), Progress(start, request), cancellationToken).ConfigureAwait(false);
+                await fetcher.FetchAsync(start.Client.Images.Resolve(request, start.Origin), Progress(start, request), cancellationToken).ConfigureAwait(false);
                 if (artifact.Chown) TaskOwner.GiveTree(start, request.Destination);
             }
             catch (ArtifactException e)

@@ -12,13 +12,15 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new ValidateHook(),
         new SecretsDirectoryHook(),
         new PayloadHook(),
-        new VolumeHook(),
         new NetworkHook(),
         new TaskApiHook(),
         new IdentityHook(),
         new VaultHook(),
         new SecretHook(),
         new ArtifactHook(),
+
+        // An artifact would replace the link to a volume.
+        new VolumeHook(),
         new TemplateHook(),
         new HostsHook(),
     ]);

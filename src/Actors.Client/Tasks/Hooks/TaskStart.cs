@@ -2,6 +2,7 @@ using Actors.Machine;
 using Actors.Contracts.Text;
 using Actors.Client.Dns;
 using Actors.Client.Allocations.Hooks;
+using Actors.Client.Images;
 using Actors.Client.Vault;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
@@ -87,6 +88,14 @@ internal sealed class TaskStart
         return ToConfig(config, registry);
     }
 
+    /// <summary>What the driver gets for a new run. A task that runs already is recovered without this check, so that it can be stopped.</summary>
+    /// <exception cref="InvalidTaskException">The configuration names an invalid image, or one that the job may not use.</exception>
+    public TaskConfig ToCheckedConfig()
+    {
+        ImageSource.ThrowIfForeign(Interpolation.Replace(Origin.Task.Config, Environment, _node), Origin);
+        return ToConfig();
+    }
+
     private TaskConfig ToConfig(EquatableMap<ConfigValue> config, ImageRegistry? registry) => new()
     {
         AllocationId = Origin.Allocation.Id,
@@ -99,6 +108,7 @@ internal sealed class TaskStart
         User = Replace(Origin.Task.User),
         Config = config,
         ImageRegistry = registry,
+        RegionImages = Client.Images.AccessOf(Origin),
         Env = Environment,
         Paths = Paths,
         Resources = Origin.Allocation.Resources.Tasks.GetValueOrDefault(Origin.Task.Name) ?? new AllocatedTaskResources(0, 0),

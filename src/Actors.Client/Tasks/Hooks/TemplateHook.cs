@@ -1,6 +1,8 @@
 using System.Text;
+using Actors.Client.Allocations;
 using Actors.Client.Templates;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
 using Actors.Drivers;
 
 namespace Actors.Client.Tasks.Hooks;
@@ -8,6 +10,8 @@ namespace Actors.Client.Tasks.Hooks;
 /// <summary>Makes the task's templates before every start, and again while it runs when what they are made from changes.</summary>
 internal sealed class TemplateHook : ITaskHook
 {
+    private const int MaxNamesInEvent = 10;
+
     /// <summary>Remembers what the run knows of its templates, for an agent that is restarted.</summary>
     private const string KnownFile = "templates";
 
@@ -34,18 +38,15 @@ internal sealed class TemplateHook : ITaskHook
     {
         foreach (var template in _templates)
         {
-            await _variables.RenderAsync(() => template.Render(), cancellationToken).ConfigureAwait(false);
-            if (template.UsesServices && !start.Client.Services.Known.IsCompleted)
-            {
-                // A node that was never told of services would begin with none, and restart the task a moment later.
-                await Task.WhenAny(start.Client.Services.Known, Task.Delay(ServicesWithin, start.Client.Time, cancellationToken)).ConfigureAwait(false);
-                cancellationToken.ThrowIfCancellationRequested();
-                await _variables.RenderAsync(() => template.Render(), cancellationToken).ConfigureAwait(false);
-            }
-
+            await RenderWithServicesAsync(template, start, cancellationToken).ConfigureAwait(false);
             template.Write();
             template.Told();
             AddVariables(start, template);
+            if (template.FindLostQuotes() is { Count: > 0 } names)
+            {
+                var loss = $"Template \"{template.Template.Destination}\" removes the quotes inside the value of {string.Join(", ", names.Take(MaxNamesInEvent))}";
+                start.Control.Tell(TaskEventTypes.Template, $"{loss}. To keep them, {VariableQuotes.Advice}");
+            }
         }
 
         if (_templates.Count > 0) Remember(start);
@@ -61,7 +62,7 @@ internal sealed class TemplateHook : ITaskHook
                 template.Adopt(known);
 
                 // Without all services it would seem to have changed.
-                if (template.IsNews && template.UsesServices && !start.Client.Services.Known.IsCompleted) later.Add((template, known));
+                if (template.IsNews && template.IsTooEarly) later.Add((template, known));
             }
             catch (Exception e) when (e is MissingVariablesException or MissingSecretException)
             {
@@ -91,6 +92,27 @@ internal sealed class TemplateHook : ITaskHook
         return ValueTask.CompletedTask;
     }
 
+    /// <summary>Waits a moment for services that are about to be known. Else the task would begin without them, and be restarted or never learn of them.</summary>
+    private async Task RenderWithServicesAsync(RenderedTemplate template, TaskStart start, CancellationToken cancellationToken)
+    {
+        var (services, time) = (start.Client.Services, start.Client.Time);
+        Task? overdue = null;
+        while (true)
+        {
+            var changed = services.Changed;
+            await _variables.RenderAsync(() => template.Render(), cancellationToken).ConfigureAwait(false);
+            var isIncomplete = template.IsTooEarly || (template.UsesServices && OwnServices(start).Any(template.Misses));
+            if (!isIncomplete || overdue is { IsCompleted: true }) return;
+            await Task.WhenAny(changed, overdue ??= Task.Delay(ServicesWithin, time, cancellationToken)).ConfigureAwait(false);
+            cancellationToken.ThrowIfCancellationRequested();
+        }
+    }
+
+    /// <summary>The services that the group registers before its tasks start, as in Nomad.</summary>
+    private static IEnumerable<string> OwnServices(TaskStart start) => start.Origin.Allocation.ServerTerminal
+        ? []
+        : ServiceInterpolation.Of(start.Origin.Scope).Take(start.Origin.Group.Services.Count).Where(service => service.AddressMode != "driver").Select(service => service.Name);
+
     private async Task WatchAsync(TemplateWatch watch, List<(RenderedTemplate Template, string? Known)> later, TaskStart start, CancellationToken stop)
     {
         try
@@ -98,7 +120,7 @@ internal sealed class TemplateHook : ITaskHook
             foreach (var (template, known) in later)
             {
                 await _variables.RenderAsync(() => template.Adopt(known), stop).ConfigureAwait(false);
-                if (!template.UsesServices || start.Client.Services.Known.IsCompleted) continue;
+                if (!template.IsTooEarly) continue;
                 await start.Client.Services.Known.WaitAsync(stop).ConfigureAwait(false);
                 await _variables.RenderAsync(() => template.Render(), stop).ConfigureAwait(false);
             }

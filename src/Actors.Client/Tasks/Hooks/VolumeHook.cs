@@ -41,7 +41,10 @@ internal sealed class VolumeHook : ITaskHook
         return Task.CompletedTask;
     }
 
-    /// <summary>A task that sees the host's file system finds the volume beneath its own directory, by a link.</summary>
+    /// <summary>
+    /// A task that sees the host's file system finds the volume beneath its own directory, by a link.
+    /// Like a mount, it hides what artifacts put there.
+    /// </summary>
     private static void Link(TaskStart start, TaskMount mount)
     {
         var path = TaskPlaces.OnHost(start, mount.TaskPath, "volume_mount.destination").TrimEnd('/');
@@ -51,6 +54,7 @@ internal sealed class VolumeHook : ITaskHook
             var there = new FileInfo(parent.At(Path.GetFileName(path)));
             if (there.LinkTarget == mount.HostPath) return;
             if (there.LinkTarget is not null) there.Delete();
+            else if (start.Origin.Task.Artifacts.Count > 0 && Directory.Exists(there.FullName)) Directory.Move(there.FullName, there.FullName + ".hidden");
             File.CreateSymbolicLink(there.FullName, mount.HostPath);
         }
         catch (Exception e) when (e is ArtifactException or IOException)

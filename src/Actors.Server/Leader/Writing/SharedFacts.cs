@@ -48,7 +48,7 @@ internal sealed class SharedFacts
             _namespaces[((NamespaceDeleted)Read(e)).Name] = index;
         else if (e.Manifest == PoolGone)
             _pools[((NodePoolDeleted)Read(e)).Name] = index;
-        else if (e.Manifest == ImagesGone)
+        if (e.Manifest == ImagesGone || (e.Manifest == NamespaceGone && Read(e) is NamespaceDeleted { Images: not null }))
             _images = index;
     }
 
@@ -72,7 +72,9 @@ internal sealed class SharedFacts
     {
         if (OperatorDecisions.FindUse(state, deletion) is { } use)
             return use;
-        var home = (deletion as NamespaceDeleted)?.Name;
+
+        // Jobs of every namespace may need its images.
+        var home = deletion is NamespaceDeleted { Images: null } deleted ? deleted.Name : null;
         return unseen().Any(writer => PersistenceIds.TryParseJob(writer, out var job) && (home is null || job.Namespace == home)) ? "jobs are being changed at the same time" : null;
     }
 

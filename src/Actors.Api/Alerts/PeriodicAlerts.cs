@@ -1,0 +1,46 @@
+using Actors.Api.Explaining;
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Periodic;
+using Actors.Contracts.Text;
+using Actors.Scheduling.Explaining;
+using Actors.State.Jobs;
+using Actors.Tls;
+
+namespace Actors.Api.Alerts;
+
+/// <summary>Finds runs of periodic jobs that do not fail, but do not finish either.</summary>
+internal static class PeriodicAlerts
+{
+    /// <summary>A run may wait a moment for another one to make room.</summary>
+    private static readonly TimeSpan PlacementDelay = TimeSpan.FromMinutes(1);
+
+    /// <summary>A job that is launched every minute may take longer now and then.</summary>
+    private static readonly TimeSpan ShortestHang = TimeSpan.FromMinutes(10);
+
+    public static IEnumerable<Finding> Find(AlertFacts facts)
+    {
+        foreach (var run in facts.State.Jobs)
+        {
+            if (run.Job is not { ParentId.Length: > 0, Dispatched: false, Stop: not true, Status: not JobStatuses.Dead }) continue;
+            var parent = new JobId(run.Id.Namespace, run.Job.ParentId);
+            var launched = JobTransitions.SubmittedAt(run.Job);
+            if (BlockedPlacements.Of(facts.State, run.Id).Count > 0)
+                yield return Stuck(facts, parent, run, "finds no node", "") with { Delay = PlacementDelay };
+            else if (facts.Now - launched >= ShortestHang && NextLaunch(facts.State.FindJob(parent), launched) <= facts.Now)
+                yield return Stuck(facts, parent, run, "does not finish", $"It was launched on {PeerCheck.Show(launched)}, and the next run is due. To end it: pbm job stop {ShellWord.InNamespace(run.Id.Namespace, run.Id.Id)}\n");
+        }
+    }
+
+    private static DateTimeOffset? NextLaunch(JobState? parent, DateTimeOffset after) => parent?.Job.Periodic is { } periodic ? PeriodicSchedule.Of(periodic)?.Next(after) : null;
+
+    private static Finding Stuck(AlertFacts facts, JobId parent, JobState run, string problem, string introduction) => new(
+        $"periodic {parent} {problem}",
+        () => new Alert(
+            AlertKind.PeriodicStuck,
+            parent.Id,
+            parent.Namespace,
+            $"Periodic job {parent.Id}{AlertRules.In(parent.Namespace)} {problem}",
+            introduction + string.Join('\n', Explanations.Of(facts.State, run.Job, facts.Now).Text)))
+    { Incident = $"periodic {parent}" };
+}

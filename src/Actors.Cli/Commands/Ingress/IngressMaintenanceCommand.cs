@@ -1,0 +1,57 @@
+using System.Text.Json;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Jobs;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+using Actors.Contracts.Text;
+
+namespace Actors.Cli.Commands.Ingress;
+
+/// <summary><c>pbm ingress maintenance</c>.</summary>
+internal static class IngressMaintenanceCommand
+{
+    public static Command Make() => new(
+        "ingress maintenance",
+        "<job>",
+        "Show a maintenance page at the HTTP addresses of a job, with status 503. The job keeps running, and can be updated or stopped meanwhile.",
+        [
+            Flag.Switch("off", "End the maintenance."),
+            Flag.Text("page", "file", "HTML file of at most 24 KB to show instead of the default page."),
+            Flag.List("allow", "address", "Address or block of addresses whose callers still reach the services."),
+        ],
+        1,
+        1,
+        RunAsync);
+
+    private static async Task<int> RunAsync(Invocation invocation)
+    {
+        var (flags, output) = (invocation.Flags, invocation.Cli.Out);
+        if (flags.IsOn("off") && (flags.Has("page") || flags.Has("allow"))) throw new CommandFailedException("-off cannot be combined with -page or -allow");
+
+        using var api = new ApiClient(invocation);
+        var (job, jobNamespace) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        var path = $"/v1/ingress/maintenance/{Uri.EscapeDataString(job)}";
+        if (flags.IsOn("off"))
+        {
+            await api.DeleteAsync(path, invocation.Cancellation, ("namespace", jobNamespace)).ConfigureAwait(false);
+            await output.WriteLineAsync($"Maintenance of job {job} is off.").ConfigureAwait(false);
+            return 0;
+        }
+
+        var page = flags.Text("page") is { } file ? await JobSource.ReadAsync(invocation, file, hasComments: false).ConfigureAwait(false) : "";
+        var answer = await api.PutAsync(path, json => Write(json, page, flags.List("allow")), invocation.Cancellation, ("namespace", jobNamespace)).ConfigureAwait(false);
+        await output.WriteLineAsync($"Maintenance page is shown at {string.Join(", ", answer.Body.Items("Urls").Select(url => url.Show()))}").ConfigureAwait(false);
+        await output.WriteLineAsync($"To end it: pbm ingress maintenance -off {ShellWord.InNamespace(jobNamespace, job)}").ConfigureAwait(false);
+        return 0;
+    }
+
+    private static void Write(Utf8JsonWriter json, string page, IReadOnlyList<string> allowed)
+    {
+        json.WriteStartObject();
+        json.WriteString("Page", page);
+        json.WriteStartArray("Allow");
+        foreach (var caller in allowed) json.WriteStringValue(caller);
+        json.WriteEndArray();
+        json.WriteEndObject();
+    }
+}

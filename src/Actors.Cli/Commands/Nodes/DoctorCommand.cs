@@ -1,0 +1,45 @@
+using System.Text.Json;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Commands.Nodes;
+
+/// <summary><c>pbm doctor</c>.</summary>
+internal static class DoctorCommand
+{
+    private const string Description = "Show what is wrong with the region's machines: nodes that cannot reach each other's services, firewalls, drivers and clocks. "
+        + "The exit code is 1 if there is a problem.";
+
+    public static Command Make() => new("doctor", "", Description, [Output.Json, Output.Template], 0, 0, RunAsync);
+
+    private static async Task<int> RunAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var answer = (await api.GetAsync("/v1/nodes/doctor", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var findings = answer.Items("Findings").ToList();
+        var hasNodes = answer.Text("Nodes") != "0";
+        var exitCode = hasNodes && !findings.Exists(IsProblem) ? 0 : 1;
+        if (Output.TryRaw(invocation, answer))
+            return exitCode;
+
+        var cli = invocation.Cli;
+        List<string> lines = [];
+        foreach (var finding in findings)
+        {
+            var mark = IsProblem(finding) ? cli.Paint(Paint.Red, "✗") : cli.Paint(Paint.Yellow, "!");
+            lines.Add($"{mark} {finding.Text("Text")}\n  {finding.Text("Advice")}");
+        }
+
+        if (answer.Text("Omitted") != "0")
+            lines.Add($"{answer.Text("Omitted")} more findings are not shown.");
+        if (!hasNodes)
+            lines.Add($"{cli.Paint(Paint.Red, "✗")} The region has no nodes.\n  Start an agent with -client.");
+        else if (exitCode == 0)
+            lines.Add($"{cli.Paint(Paint.Green, "✓")} All nodes ({answer.Text("Nodes")}) are ready, and none reports a problem.");
+        await cli.Out.WriteLineAsync(string.Join('\n', lines)).ConfigureAwait(false);
+        return exitCode;
+    }
+
+    private static bool IsProblem(JsonElement finding) => finding.GetProperty("IsProblem").GetBoolean();
+}

@@ -1,0 +1,155 @@
+using Actors.Agent.Configuration;
+using Actors.Client.Hosting;
+using Actors.Contracts.Jobs;
+using Actors.Ingress;
+using Actors.JobSpec;
+using Actors.Templates;
+
+namespace Actors.Cli.Commands.Upgrades;
+
+/// <summary>What a region has before its upgrade.</summary>
+internal sealed record UpgradeSubject(IReadOnlyList<Job> Jobs)
+{
+    public bool HasAccessControl { get; init; }
+
+    /// <summary>The configuration of an agent, as this version reads it.</summary>
+    public AgentSettings Settings { get; init; } = new();
+
+    /// <summary>Why this version refuses that configuration, and what it warns of.</summary>
+    public IReadOnlyList<string> ConfigProblems { get; init; } = [];
+}
+
+/// <summary>A change of behaviour, with the jobs and settings that it concerns.</summary>
+internal sealed record UpgradeFinding(string Change, string Advice, IReadOnlyList<string> Places);
+
+/// <summary>The rows of <c>docs/upgrades.md</c> that can be recognized in jobs and settings.</summary>
+internal static class UpgradeRules
+{
+    private const string First = "fb573ba7";
+    private const string Second = "7e0c7016";
+
+    private static readonly string[] JsonFunctions =
+        ["toJSON", "toJSONPretty", "toUnescapedJSON", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_quote"];
+
+    private static readonly string[] DataFunctions = ["nomadVar", "secret", "key", "keyOrDefault", "file", "env"];
+
+    private static readonly Rule[] Rules =
+    [
+        new(First, "Quotes inside the values of templates with env = true are removed when the task next starts.", Capitalize(VariableQuotes.Advice),
+            InJobs(job => JobValidator.Validate(job).Where(found => found.Code == DiagnosticCodes.LostQuotes).Select(found => found.Message))),
+        new(First, "Values that templates with env = true insert lose their quotes too, if they have any.", "Pass them to toJSON.",
+            InTemplates(InsertsUnquotedData)),
+        new(First, "print puts no blank beside a text.", "Write the blanks out, or use printf.",
+            InTemplates(template => CallsOf(template).Any(call => call is { Function: "print", Arguments: > 1 }))),
+        new(First, "toJSON writes characters such as + and & without escapes.", "Nothing, if the task reads the file as JSON.",
+            InTemplates(template => template.Env != true && CallsOf(template).Any(call => JsonFunctions.Contains(call.Function)))),
+        new(First, "meta.after is a start order: new versions wait for the groups and services that it names.", "Rename the key if you mean something else.",
+            InGroups((job, group) => job.Type == JobTypes.Service && GroupOrder.NamesOf(job, group).Count > 0)),
+        new(First, "Optional metadata that a dispatch leaves out is empty instead of unset.", "Let scripts test for an empty value.",
+            InJobs(job => job.ParameterizedJob?.MetaOptional.Where(key => !job.Meta.ContainsKey(key)).Select(key => $"key \"{key}\"") ?? [])),
+        new(First, "Tasks of raw_exec inherit only common variables of the agent, such as PATH.", "List others that they need in client.task-environment.",
+            InTasks(task => task.Driver == "raw_exec")),
+        new(First, "Tasks of raw_exec get HOME, USER and LOGNAME of their user, not of the agent.", "Move their files, or set HOME in env.",
+            InTasks(task => task is { Driver: "raw_exec", User.Length: > 0 })),
+        new(First, "Docker images with the tag latest are pulled again for each start.", "Use another tag to keep an image.",
+            InTasks(task => task.Driver == "docker" && HasLatestTag(ImageOf(task)))),
+        new(First, "/v1/metrics needs a token.", "Give one to Prometheus, or allow its address.",
+            region => region.HasAccessControl ? ["the region has access control"] : []),
+        new(Second, "Ports of groups with mode = \"bridge\" answer other machines, also where Docker, ufw or nftables drop forwarded packets.",
+            "Install nftables. To close a static port, add a rule to the chain NOMAD-ADMIN.",
+            InGroups((_, group) => group.Networks.Any(network => network.Mode == "bridge" && network.ReservedPorts.Count + network.DynamicPorts.Count > 0))),
+        new(Second, "An address leads only to the jobs that ask for it, not to all services of that name.",
+            "Give the address to every job that is to serve it.",
+            FindServicesThatLoseAddresses),
+        new(Second, "A task fails if a reference leads to an image of another namespace.", "Write the namespace out, and register the job again.",
+            InTasks(task => HasReferenceBeforeName(ImageOf(task)))),
+        new(Second, "enabled = false turns a driver off.", "Remove the key where the driver is needed.",
+            region => ((string[])["docker", "podman", "exec", "java"])
+                .Where(driver => region.Settings.Client.DriverOptions.GetValueOrDefault(driver)?["enabled"]?.ToString() is "false" or "0")
+                .Select(driver => $"the configuration of the driver {driver}")),
+        new(Second, "volumes.selinuxlabel and gc.dangling_containers.dry_run have their effect.", "Remove the keys that you do not want.",
+            region => ((string[])["docker.volumes.selinuxlabel", "podman.volumes.selinuxlabel", "docker.gc.dangling_containers.dry_run"])
+                .Where(key => IneffectiveDriverOptions.IsSet(region.Settings.Client.DriverOptions, key))
+                .Select(key => $"client.drivers.{key}")),
+        new(Second, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
+            InJobs(job => JobValidator.Validate(job).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message))),
+        new(Second, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
+            region => region.ConfigProblems),
+    ];
+
+    /// <summary>The releases whose differences are known, the earliest first.</summary>
+    public static string[] Releases { get; } = [First, Second];
+
+    /// <param name="from">One of <see cref="Releases"/>.</param>
+    public static IReadOnlyList<UpgradeFinding> Check(UpgradeSubject region, string from) =>
+    [
+        .. Rules.Where(rule => Array.IndexOf(Releases, rule.Until) >= Array.IndexOf(Releases, from))
+            .Select(rule => new UpgradeFinding(rule.Change, rule.Advice, [.. rule.Find(region).Distinct()]))
+            .Where(finding => finding.Places.Count > 0),
+    ];
+
+    private static Func<UpgradeSubject, IEnumerable<string>> InJobs(Func<Job, IEnumerable<string>> find) =>
+        region => region.Jobs.SelectMany(job => find(job).Select(place => PlaceIn(job, place)));
+
+    private static Func<UpgradeSubject, IEnumerable<string>> InGroups(Func<Job, TaskGroup, bool> applies) =>
+        InJobs(job => job.TaskGroups.Where(group => applies(job, group)).Select(group => $"group \"{group.Name}\""));
+
+    private static Func<UpgradeSubject, IEnumerable<string>> InTasks(Func<JobTask, bool> applies) =>
+        InJobs(job => TasksOf(job).Where(applies).Select(task => $"task \"{task.Name}\""));
+
+    private static Func<UpgradeSubject, IEnumerable<string>> InTemplates(Func<Template, bool> applies) =>
+        InJobs(job => TasksOf(job).SelectMany(task => task.Templates.Where(applies).Select(file => $"task \"{task.Name}\", template \"{file.Destination}\"")));
+
+    private static string PlaceIn(Job job, string place) => $"job {Output.JobArgument(job.Namespace, job.Id)}, {place}";
+
+    private static IEnumerable<JobTask> TasksOf(Job job) => job.TaskGroups.SelectMany(group => group.Tasks);
+
+    private static IEnumerable<TemplateCall> CallsOf(Template template)
+    {
+        try
+        {
+            return GoTemplate.Parse(template.Data, LeftOf(template), template.RightDelimiter.Length > 0 ? template.RightDelimiter : "}}").FindCalls();
+        }
+        catch (TemplateException)
+        {
+            // Its task fails with every release.
+            return [];
+        }
+    }
+
+    private static string LeftOf(Template template) => template.LeftDelimiter.Length > 0 ? template.LeftDelimiter : "{{";
+
+    // The values are not read, because they may be secrets.
+    private static bool InsertsUnquotedData(Template template)
+    {
+        if (template.Env != true || !CallsOf(template).Any(call => DataFunctions.Contains(call.Function))) return false;
+        return template.Data.Split('\n').Any(line =>
+            line.Split('=', 2, StringSplitOptions.TrimEntries) is [not [.., ':'], [not ('"' or '\''), ..] value]
+            && value.Contains(LeftOf(template), StringComparison.Ordinal)
+            && !JsonFunctions.Any(function => value.Contains(function, StringComparison.Ordinal)));
+    }
+
+    private static string ImageOf(JobTask task) => task.Driver is "docker" or "podman" ? task.Config.GetValueOrDefault("image")?.AsString() ?? "" : "";
+
+    private static bool HasLatestTag(string image) => image.Split('/')[^1].Split(':') is [{ Length: > 0 }] or [_, "latest"];
+
+    // A reference in the last part of host/namespace/name can lead to no other namespace.
+    private static bool HasReferenceBeforeName(string image) =>
+        image.IndexOf("${", StringComparison.Ordinal) is >= 0 and var at && image[..at] is var written
+        && (written.Length == 0 || (written.StartsWith("localhost", StringComparison.Ordinal) && written.AsSpan().Count('/') < 2));
+
+    private static IEnumerable<string> FindServicesThatLoseAddresses(UpgradeSubject region) =>
+        region.Jobs
+            .SelectMany(job => JobNames.ServicesOf(job).Select(offer => (
+                Job: job,
+                Name: JobNames.Resolve(offer.Service.Name, job, offer),
+                Asks: RuleReader.Asks(offer.Service.Meta, offer.Service.Tags, withTags: true))))
+            .GroupBy(service => (service.Job.Namespace, service.Name))
+            .SelectMany(namesakes => namesakes.Where(service => !service.Asks && namesakes.Any(other => other.Asks && other.Job.Id != service.Job.Id)))
+            .Select(service => PlaceIn(service.Job, $"service \"{service.Name}\""));
+
+    private static string Capitalize(string advice) => $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.";
+
+    /// <param name="Until">The last release with the earlier behaviour.</param>
+    private sealed record Rule(string Until, string Change, string Advice, Func<UpgradeSubject, IEnumerable<string>> Find);
+}

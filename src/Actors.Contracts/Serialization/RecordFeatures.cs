@@ -1,0 +1,12 @@
+namespace Actors.Contracts.Serialization;
+
+/// <summary>Features of the servers' own records. These are stored as variables, so no event or command has their marks.</summary>
+internal static class RecordFeatures
+{
+    /// <summary>Servers read the recent changes of a followed folder's status from a second record.</summary>
+    [Feature("follow-changes")]
+    public static class FollowChanges
+    {
+        public const string Name = "follow-changes";
+    }
+}

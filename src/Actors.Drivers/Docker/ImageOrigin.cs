@@ -1,0 +1,21 @@
+using Actors.Contracts;
+using Docker.DotNet.Models;
+
+namespace Actors.Drivers.Docker;
+
+/// <summary>Tells images that came from a registry from those that were built or loaded on the node.</summary>
+internal static class ImageOrigin
+{
+    /// <summary>
+    /// Docker's classic store gives only pulled and pushed images a digest. With containerd's store every image has one, which is its ID:
+    /// there, only the node's own mark shows that it was pulled.
+    /// </summary>
+    public static bool WasPulled(ImageReference image, ImageInspectResponse local, NodeId node)
+    {
+        var (repository, tag) = ImageMark.Of(image, node);
+        return local.RepoTags?.Contains($"{repository}:{tag}") == true || DigestsOf(image, local).Any(digest => digest != local.ID);
+    }
+
+    public static IEnumerable<string> DigestsOf(ImageReference image, ImageInspectResponse local) =>
+        (local.RepoDigests ?? []).Select(ImageReference.Parse).Where(known => known.FamiliarName == image.FamiliarName).Select(known => known.Tag);
+}

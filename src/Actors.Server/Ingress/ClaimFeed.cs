@@ -1,0 +1,100 @@
+using Actors.Contracts.Link;
+using Actors.Ingress;
+using Actors.Server.Link;
+using Actors.Server.Variables;
+using Actors.State;
+using Google.Protobuf;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Server.Ingress;
+
+/// <summary>Sends clients what the jobs ask of the ingress: all of it, whenever it changes. One frame is made for all clients of this server.</summary>
+internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, TimeProvider time, ILogger<ClaimFeed> log) : IDisposable
+{
+    // Clients refuse frames of more than 16 MB.
+    private const int MaxBytes = 8 * 1024 * 1024;
+
+    // Making the frame looks at all jobs, which must not be most of what a server does while many of them change.
+    private const int RestPerLook = 50;
+
+    private readonly Lock _starting = new();
+    private readonly CancellationTokenSource _stop = new();
+    private readonly SemaphoreSlim _stale = new(0);
+    private IDisposable? _subscription;
+    private volatile Version _latest = new(null);
+    private ulong _variablesIndex;
+
+    /// <param name="Frame">Null: none was made yet.</param>
+    private sealed record Version(ServerFrame? Frame)
+    {
+        public TaskCompletionSource Replaced { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    }
+
+    /// <summary>Runs until the client's stream ends.</summary>
+    /// <exception cref="IOException">The client does not read.</exception>
+    public async Task RunAsync(SessionContact contact, CancellationToken cancellationToken)
+    {
+        await contact.WantsClaims.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        Start();
+        while (true)
+        {
+            var latest = _latest;
+            if (latest.Frame is { } frame) await contact.WriteAsync(frame, cancellationToken).ConfigureAwait(false);
+            await latest.Replaced.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    public void Dispose()
+    {
+        _subscription?.Dispose();
+        _stop.Cancel();
+    }
+
+    private void Start()
+    {
+        lock (_starting)
+        {
+            if (_subscription is not null) return;
+            _subscription = region.Replica.Subscribe(Follow);
+            _ = Task.Run(RefreshAsync);
+        }
+    }
+
+    private void Follow(ReplicaUpdate update)
+    {
+        var variables = update.State.Operator.Variables.ModifyIndex;
+        var matters = update.Changes is null or { Jobs.Count: > 0 } || variables != _variablesIndex;
+        _variablesIndex = variables;
+        if (matters && _stale.CurrentCount == 0) _stale.Release();
+    }
+
+    private async Task RefreshAsync()
+    {
+        while (true)
+        {
+            await _stale.WaitAsync(_stop.Token).ConfigureAwait(false);
+            var start = time.GetTimestamp();
+            Refresh(region.State);
+            await Task.Delay(RestAfter(time.GetElapsedTime(start)), time, _stop.Token).ConfigureAwait(false);
+        }
+    }
+
+    // The first look also compiles the code, and a busy machine may pause any.
+    private static TimeSpan RestAfter(TimeSpan look) => TimeSpan.FromSeconds(Math.Clamp(look.TotalSeconds * RestPerLook, 0, 1));
+
+    private void Refresh(RegionState state)
+    {
+        var packed = JobClaim.Pack(JobMaintenance.ClaimsOf(state, records));
+        var isTooLarge = packed.Length > MaxBytes;
+        var frame = new ServerFrame { Claims = new IngressClaims { ClaimsDeflated = UnsafeByteOperations.UnsafeWrap(isTooLarge ? JobClaim.Pack([]) : packed) } };
+        var before = _latest;
+        if (frame.Equals(before.Frame)) return;
+
+        if (isTooLarge) LogTooLarge(packed.Length, MaxBytes);
+        _latest = new Version(frame);
+        before.Replaced.SetResult();
+    }
+
+    [LoggerMessage(Level = LogLevel.Error, Message = "Ingress settings of all jobs have {Bytes} bytes, more than {Limit}. Nodes show no maintenance pages, and know only the addresses of running instances")]
+    private partial void LogTooLarge(int bytes, int limit);
+}

@@ -1,0 +1,45 @@
+using System.Security.Cryptography;
+using System.Text;
+using System.Text.Json.Serialization;
+using Actors.Contracts;
+using Actors.Ingress;
+using Actors.Server.Variables;
+using Actors.State;
+using Actors.State.Jobs;
+
+namespace Actors.Server.Ingress;
+
+/// <summary>The record of a job's maintenance. It is no part of the job, so deployments during the maintenance do not end it.</summary>
+/// <param name="JobCreateIndex">Tells the job from a later one of the same name.</param>
+public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
+{
+    private const string Prefix = "maintenance/";
+
+    // Paths of variables have fewer characters than IDs of jobs.
+    public static RecordKey<JobMaintenance> KeyOf(JobId job) =>
+        new(Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(job.ToString())), 0, 16), JobMaintenanceJson.Default.JobMaintenance);
+
+    /// <summary>What the jobs of a region ask of the ingress, with their maintenance pages.</summary>
+    public static IReadOnlyList<JobClaim> ClaimsOf(RegionState state, RegionRecords records)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        var hasAny = RegionRecords.NamesIn(state, Prefix).Any();
+        return [.. state.Jobs.Select(job => JobClaim.Of(job.Job, hasAny ? FindPage(state, records, job) : null)).OfType<JobClaim>()];
+    }
+
+    private static MaintenancePage? FindPage(RegionState state, RegionRecords records, JobState job)
+    {
+        try
+        {
+            return records.Find(state, KeyOf(job.Id)) is { } found && found.JobCreateIndex == job.Job.CreateIndex ? found.Page : null;
+        }
+        catch (KeyringException)
+        {
+            // A server without the master key still knows that visitors must stay out.
+            return new MaintenancePage("", []);
+        }
+    }
+}
+
+[JsonSerializable(typeof(JobMaintenance))]
+internal sealed partial class JobMaintenanceJson : JsonSerializerContext;

@@ -1,0 +1,56 @@
+using Actors.Cli.Commands.Deploy;
+using Actors.Cli.Http;
+using Actors.Cli.Tests.Following;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Agents;
+
+/// <summary>A backup is restored on a new machine. The old machine, its node and its images are gone.</summary>
+public sealed class RestoreJourney
+{
+    private const string Job = """
+        job "worker" {
+          group "worker" {
+            update { min_healthy_time = "100ms" }
+            task "worker" {
+              driver = "raw_exec"
+              config {
+                command = "sleep"
+                args    = ["600"]
+              }
+            }
+          }
+        }
+        """;
+
+    [Fact]
+    public async Task What_has_not_been_heard_from_is_shown_as_such()
+    {
+        using var folder = new TemporaryFolder("pbm-restore-");
+        var (config, backup) = (folder.At("agent.hocon"), folder.At("region.snap"));
+        await File.WriteAllTextAsync(config, "actors.client { cloud-metadata = \"\", stop-tasks-on-shutdown = true }");
+        await using (var old = await RunningAgent.StartAsync(folder.At("old"), null, "-config", config))
+        {
+            using var api = new ApiClient($"http://{old.Api.Address}");
+            await UpSteps.StoreOf(api, folder.Path).PushFilesAsync("default/files", "1", config, default);
+            Assert.DoesNotContain("incomplete", await old.Api.PbmAsync("image list"), StringComparison.Ordinal);
+            await old.Api.PbmAsync("run -", input: Job);
+            await old.Api.PbmAsync($"operator snapshot save {backup}");
+            await old.Process.StopAsync();
+        }
+
+        var (exitCode, output) = await PbmProcess.RunAsync(["operator", "snapshot", "restore", "-data-dir", folder.At("new"), backup]);
+        Assert.True(exitCode == 0, output);
+        await using var agent = await RunningAgent.StartAsync(folder.At("new"), null, "-config", config);
+
+        await ShowsAsync("status", "worker: Group worker is down: 0 of 1 healthy. Node journey has not been heard from.");
+        await ShowsAsync("node status", "initializing");
+        await ShowsAsync("image list", "incomplete");
+
+        // It may still run there, so it is not started elsewhere before the grace is over.
+        Assert.Single(await agent.Api.AllocationsAsync("worker"));
+
+        Task ShowsAsync(string line, string text) =>
+            Eventually.BecomesAsync(() => agent.Api.PbmAsync(line), shown => shown.Contains(text, StringComparison.Ordinal), $"pbm {line} says: {text}", TimeSpan.FromMinutes(2));
+    }
+}

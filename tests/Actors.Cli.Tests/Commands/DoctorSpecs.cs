@@ -1,0 +1,20 @@
+namespace Actors.Cli.Tests.Commands;
+
+public sealed class DoctorSpecs
+{
+    [Theory]
+    [InlineData(3, "", 0, "✓ All nodes (3) are ready")]
+    [InlineData(3, """{"IsProblem":false,"Text":"Open.","Advice":"Close it."}""", 0, "! Open.\n  Close it.\n✓")]
+    [InlineData(3, """{"IsProblem":true,"Text":"Broken.","Advice":"Repair it."}""", 1, "✗ Broken.\n  Repair it.")]
+    [InlineData(0, "", 1, "✗ The region has no nodes.")]
+    public async Task Success_is_shown_only_for_nodes_without_problems(int nodes, string findings, int exitCode, string text)
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+        agent.Answers("/v1/nodes/doctor", $$"""{"Nodes":{{nodes}},"Findings":[{{findings}}],"Omitted":0}""");
+
+        var run = await agent.PbmAsync("doctor");
+
+        Assert.Equal((exitCode, exitCode == 0), (run.ExitCode, run.Output.Contains('✓', StringComparison.Ordinal)));
+        Assert.Contains(text, run.Output, StringComparison.Ordinal);
+    }
+}

@@ -1,0 +1,104 @@
+using System.Text.Json;
+using Actors.Cli.Commands.Upgrades;
+using Actors.Contracts.Jobs;
+using Actors.JobSpec;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Commands;
+
+public sealed class UpgradeCheckSpecs
+{
+    private const string Pinned = "redis:7";
+
+    [Theory]
+    [InlineData("OPTIONS={\"mode\":\"fast\"}", true, "Quotes inside the values")]
+    [InlineData("{{ with nomadVar \"a\" }}\nOPTIONS={{ .options }}\n{{ end }}", true, "Values that templates")]
+    [InlineData("{{ with nomadVar \"a\" }}\nOPTIONS={{ .options | toJSON }}\n{{ end }}", true, null)]
+    [InlineData("{{ if true }}{{ toUpper (80 | print \"port\") }}{{ end }}", false, "print puts")]
+    [InlineData("print a b {{ print \"port\" }}", false, null)]
+    [InlineData("{{ \"a+b\" | toJSON }}", false, "toJSON writes")]
+    [InlineData("{{ print 1 2", false, null)]
+    public void Templates_that_are_read_differently_are_named(string data, bool isEnv, string? change) =>
+        AssertChange(change, Job("web", task: $"template {{\ndestination = \"local/a\"\nenv = {(isEnv ? "true" : "false")}\ndata = <<EOT\n{data}\nEOT\n}}"));
+
+    [Theory]
+    [InlineData("redis", "Docker images with the tag latest")]
+    [InlineData("registry.example:5000/redis:latest", "Docker images with the tag latest")]
+    [InlineData("localhost:4646/${NOMAD_META_team}/web:1", "A task fails if a reference")]
+    [InlineData("localhost:4646/shop/${NOMAD_META_app}:1", null)]
+    [InlineData(Pinned, null)]
+    public void Images_that_are_found_differently_are_named(string image, string? change) => AssertChange(change, Job("web", image: image));
+
+    [Theory]
+    [InlineData("meta { after = \"lunch\" }", "meta.after is a start order")]
+    [InlineData("meta { after = \"2025-01-01\" }", null)]
+    [InlineData("network {\nmode = \"bridge\"\nport \"http\" {}\n}", "Ports of groups")]
+    [InlineData("shutdown_delay = \"2000000h\"", "These jobs keep running")]
+    public void Groups_that_are_treated_differently_are_named(string group, string? change) => AssertChange(change, Job("web", group));
+
+    [Fact]
+    public void A_job_that_loses_the_address_of_a_namesake_is_named()
+    {
+        const string Service = "network {\nport \"http\" {}\n}\nservice {\nname = \"shop\"\nport = \"http\"\nprovider = \"nomad\"\n";
+        var jobs = new UpgradeSubject([Job("blue", Service + "meta { ingress = \"shop.example.com\" }\n}"), Job("green", Service + "}")]);
+
+        Assert.Equal(["job green, service \"shop\""], Assert.Single(UpgradeRules.Check(jobs, "7e0c7016")).Places);
+    }
+
+    [Theory]
+    [InlineData("fb573ba7f00d", 2, "job -namespace shop web, task \"t\"")]
+    [InlineData("7e0c7016f00d", 0, "None of the checked jobs and settings has a known difference")]
+    [InlineData("", 2, "The agent names no known release")]
+    public async Task Only_changes_since_the_release_of_the_agent_are_shown(string revision, int exitCode, string text)
+    {
+        await using var agent = await StartAgentAsync(revision);
+
+        var run = await agent.PbmAsync("operator", "upgrade", "check");
+
+        Assert.Contains(text, run.Output, StringComparison.Ordinal);
+        Assert.Equal(exitCode, run.ExitCode);
+        Assert.Contains("GET /v1/job/web?namespace=shop", agent.Asked);
+    }
+
+    [Theory]
+    [InlineData("actors.client.drivers.docker.enabled = false", "the configuration of the driver docker")]
+    [InlineData("actors.client.drivers.docker.volumes.selinuxlabel = z", "client.drivers.docker.volumes.selinuxlabel")]
+    [InlineData("actors.data-dir = '/var/lib'", "agent.hocon:1: found '/var/lib'")]
+    public async Task Settings_that_are_read_differently_are_named(string configuration, string place)
+    {
+        using var folder = new TemporaryFolder();
+        await File.WriteAllTextAsync(folder.At("agent.hocon"), configuration);
+        await using var agent = await StartAgentAsync("7e0c7016");
+
+        var run = await agent.PbmAsync("operator", "upgrade", "check", "-json", "-config", folder.At("agent.hocon"));
+
+        Assert.Equal(2, run.ExitCode);
+        using var result = JsonDocument.Parse(run.Output);
+        Assert.Contains(place, result.RootElement.GetProperty("Findings")[0].GetProperty("Places")[0].GetString(), StringComparison.Ordinal);
+    }
+
+    private static void AssertChange(string? change, Job job)
+    {
+        var findings = UpgradeRules.Check(new UpgradeSubject([job]), "fb573ba7");
+        if (change is null) Assert.Empty(findings);
+        else Assert.StartsWith(change, Assert.Single(findings).Change, StringComparison.Ordinal);
+    }
+
+    private static async Task<RecordedAgent> StartAgentAsync(string revision) => (await RecordedAgent.StartAsync())
+        .Answers("/v1/agent/self", JsonSerializer.Serialize(new { config = new { Version = new { Revision = revision } } }))
+        .Answers("/v1/jobs", """[{"ID": "web", "Namespace": "shop"}, {"ID": "purged", "Namespace": "shop"}]""")
+        .Answers("/v1/job/web", JsonSerializer.Serialize(Job("web", image: "redis") with { Namespace = "shop" }, JobJson.Default.Job));
+
+    private static Job Job(string name, string group = "", string task = "", string image = Pinned) => JobCanonicalizer.Canonicalize(JobFile.Parse($$"""
+        job "{{name}}" {
+          group "g" {
+            {{group}}
+            task "t" {
+              driver = "docker"
+              config { image = "{{image}}" }
+              {{task}}
+            }
+          }
+        }
+        """).Job!);
+}

@@ -1,0 +1,90 @@
+using Actors.Client.Tasks;
+using Actors.Testing;
+using Xunit;
+
+namespace Actors.Client.Tests;
+
+/// <summary>The reason of a crash is the exception with its message. The texts are those of the real runtimes, with fewer frames.</summary>
+public sealed class CrashReasonTests
+{
+    private const string Dotnet = """
+        Unhandled exception. System.InvalidOperationException: The connection string Shop is not set.
+           at Program.<<Main>$>g__Connect|0_0() in /src/Program.cs:line 4
+           at Program.<Main>$(String[] args) in /src/Program.cs:line 1
+        """;
+
+    private const string DotnetInner = """
+        Unhandled exception. System.InvalidOperationException: Cannot start.
+         ---> System.Net.Sockets.SocketException (111): Connection refused
+           at Program.Connect()
+           --- End of inner exception stack trace ---
+           at Program.Main()
+        --- End of stack trace from previous location ---
+           at Program.<Main>(String[] args)
+        Aborted (core dumped)
+        """;
+
+    private const string Java = "Exception in thread \"main\" java.lang.IllegalStateException: Cannot start\n\tat A.main(A.java:1)\n"
+        + "Caused by: java.net.ConnectException: Connection refused\n\tat A.f(A.java:1)\n\t... 1 more";
+
+    private const string Python = """
+        Traceback (most recent call last):
+          File "a.py", line 2, in <module>
+        KeyError: 'a'
+
+        The above exception was the direct cause of the following exception:
+
+        Traceback (most recent call last):
+          File "a.py", line 4, in <module>
+        RuntimeError: no database
+        (Background: see the manual)
+        """;
+
+    private const string Node = """
+        /app/a.js:1
+        throw e
+        ^
+
+        TypeError: DATABASE_URL is not set
+            at f (/app/a.js:1:22)
+            at node:internal/main/run_main_module:28:49 {
+          code: 'X'
+        }
+
+        Node.js v20.20.2
+        """;
+
+    private const string Go = "panic: runtime error: index out of range [3] with length 0\n\ngoroutine 1 [running]:\nmain.main()\n\t/app/main.go:5 +0x17\nexit status 2";
+
+    [Theory]
+    [InlineData(Dotnet, "System.InvalidOperationException: The connection string Shop is not set.")]
+    [InlineData(DotnetInner, "System.InvalidOperationException: Cannot start. Caused by System.Net.Sockets.SocketException (111): Connection refused")]
+    [InlineData(Java, "java.lang.IllegalStateException: Cannot start. Caused by java.net.ConnectException: Connection refused")]
+    [InlineData(Python, "RuntimeError: no database")]
+    [InlineData(Node, "TypeError: DATABASE_URL is not set")]
+    [InlineData(Go, "panic: runtime error: index out of range [3] with length 0")]
+    [InlineData("Stack overflow.\nRepeated 9 times:\n--------\n   at Program.F()\n--------\n   at Program.Main()", "Stack overflow.")]
+    [InlineData(Java + "\n" + Node, "TypeError: DATABASE_URL is not set")]
+    [InlineData(Dotnet + "\nPort 80 is taken", "Port 80 is taken")]
+    [InlineData("Starting\n  no configuration file\n\n", "no configuration file")]
+    public void The_exception_is_found_before_its_stack_trace(string errors, string reason) => Assert.Equal(reason, ReasonOf("stderr", errors));
+
+    [Fact]
+    public void A_stack_trace_may_be_long() => Assert.StartsWith(
+        "System.InvalidOperationException", ReasonOf("stderr", Dotnet + string.Concat(Enumerable.Repeat("\n   at Microsoft.Extensions.Hosting.Internal.Host.StartAsync()", 300))), StringComparison.Ordinal);
+
+    [Fact]
+    public void Of_the_standard_output_only_a_stack_trace_is_a_reason()
+    {
+        Assert.StartsWith("System.InvalidOperationException", ReasonOf("stdout", Dotnet), StringComparison.Ordinal);
+        Assert.Null(ReasonOf("stdout", "Listening on port 80"));
+    }
+
+    private static string? ReasonOf(string stream, string text)
+    {
+        using var folder = new TemporaryFolder("actors-crash-");
+        var logs = Directory.CreateDirectory(folder.At("logs")).FullName;
+        File.WriteAllText(Path.Combine(logs, $"main.{stream}.0"), text + "\n");
+        return ErrorOutput.FindReason(logs, "main");
+    }
+}

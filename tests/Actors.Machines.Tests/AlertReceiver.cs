@@ -1,0 +1,40 @@
+using System.Collections.Concurrent;
+using System.Net;
+using System.Text.Json.Nodes;
+using Actors.Testing;
+
+namespace Actors.Machines.Tests;
+
+/// <summary>A webhook that keeps the texts of the alerts that it receives.</summary>
+public sealed class AlertReceiver : IDisposable
+{
+    private readonly HttpListener _listener = new();
+    private readonly ConcurrentQueue<string> _texts = new();
+
+    public AlertReceiver(string address)
+    {
+        Url = $"http://{address}:{FreePorts.TakeRow(1)}/";
+        _listener.Prefixes.Add(Url);
+        _listener.Start();
+        _ = ReceiveAsync();
+    }
+
+    public string Url { get; }
+
+    /// <summary>All texts since the last <see cref="Clear"/>.</summary>
+    public string Text => string.Join('\n', _texts);
+
+    public void Clear() => _texts.Clear();
+
+    public void Dispose() => _listener.Close();
+
+    private async Task ReceiveAsync()
+    {
+        while (_listener.IsListening)
+        {
+            var context = await _listener.GetContextAsync();
+            _texts.Enqueue((string)(await JsonNode.ParseAsync(context.Request.InputStream))!["text"]!);
+            context.Response.Close();
+        }
+    }
+}

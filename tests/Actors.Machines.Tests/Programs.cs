@@ -1,0 +1,22 @@
+using Actors.Testing;
+
+namespace Actors.Machines.Tests;
+
+internal static class Programs
+{
+    public static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "Scripts", name);
+
+    /// <returns>What the program printed.</returns>
+    /// <exception cref="InvalidOperationException">It failed.</exception>
+    public static async Task<string> RunAsync(string program, params string[] arguments)
+    {
+        var (exitCode, output) = await TryRunAsync(program, arguments);
+        return exitCode == 0 ? output : throw new InvalidOperationException($"{program} {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
+    }
+
+    public static async Task<(int ExitCode, string Output)> TryRunAsync(string program, string[] arguments)
+    {
+        await using var process = PbmProcess.StartProgram(program, arguments);
+        return (await process.EndAsync(TimeSpan.FromMinutes(10)), process.Output);
+    }
+}
