@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -38,8 +39,8 @@ internal sealed class FakeVault : IAsyncDisposable
     /// <summary>For how many seconds a user of the database is valid.</summary>
     public int LeaseLife { get; set; } = 600;
 
-    /// <summary>Vault does not know the leases any more.</summary>
-    public bool ForgetsLeases { get; set; }
+    /// <summary>Vault does not know this lease any more.</summary>
+    public string? RevokedLease { get; set; }
 
     public int Users { get; private set; }
 
@@ -95,9 +96,9 @@ internal sealed class FakeVault : IAsyncDisposable
             ["lease_duration"] = vault.LeaseLife,
             ["data"] = new Dictionary<string, string> { ["username"] = $"user-{vault.Users}" },
         }));
-        app.MapPost("/v1/sys/leases/renew", () =>
+        app.MapPost("/v1/sys/leases/renew", (JsonElement body) =>
         {
-            if (vault.ForgetsLeases) return Refused(400, "lease not found");
+            if (body.GetProperty("lease_id").GetString() == vault.RevokedLease) return Refused(400, "lease not found");
             vault.LeaseRenewals++;
             return Results.Json(new Dictionary<string, object> { ["lease_id"] = $"database/creds/app/{vault.Users}", ["renewable"] = true, ["lease_duration"] = vault.LeaseLife });
         });

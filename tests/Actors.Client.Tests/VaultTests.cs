@@ -33,9 +33,11 @@ public sealed class VaultTests
         Assert.Equal(1, vault.Users);
         Assert.DoesNotContain("user-2", client.LogOf(allocation, "main"));
 
-        vault.ForgetsLeases = true;
+        vault.RevokedLease = "database/creds/app/1";
         clock.Advance(untilRenewal);
         await TestClient.Until(() => client.LogOf(allocation, "main").Contains("user-2"), "the task to have another user");
+        await TestClient.Until(() => vault.LeaseRenewals == 4, "the restarted task to renew the lease of that user");
+        Assert.Equal(2, vault.Users);
     }
 
     [Theory]
