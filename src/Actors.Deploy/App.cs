@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Actors.Deploy.Compose;
 
 namespace Actors.Deploy;
 
@@ -16,7 +17,6 @@ public enum AppKind
 public sealed partial record App(AppKind Kind, string Path)
 {
     private static readonly string[] JobFiles = ["*.nomad.hcl", "*.nomad", "*.nomad.json"];
-    private static readonly string[] ComposeFiles = ["compose.yaml", "compose.yml", "docker-compose.yaml", "docker-compose.yml"];
     private static readonly string[] Solutions = ["*.slnx", "*.sln"];
     private static readonly string[] Projects = ["*.csproj", "*.fsproj", "*.vbproj"];
 
@@ -38,7 +38,8 @@ public sealed partial record App(AppKind Kind, string Path)
             return new App(KindOf(path), path);
         if (!Directory.Exists(path))
             throw new DeployException($"There is no folder or file {path}.");
-        foreach (var (kind, patterns) in new[] { (AppKind.JobFile, JobFiles), (AppKind.Compose, ComposeFiles), (AppKind.Dockerfile, ["Dockerfile", "Containerfile"]), (AppKind.Dotnet, Solutions), (AppKind.Dotnet, Projects) })
+        string[] compose = [.. ComposeFile.DefaultNames.Where(name => File.Exists(System.IO.Path.Combine(path, name))).Take(1)];
+        foreach (var (kind, patterns) in new[] { (AppKind.JobFile, JobFiles), (AppKind.Compose, compose), (AppKind.Dockerfile, ["Dockerfile", "Containerfile"]), (AppKind.Dotnet, Solutions), (AppKind.Dotnet, Projects) })
         {
             var found = onlySource && kind is AppKind.JobFile or AppKind.Compose ? [] : patterns.SelectMany(pattern => Directory.EnumerateFiles(path, pattern)).Distinct().Order(StringComparer.Ordinal).ToList();
             if (found.Count == 1)

@@ -39,6 +39,9 @@ public sealed record TaskConfig
     /// <summary>Which of the region's images the task may run; null: there is no region.</summary>
     internal RegionImageAccess? RegionImages { get; init; }
 
+    /// <summary>Called by container drivers once they have the image. Its result replaces <see cref="Mounts"/>.</summary>
+    internal Func<TaskConfig, Docker.ImageFiles, CancellationToken, Task<IReadOnlyList<TaskMount>>>? PrepareMounts { get; init; }
+
     /// <summary>The environment.</summary>
     public IReadOnlyDictionary<string, string> Env { get; init; } = new Dictionary<string, string>();
 

@@ -5,6 +5,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Services;
 
 namespace Actors.Ingress;
 
@@ -13,7 +14,11 @@ namespace Actors.Ingress;
 /// <param name="Address">What the name resolves to in the network of a group.</param>
 /// <param name="Port">The port on which the service listens; 0: it is not known before the service runs.</param>
 /// <param name="Group">The group that offers the service.</param>
-public sealed record JobName(string Host, string Address, int Port, string Service, string PortLabel, string Group);
+public sealed record JobName(string Host, string Address, int Port, string Service, string PortLabel, string Group)
+{
+    /// <summary>The index of the only instance to which it leads; "": it leads to any.</summary>
+    public string Instance { get; init; } = "";
+}
 
 /// <summary>
 /// Derives the host names of a job from <c>meta { hostnames = "db" }</c>. Their addresses exist only inside the network of each group, where a rule redirects them to the proxy.
@@ -29,6 +34,14 @@ public static partial class JobNames
     /// <summary>The port on a group's localhost to which <see cref="Block"/> is redirected. The kernel gives callers only lower ones.</summary>
     public const int ProxyPort = 65001;
 
+    /// <summary>The port of a group on which the proxy passes connections on to any other port of that group, if a service with names has it.</summary>
+    public const int RelayPort = 65002;
+
+    /// <summary>The meta of the service on <see cref="RelayPort"/>, with the index of its allocation.</summary>
+    public const string InstanceKey = "hostnames_instance";
+
+    private const int MaxNamedInstances = 100;
+    private const int MaxGroupInHostname = 48;
     private const uint FirstAddress = 0x7F40_0000;
     private const uint Addresses = 1 << 20;
 
@@ -42,12 +55,40 @@ public static partial class JobNames
         var listed = services.SelectMany(offer => Listed(offer.Service).Select(host => (Host: Resolve(host, job, offer).ToLowerInvariant(), Offer: offer))).ToList();
         var taken = listed.Select(name => name.Host).ToHashSet(StringComparer.Ordinal);
         var names = listed.Concat(services.Select(offer => (Host: Resolve(offer.Service.Name, job, offer).ToLowerInvariant(), Offer: offer)).Where(name => !taken.Contains(name.Host)))
+            .Select(name => (name.Host, name.Offer, Instance: ""))
+            .Concat(services.SelectMany(InstancesOf))
             .Where(name => IsHost(name.Host))
             .ToList();
         var addresses = Assign(names.Select(name => name.Host));
-        return [.. names.Select(name => new JobName(
-            name.Host, addresses[name.Host], PortOf(name.Offer), Resolve(name.Offer.Service.Name, job, name.Offer), name.Offer.Service.PortLabel, name.Offer.Group.Name)).Distinct()];
+        return [.. names.Select(name => NameOf(name.Host, name.Offer) with { Instance = name.Instance }).Distinct()];
+
+        JobName NameOf(string host, Offer offer) =>
+            new(host, addresses[host], PortOf(offer), Resolve(offer.Service.Name, job, offer), offer.Service.PortLabel, offer.Group.Name);
     }
+
+    /// <summary>Whether names lead to all TCP ports of a group, and each instance has a name of its own.</summary>
+    public static bool HasRelay(TaskGroup group) => AppliesTo(group) && group.Services.Any(service => service.Meta.ContainsKey(InstanceKey));
+
+    /// <summary>The services of one allocation that are worth probing. Users do not know the relay's port, so it counts only if there is no other.</summary>
+    public static IEnumerable<ServiceRegistration> ToProbe(IEnumerable<ServiceRegistration> instances)
+    {
+        var isRelay = instances.Where(instance => instance.Service.Port > 0).ToLookup(instance => instance.Service.Meta.ContainsKey(InstanceKey));
+        return isRelay.Contains(false) ? isRelay[false] : isRelay[true];
+    }
+
+    /// <summary>The host name in the network of an allocation; "": the driver chooses one.</summary>
+    public static string HostnameOf(TaskGroup group, long index) =>
+        group.Networks[0].Hostname is "" && HasRelay(group) ? InstanceName(group, index) : group.Networks[0].Hostname;
+
+    private static string InstanceName(TaskGroup group, long index)
+    {
+        var name = string.Concat(group.Name.TakeLast(MaxGroupInHostname).Select(c => char.IsAsciiLetterOrDigit(c) ? char.ToLowerInvariant(c) : '-'));
+        return string.Create(CultureInfo.InvariantCulture, $"{name}-instance-{index}").TrimStart('-');
+    }
+
+    private static IEnumerable<(string Host, Offer Offer, string Instance)> InstancesOf(Offer offer) => Enumerable
+        .Range(0, offer.Service.Meta.ContainsKey(InstanceKey) ? Math.Clamp(offer.Group.Count ?? 1, 0, MaxNamedInstances) : 0)
+        .Select(index => (InstanceName(offer.Group, index), offer, index.ToString(CultureInfo.InvariantCulture)));
 
     /// <summary>Why names that the job lists will not work.</summary>
     public static IEnumerable<(string Place, string Text)> Problems(Job job)

@@ -41,11 +41,18 @@ public sealed record UpstreamPort(string Network, string Address, int Port, Serv
     /// <summary>With <see cref="Job"/>: the port label of the service.</summary>
     public string PortLabel { get; init => field = value ?? ""; } = "";
 
+    /// <summary>With <see cref="Job"/>: the index of the only allocation to which the name leads; "": any.</summary>
+    public string Instance { get; init => field = value ?? ""; } = "";
+
+    /// <summary>The service is the <see cref="JobNames.RelayPort"/> of this very network, so the proxy opens that port.</summary>
+    public bool OpensRelay { get; init; }
+
     /// <summary>Whether the port leads to an instance of the service. Other jobs may have a service of the same name.</summary>
     public bool Accepts(ServiceRegistration instance)
     {
         ArgumentNullException.ThrowIfNull(instance);
         return (Datacenter.Length == 0 || instance.Datacenter.Equals(Datacenter, StringComparison.OrdinalIgnoreCase))
+            && (Instance.Length == 0 || instance.Service.Meta.GetValueOrDefault(JobNames.InstanceKey) == Instance)
             && (Job.Length == 0 || (instance.JobId.Id == Job && instance.Service.PortLabel == PortLabel));
     }
 }

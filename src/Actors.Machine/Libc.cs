@@ -145,6 +145,14 @@ public static partial class Libc
         return Stat(WorkingDirectory, path, 0, OwnerOnly, ref MemoryMarshal.GetReference(result)) == 0 ? MemoryMarshal.Read<uint>(result[StatOwner..]) : null;
     }
 
+    /// <summary>The user and the group of a file; null: there is none.</summary>
+    public static (int User, int Group)? OwnersOf(string path)
+    {
+        Span<byte> result = stackalloc byte[StatSize];
+        if (Stat(WorkingDirectory, path, 0, OwnerOnly | GroupOnly, ref MemoryMarshal.GetReference(result)) != 0) return null;
+        return (MemoryMarshal.Read<int>(result[StatOwner..]), MemoryMarshal.Read<int>(result[(StatOwner + sizeof(int))..]));
+    }
+
     /// <summary>The bytes of disk that a file takes, without its holes; 0: there is no such file.</summary>
     public static long DiskUseOf(string path)
     {
@@ -195,6 +203,7 @@ public static partial class Libc
     private const int EmptyPath = 0x1000;
     private const uint TypeOnly = 1;
     private const uint OwnerOnly = 8;
+    private const uint GroupOnly = 16;
     private const uint BlocksOnly = 0x400;
     private const int BlockBytes = 512;
     private const int StatSize = 256;

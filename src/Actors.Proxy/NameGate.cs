@@ -24,13 +24,15 @@ internal sealed class NameGate(ProxyTables tables, TcpGate tcp, IEnumerable<Upst
 
     private async Task TakeAsync(Socket connection)
     {
-        UpstreamPort[] services = DestinationOf(connection) is { } destination ? [.. _ports[destination]] : [];
+        var destination = DestinationOf(connection) ?? new IPEndPoint(IPAddress.None, 0);
+        var header = _ports.Contains(destination) ? null : RelayGate.HeaderFor(destination.Port);
+        UpstreamPort[] services = [.. _ports[header is null ? destination : new IPEndPoint(destination.Address, JobNames.RelayPort)]];
         for (var start = Stopwatch.GetTimestamp(); services.Length > 0 && Stopwatch.GetElapsedTime(start) < ReadyWithin;)
         {
             Random.Shared.Shuffle(services);
             if (Array.Find(services, IsReady) is { } service)
             {
-                tcp.Take(connection, service);
+                tcp.Take(connection, service, header);
                 return;
             }
 

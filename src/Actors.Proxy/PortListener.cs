@@ -36,10 +36,12 @@ internal sealed class PortListener : IOpenPort
     /// <summary>Opens a port, for TCP or UDP.</summary>
     /// <exception cref="SocketException">It is in use, or the process may not.</exception>
     /// <exception cref="IOException">The network is gone.</exception>
-    public static Socket Open(ListenAddress address)
-    {
-        if (address.Network.Length == 0) return Listen(address);
+    public static Socket Open(ListenAddress address) => address.Network.Length == 0 ? Listen(address) : CreateIn(address.Network, () => Listen(address));
 
+    /// <summary>Creates a socket in the network of a group.</summary>
+    /// <exception cref="IOException">The network is gone.</exception>
+    public static Socket CreateIn(string network, Func<Socket> create)
+    {
         // A socket stays in the network in which it was made. The thread that went there is not used again.
         Socket? socket = null;
         Exception? problem = null;
@@ -47,8 +49,8 @@ internal sealed class PortListener : IOpenPort
         {
             try
             {
-                if (Libc.EnterNetwork(address.Network) is var error and not 0) throw new IOException($"Cannot enter the network {address.Network}: error {error}.");
-                socket = Listen(address);
+                if (Libc.EnterNetwork(network) is var error and not 0) throw new IOException($"Cannot enter the network {network}: error {error}.");
+                socket = create();
             }
             catch (Exception e) when (e is SocketException or IOException)
             {

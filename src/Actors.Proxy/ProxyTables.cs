@@ -30,6 +30,9 @@ internal sealed class ProxyView(
     public Backend BackendOf(UpstreamPort port)
     {
         var accepted = Array.FindAll(TargetsOf(port.Service), target => port.Accepts(target.Registration));
+
+        // During an update, the name of an instance belongs to its successor.
+        if (port.Instance.Length > 0 && accepted.Length > 1) accepted = [accepted.MaxBy(target => target.Registration.Service.CreateIndex)!];
         return new Backend(accepted, MeterOf(port.Service, accepted.Length > 0 ? accepted[0].Registration.JobId.Id : port.Job));
     }
 

@@ -32,9 +32,27 @@ internal sealed class TcpGate(ProxyTables tables)
     }
 
     /// <summary>Takes a connection to a port in a group's network: any instance of the job gets it for a host name, else the nearest.</summary>
-    public void Take(Socket connection, UpstreamPort port) => _ = RunAsync(connection, caller: null, tables.Current.BackendOf(port), OfUpstreams, isNearest: port.Job.Length == 0);
+    /// <param name="header">Sent to the instance first.</param>
+    public void Take(Socket connection, UpstreamPort port, byte[]? header = null) =>
+        _ = RunAsync(connection, caller: null, tables.Current.BackendOf(port), OfUpstreams, isNearest: port.Job.Length == 0, header);
 
-    private async Task RunAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest)
+    /// <summary>Copies between two connections until both have ended.</summary>
+    public async Task JoinAsync(Socket connection, Socket instance)
+    {
+        Interlocked.Increment(ref _open);
+        try
+        {
+            connection.NoDelay = instance.NoDelay = true;
+            KeepAlive(connection);
+            await Task.WhenAll(CopyAsync(connection, instance), CopyAsync(instance, connection)).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _open);
+        }
+    }
+
+    private async Task RunAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, byte[]? header = null)
     {
         Interlocked.Increment(ref _open);
         backend.Meter.Begin();
@@ -43,7 +61,7 @@ internal sealed class TcpGate(ProxyTables tables)
         {
             connection.NoDelay = true;
             KeepAlive(connection);
-            isError = !await ForwardAsync(connection, caller, backend, rule, isNearest).ConfigureAwait(false);
+            isError = !await ForwardAsync(connection, caller, backend, rule, isNearest, header).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -59,7 +77,7 @@ internal sealed class TcpGate(ProxyTables tables)
     }
 
     /// <returns>False: no instance could be reached.</returns>
-    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest)
+    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, byte[]? header)
     {
         Target? failed = null;
         for (var attempt = 0; attempt < Backend.MaxAttempts; attempt++)
@@ -85,6 +103,7 @@ internal sealed class TcpGate(ProxyTables tables)
             try
             {
                 KeepAlive(instance);
+                if (header is not null) await instance.SendAsync(header).ConfigureAwait(false);
                 if (rule.Protocol == InstanceProtocol.TcpWithHeader) await instance.SendAsync(Header(caller ?? (IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!)).ConfigureAwait(false);
                 await Task.WhenAll(CopyAsync(connection, instance), CopyAsync(instance, connection)).ConfigureAwait(false);
             }

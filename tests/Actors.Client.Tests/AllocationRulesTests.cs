@@ -140,6 +140,21 @@ public sealed class AllocationRulesTests
     }
 
     [Fact]
+    public void A_task_that_must_complete_is_healthy_only_then_and_unhealthy_after_its_restarts()
+    {
+        var rules = new HealthRules(TimeSpan.Zero, TimeSpan.FromSeconds(60), UseChecks: true);
+        var group = new TaskGroup { Tasks = [Task("a") with { Meta = EquatableMap.Of((TaskMeta.Completion, "required"), (TaskMeta.UnhealthyRestarts, "2")) }] };
+        bool? Judge(TaskState state, bool checksPass = true) =>
+            new HealthTracker(Now, null).Judge(rules, group, new Dictionary<string, TaskState> { ["a"] = state }, checksPass, Now.AddSeconds(9)).Healthy;
+
+        Assert.Null(Judge(Running));
+        Assert.True(Judge(Succeeded with { Events = [new TaskEvent(TaskEventTypes.Terminated, Now, "")] }, checksPass: false));
+        Assert.Null(Judge(Succeeded with { Events = [new TaskEvent(TaskEventTypes.Killed, Now, "")] }));
+        Assert.Null(Judge(Pending with { Restarts = 1, LastRestart = Now.AddSeconds(5) }));
+        Assert.False(Judge(Pending with { Restarts = 2, LastRestart = Now.AddSeconds(5) }));
+    }
+
+    [Fact]
     public void A_deployment_asks_for_health_by_the_update_block_and_a_migration_by_the_migrate_block()
     {
         var group = new TaskGroup

@@ -143,6 +143,7 @@ public sealed class DockerDriverTests(EngineFixture engine) : DriverSpecificatio
     [InlineData("pid_mode", "host", "allow_privileged")]
     [InlineData("volumes", "/etc:/etc", "volumes.enabled")]
     [InlineData("volumes", "../../..:/out", "volumes.enabled")]
+    [InlineData("volumes", "@engine:/engine.sock", "allow_engine_socket")]
     [InlineData("cap_add", "sys_admin", "allow_caps")]
     [InlineData("runtime", "kata", "allow_runtimes")]
     public async Task What_the_operator_does_not_allow_is_refused_by_key_and_option(string key, string value, string option)

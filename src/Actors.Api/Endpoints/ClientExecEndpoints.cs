@@ -76,7 +76,12 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
             var (allocation, arguments) = read(allowed);
             DemandNode(allowed, allocation, arguments.Task);
             arguments = arguments with { OnlyIsolated = !Requirement.InNamespace(allocation.JobId.Namespace, Capabilities.AllocNodeExec).IsMetBy(allowed.Caller.Rights) };
-            await using var call = await allowed.Region.CallClientAsync(allocation.NodeId, StreamMethods.Exec, JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.ExecArguments), allowed.Aborted);
+
+            // A new container uses memory besides that of the allocation.
+            if (allowed.Flag("new")) allowed.Demand(Requirement.InNamespace(allocation.JobId.Namespace, Capabilities.SubmitJob));
+            var method = allowed.Flag("new") ? StreamMethods.ExecInNew : StreamMethods.Exec;
+            var body = JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.ExecArguments);
+            await using var call = await allowed.Region.CallClientAsync(allocation.NodeId, method, body, allowed.Aborted);
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(allowed.Aborted);
             silence.CancelAfter(allowed.Options.ExecSilence);
             heard = ReceiveAsync(call, socket, () => silence.CancelAfter(allowed.Options.ExecSilence), receiving.Token);

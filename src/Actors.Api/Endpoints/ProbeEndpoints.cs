@@ -6,6 +6,7 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Services;
 using Actors.Contracts.Text;
+using Actors.Ingress;
 using Actors.Server;
 using Actors.State;
 using Actors.State.Nodes;
@@ -61,7 +62,7 @@ internal static class ProbeEndpoints
         .. (from allocation in live
             let node = state.FindNode(allocation.NodeId)
             where node is { Status: NodeStatus.Ready }
-            from instance in RegionState.ServicesOf(allocation)
+            from instance in JobNames.ToProbe(RegionState.ServicesOf(allocation))
             where instance.Service.Ready && allocation.Resources.Ports.Any(port => port.Value == instance.Service.Port)
             orderby allocation.NameIndex
             select new Target(node, allocation, instance.Service)).Take(MaxTargets),

@@ -33,7 +33,7 @@ internal static class Pbm
             return Unknown(args, cli);
         var command = entry.Make();
         var rest = args.Skip(words).ToList();
-        return await GuardAsync(() => RunAsync(command, rest, cli, cancellation), cli, cancellation, command).ConfigureAwait(false);
+        return await GuardAsync(() => RunAsync(command, rest, cli, cancellation), cli, cancellation, command, ComposeHabits.Advice(args)).ConfigureAwait(false);
     }
 
     private static async Task<int> RunAsync(Command command, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
@@ -57,7 +57,8 @@ internal static class Pbm
         return await command.RunAsync(new Invocation(command, flags, arguments, cli, cancellation)).ConfigureAwait(false);
     }
 
-    private static async Task<int> GuardAsync(Func<Task<int>> run, CliContext cli, CancellationToken cancellation, Command? command = null)
+    private static async Task<int> GuardAsync(
+        Func<Task<int>> run, CliContext cli, CancellationToken cancellation, Command? command = null, string? usageAdvice = null)
     {
         try
         {
@@ -66,6 +67,8 @@ internal static class Pbm
         catch (UsageException e)
         {
             Complain(cli, e.Message);
+            if (usageAdvice is not null)
+                await cli.Error.WriteLineAsync(usageAdvice).ConfigureAwait(false);
             if (command is not null)
                 await cli.Error.WriteLineAsync($"For help: pbm {command.Name} -help").ConfigureAwait(false);
             return ErrorCode(command);
@@ -142,6 +145,12 @@ internal static class Pbm
 
             var inGroup = NearestName.Find(words[1], within.Select(entry => entry.Name));
             Complain(cli, $"unknown command \"{words[0]} {words[1]}\"" + (inGroup is null ? $"; there are: {string.Join(", ", within.Select(entry => entry.Name))}" : $"; did you mean \"{words[0]} {inGroup}\"?"));
+            return 1;
+        }
+
+        if (ComposeHabits.Advice(args) is { } advice)
+        {
+            Complain(cli, $"unknown command \"{args[0]}\". {advice}");
             return 1;
         }
 

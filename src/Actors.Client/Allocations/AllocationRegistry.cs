@@ -19,6 +19,12 @@ internal sealed record RegisteredAllocation(string Directory, TaskGroup Group, I
     /// <summary>Its running tasks, by name.</summary>
     public ConcurrentDictionary<string, IDriverTask> Running { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>Starts a new container like the last one of a task, by the task's name.</summary>
+    public ConcurrentDictionary<string, Func<ExecRequest, CancellationToken, Task<IDriverExec>>> OneOffs { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Cancelled when the allocation ends. Its one-off containers must not use its volumes any longer.</summary>
+    public CancellationTokenSource Lifetime { get; } = new();
+
     /// <summary>The host names in its network.</summary>
     public GroupNames? Names { get; init; }
 

@@ -82,6 +82,7 @@ internal sealed partial class AllocationRunner
     private void RestartTasks(RestartAllocation restart)
     {
         var reason = "User requested running tasks to restart";
+        if (IsIdle) restart = restart with { All = true };
         if (restart.Task.Length > 0)
         {
             Deregister([restart.Task]);

@@ -103,7 +103,10 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
 
     private TaskGroup Group => _scope.Group;
 
-    private bool Over => _states.Count > 0 && _states.Values.All(s => s.State == TaskRunState.Dead);
+    private bool Over => _states.Count > 0 && _states.Values.All(s => s.State == TaskRunState.Dead) && !IsIdle;
+
+    /// <summary>Its work is done. It counts as running until it is stopped, or the scheduler would replace it.</summary>
+    private bool IsIdle => _scope.Job.Type is not (JobTypes.Batch or JobTypes.SysBatch) && !IsStopping && TaskCoordinator.HasCompleted(Group, _states);
 
     private bool IsStopping => _stopAsked || _stopping is not null || _removing || Allocation.ServerTerminal;
 
@@ -228,10 +231,11 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (changed.State.State == TaskRunState.Running) AskForAddress(changed.Task);
         _states[changed.Task] = changed.State;
         _services.TaskChanged(changed.Task, changed.State);
-        if (_stopping is null && TaskCoordinator.MustStop(Group, _states) is { } why) StopTasks(new KillTask(why.EventType, why.Message));
+        if (_stopping is null && !IsIdle && TaskCoordinator.MustStop(Group, _states) is { } why) StopTasks(new KillTask(why.EventType, why.Message));
         else if (_stopping is not null) StopNextWave();
         else if (_restart is not null && changed.State.State == TaskRunState.Dead) HoldNextWave();
-        Advance();
+        if (IsIdle) CheckAnew();
+        else Advance();
         Tell();
         RemoveWhenOver();
     }
@@ -266,7 +270,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (_restart is not null || !Group.Tasks.All(t => _lookedFor.Contains(t.Name))) return;
         foreach (var task in TaskCoordinator.MayStart(Group, _states, stopping: _stopping is not null || _stopAsked))
             _runners[task].Tell(new StartTask());
-        if (_checks is null && IsRunning && CheckMonitor.For(_scope) is { Count: > 0 } checks)
+        if (_checks is null && IsRunning && !IsIdle && CheckMonitor.For(_scope) is { Count: > 0 } checks)
         {
             var self = Self;
             _checks = new CheckMonitor(checks, _registered.Running, allPass => self.Tell(new ChecksChanged(allPass)), problem => self.Tell(new CheckFails(problem)), (check, answer) => self.Tell(new CheckProbed(check, answer)), _context.Time);
@@ -322,13 +326,14 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
 
     private void Tell()
     {
-        var status = TaskStates.ClientStatus(_states.Values);
+        var status = IsIdle ? AllocationClientStatus.Running : TaskStates.ClientStatus(_states.Values);
         _trace.Reached(status);
         // What is stopped is not judged, but for what is stopped because a task of it failed.
         var judged = !Allocation.ServerTerminal && ((_stopping is null && (_runners.Count > 0 || Over)) || _states.Values.Any(s => s is { State: TaskRunState.Dead, Failed: true }));
         if (judged && _health.Judge(_scope, _states, _context.Time.GetUtcNow()) is { } again)
             Timers.StartSingleTimer(nameof(JudgeHealth), new JudgeHealth(), again);
-        var description = _timeIsUp && status == AllocationClientStatus.Complete ? TaskStates.OutOfTime : TaskStates.Describe(status);
+        var description = _timeIsUp && status == AllocationClientStatus.Complete ? TaskStates.OutOfTime
+            : TaskStates.Describe(IsIdle ? AllocationClientStatus.Complete : status);
         var report = new AllocationReport(Allocation.Id, status, description, new Dictionary<string, TaskState>(_states), _health.Verdict, _context.Time.GetUtcNow(), _scope.Facts.Network?.Status)
         {
             Services = _services.Current(_scope, _states, IsStopping, _checks?.Results ?? []),
@@ -338,6 +343,8 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (terminal && !_ended)
         {
             _ended = true;
+            _registered.OneOffs.Clear();
+            _ = _registered.Lifetime.CancelAsync();
 
             // The port may soon belong to another allocation.
             _checks?.Dispose();

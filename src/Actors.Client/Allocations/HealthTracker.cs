@@ -1,3 +1,4 @@
+using System.Globalization;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 
@@ -39,9 +40,10 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
     {
         var deadline = Since + rules.Deadline;
         if (states.Values.Any(s => s is { State: TaskRunState.Dead, Failed: true })) return (this, false, deadline);
+        if (group.Tasks.Any(task => KeepsCrashing(task, states[task.Name]))) return (this, false, deadline);
 
         var lastStart = states.Values.Select(s => s.LastRestart ?? s.StartedAt).Max();
-        var well = checksPass && group.Tasks.All(t => IsWell(t, states[t.Name]));
+        var well = (checksPass || TaskCoordinator.HasCompleted(group, states)) && group.Tasks.All(t => IsWell(t, states[t.Name]));
         var next = this with { WellSince = well ? Later(WellSince ?? now, lastStart) : null };
         if (next.WellSince is { } since && now - since >= rules.MinHealthyTime) return (next, true, deadline);
         if (now >= deadline) return (next, false, deadline);
@@ -52,8 +54,12 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
     {
         TaskCoordinator.Poststop => true,
         TaskCoordinator.Prestart or TaskCoordinator.Poststart when !task.Lifecycle.Sidecar => state.Successful || state.State == TaskRunState.Running,
-        _ => state.State == TaskRunState.Running,
+        _ => TaskMeta.HasCompleted(task, state) || (state.State == TaskRunState.Running && task.Meta.GetValueOrDefault(TaskMeta.Completion) != "required"),
     };
+
+    private bool KeepsCrashing(JobTask task, TaskState state) =>
+        int.TryParse(task.Meta.GetValueOrDefault(TaskMeta.UnhealthyRestarts), CultureInfo.InvariantCulture, out var limit)
+        && state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit;
 
     private static DateTimeOffset Later(DateTimeOffset a, DateTimeOffset? b) => b is { } other && other > a ? other : a;
 }

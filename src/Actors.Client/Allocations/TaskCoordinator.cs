@@ -74,7 +74,12 @@ internal static class TaskCoordinator
     /// <summary>Whether a task that ended well is started again: those that should run for ever.</summary>
     public static bool RestartsOnSuccess(Job job, JobTask task) => task.Lifecycle is { } lifecycle && lifecycle.Hook.Length > 0
         ? lifecycle.Sidecar
-        : job.Type is not (JobTypes.Batch or JobTypes.SysBatch);
+        : job.Type is not (JobTypes.Batch or JobTypes.SysBatch) && !task.Meta.ContainsKey(TaskMeta.Completion);
+
+    /// <summary>Whether all main tasks have completed as <see cref="TaskMeta.Completion"/> allows, and no other task has failed.</summary>
+    public static bool HasCompleted(TaskGroup group, IReadOnlyDictionary<string, TaskState> states) =>
+        group.Tasks.Any(IsMain) && group.Tasks.All(task => !IsMain(task) || TaskMeta.HasCompleted(task, states.GetValueOrDefault(task.Name)))
+        && !states.Values.Any(state => state.Failed);
 
     /// <summary>
     /// Whether a task that ended well before the main tasks is carried out again after the machine was started anew: what

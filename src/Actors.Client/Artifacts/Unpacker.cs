@@ -91,6 +91,7 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
                     await CopyLinkedAsync(entry, cancellationToken).ConfigureAwait(false);
                     break;
                 case TarEntryType.GlobalExtendedAttributes:
+                case TarEntryType.Fifo or TarEntryType.CharacterDevice or TarEntryType.BlockDevice when asWritten:
                     continue;
                 default:
                     throw new ArtifactException($"\"{entry.Name}\" is a {entry.EntryType}, which is not unpacked");
@@ -98,8 +99,11 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
 
             if (!asWritten) continue;
             var path = SafePaths.Inside(directory, entry.Name);
-            TaskOwner.Give(path, entry.Uid, entry.Gid);
-            if (entry.EntryType is not TarEntryType.SymbolicLink) File.SetUnixFileMode(path, entry.Mode & Permissions);
+            if (Environment.IsPrivilegedProcess) TaskOwner.Give(path, entry.Uid, entry.Gid);
+            if (entry.EntryType is TarEntryType.SymbolicLink) continue;
+            var ofFolders = entry.EntryType is TarEntryType.Directory ? UnixFileMode.StickyBit | UnixFileMode.SetGroup : UnixFileMode.None;
+            File.SetUnixFileMode(path, entry.Mode & (Permissions | ofFolders));
+            File.SetLastWriteTimeUtc(path, entry.ModificationTime.UtcDateTime);
         }
     }
 

@@ -46,7 +46,13 @@ internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry 
         var (job, group, names) = _remembered.GetValueOrDefault(id);
         if (registry.Find(id) is { } running) (job, group, names) = (running.Allocation.JobId, running.Group, running.Names?.Served ?? names);
         var named = (names ?? []).Where(name => name.Port > 0)
-            .Select(name => new UpstreamPort(network, name.Address, name.Port, new ServiceId(job.Namespace, name.Service), "") { Job = job.Id, PortLabel = name.PortLabel });
+            .Select(name => new UpstreamPort(network, name.Address, name.Port, new ServiceId(job.Namespace, name.Service), "")
+            {
+                Job = job.Id,
+                PortLabel = name.PortLabel,
+                Instance = name.Instance,
+                OpensRelay = name.Port == JobNames.RelayPort && name.Group == group.Name && JobNames.HasRelay(group),
+            });
         return group is null ? [] : UpstreamsOf(group).Select(upstream => new UpstreamPort(
             network, AddressOf(upstream), upstream.LocalBindPort,
             new ServiceId(upstream.DestinationNamespace.Length > 0 ? upstream.DestinationNamespace : job.Namespace, upstream.DestinationName), upstream.Datacenter)).Concat(named);

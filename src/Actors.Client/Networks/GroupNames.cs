@@ -50,7 +50,9 @@ internal sealed class GroupNames
             if (isNew && scope.Client.Proxy is { } proxy) await proxy.OpenPortsAsync(names.Any(name => name.Port > 0), cancellationToken).ConfigureAwait(false);
 
             // A group finds itself without the proxy: programs listen on their own name, and check it before they are ready.
-            List<(string, string)> hosts = [.. names.GroupBy(name => name.Host).Select(host => (host.Key, host.Any(name => name.Group == scope.Group.Name) ? status.Address : host.First().Address))];
+            bool IsOwn(JobName name) => name.Group == scope.Group.Name && (name.Instance.Length == 0 || name.Instance == $"{scope.Allocation.NameIndex}");
+            List<(string, string)> hosts =
+                [.. names.GroupBy(name => name.Host).Select(host => (host.Key, host.Any(IsOwn) ? status.Address : host.First().Address))];
             foreach (var file in scope.Group.Tasks.Select(task => HostsFileOf(scope, task.Name)).Where(File.Exists)) HostsFile.Update(file, hosts);
         }
         finally

@@ -7,6 +7,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
+using Actors.Ingress;
 
 namespace Actors.Client.Networks;
 
@@ -138,7 +139,7 @@ internal sealed class NetworkManager(NetworkOptions options, NodeId node, IReadO
     {
         var network = scope.Group.Networks[0];
         var dns = BridgeDns.Of(scope.Client.Options, network);
-        return new NetworkHold(scope.Allocation.Id, scope.Node.Id, network.Hostname)
+        return new NetworkHold(scope.Allocation.Id, scope.Node.Id, JobNames.HostnameOf(scope.Group, scope.Allocation.NameIndex))
         {
             DnsServers = dns.Servers,
             DnsSearches = dns.Searches,

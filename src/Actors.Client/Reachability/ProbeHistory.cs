@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Net;
 using Actors.Contracts;
 using Actors.Contracts.Services;
+using Actors.Ingress;
 
 namespace Actors.Client.Reachability;
 
@@ -13,7 +14,8 @@ internal sealed record ProbeTarget(NodeId Node, IPEndPoint EndPoint)
     public static IReadOnlySet<ProbeTarget> Of(IEnumerable<ServiceRegistration> instances, NodeId own, IReadOnlyDictionary<IPAddress, bool> peers)
     {
         var targets = new HashSet<ProbeTarget>();
-        foreach (var instance in instances.Where(instance => instance.NodeId != own && instance.Service is { Ready: true, Port: > 0 and <= IPEndPoint.MaxPort }))
+        var probed = instances.GroupBy(instance => instance.AllocationId).SelectMany(JobNames.ToProbe);
+        foreach (var instance in probed.Where(instance => instance.NodeId != own && instance.Service is { Ready: true, Port: > 0 and <= IPEndPoint.MaxPort }))
         {
             if (IPAddress.TryParse(instance.Service.Address, out var address) && !IPAddress.IsLoopback(address) && peers.GetValueOrDefault(address))
                 targets.Add(new ProbeTarget(instance.NodeId, new IPEndPoint(address, instance.Service.Port)));

@@ -32,7 +32,8 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
     /// <exception cref="StreamException">It can't be answered.</exception>
     public Task AnswerAsync(string method, ReadOnlyMemory<byte> arguments, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken) => method switch
     {
-        StreamMethods.Exec => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), input, write, cancellationToken),
+        StreamMethods.Exec => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), isNew: false, input, write, cancellationToken),
+        StreamMethods.ExecInNew => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), isNew: true, input, write, cancellationToken),
         StreamMethods.Logs => LogsAsync(Read(arguments, StreamJson.Default.LogsArguments), write, cancellationToken),
         StreamMethods.List => ListAsync(Read(arguments, StreamJson.Default.FileArguments), write, cancellationToken),
         StreamMethods.Stat => StatAsync(Read(arguments, StreamJson.Default.FileArguments), write, cancellationToken),
@@ -184,19 +185,28 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         return write(Json(json => CheckJson.Write(json, arguments.AllocationId, allocation)), cancellationToken);
     }
 
-    private async Task ExecAsync(ExecArguments arguments, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
+    private async Task ExecAsync(ExecArguments arguments, bool isNew, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
     {
         var allocation = Find(arguments.AllocationId);
         if (arguments.Command.Count == 0) throw new StreamException(400, "command: required, but empty");
         if (allocation.Group.Tasks.All(t => t.Name != arguments.Task))
             throw new StreamException(404, $"the allocation has no task \"{arguments.Task}\"; its tasks are {string.Join(", ", allocation.Group.Tasks.Select(t => t.Name))}");
-        if (!allocation.Running.TryGetValue(arguments.Task, out var task)) throw new StreamException(404, $"task \"{arguments.Task}\" is not running");
+
+        // Without a container, each command is a new process with the task's settings already.
+        var start = isNew && allocation.OneOffs.TryGetValue(arguments.Task, out var oneOff) ? oneOff
+            : allocation.Running.TryGetValue(arguments.Task, out var task) ? task.ExecAsync
+            : throw new StreamException(404, $"task \"{arguments.Task}\" is not running");
         if (arguments.OnlyIsolated && context.Drivers.GetValueOrDefault(allocation.Group.Tasks.First(t => t.Name == arguments.Task).Driver)?.Capabilities.Isolation != FileSystemIsolation.Image)
             throw new StreamException(403, "Permission denied: the task sees the files of its node, so this needs the capability alloc-node-exec");
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, isNew ? allocation.Lifetime.Token : default);
         try
         {
-            await using var exec = await task.ExecAsync(new ExecRequest(arguments.Command, arguments.Tty), cancellationToken).ConfigureAwait(false);
-            await ExecExchange.RunAsync(exec, input, write, cancellationToken).ConfigureAwait(false);
+            await using var exec = await start(new ExecRequest(arguments.Command, arguments.Tty), stop.Token).ConfigureAwait(false);
+            await ExecExchange.RunAsync(exec, input, write, stop.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested && !cancellationToken.IsCancellationRequested)
+        {
+            throw new StreamException(409, "The command was ended because its allocation has stopped");
         }
         catch (DriverException e)
         {

@@ -5,6 +5,7 @@ using Actors.Client.Tasks.Hooks;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
+using Actors.Drivers.Docker;
 using Akka.Actor;
 using Akka.Event;
 
@@ -140,6 +141,7 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
         if (_phase == TaskPhase.Finding) Context.Parent.Tell(new TaskLookedFor(_origin.Task.Name));
         (_running, _handle, _phase) = (started, started.Task.Handle, TaskPhase.Running);
         _allocation.Running[_origin.Task.Name] = started.Task;
+        if (started.Task is ContainerTask container) _allocation.OneOffs[_origin.Task.Name] = container.RunOneOff;
         if (!started.Recovered)
         {
             _context.Counters.Started(_origin.Allocation);

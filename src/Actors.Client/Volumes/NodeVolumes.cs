@@ -38,6 +38,9 @@ internal sealed class NodeVolumes(ClientOptions options, string root, ClientStor
     /// <exception cref="StreamException">It can't be made.</exception>
     public Task CreateAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeAsync(volume, () => Make(PathOf(volume), volume), cancellationToken);
 
+    /// <summary>Whether the agent has created the directory of a volume.</summary>
+    public bool IsManaged(string name) => Volatile.Read(ref _made).Values.Any(volume => volume.Name == name && volume.HostPath.Length == 0);
+
     /// <summary>Shows a directory that is there as a volume.</summary>
     /// <exception cref="StreamException">There is no such directory.</exception>
     public Task RegisterAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeAsync(

@@ -45,6 +45,9 @@ public static class StreamMethods
     /// </summary>
     public const string Exec = "alloc.exec";
 
+    /// <summary>Like <see cref="Exec"/>, but in a new container with the settings of the task.</summary>
+    public const string ExecInNew = "alloc.exec-new";
+
     /// <summary>The latest results of an allocation's checks (<see cref="AllocationArguments"/>): Nomad's check results as JSON, by id.</summary>
     public const string Checks = "alloc.checks";
 

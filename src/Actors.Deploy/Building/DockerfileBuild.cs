@@ -21,6 +21,16 @@ public sealed record DockerfileSource(string Path, string Context)
     /// <summary>Values for the variables of <see cref="Secrets"/>, besides the environment of this process.</summary>
     public EquatableMap<string> SecretVariables { get; init; } = EquatableMap<string>.Empty;
 
+    /// <summary>The text that is built instead of <see cref="Path"/>, or null.</summary>
+    public string? Inline { get; init; }
+
+    /// <summary>Further options for BuildKit.</summary>
+    public EquatableList<string> Options { get; init; } = [];
+
+    /// <summary>Whether a context is one that the engine fetches, such as a git repository. <see cref="Path"/> is then relative to it.</summary>
+    public static bool IsAddress(string context) => context.StartsWith("git@", StringComparison.Ordinal)
+        || (context.Split("://", 2) is [var scheme, _] && Uri.CheckSchemeName(scheme));
+
     /// <param name="path">The full path of the Dockerfile.</param>
     /// <param name="root">The folder of the settings file.</param>
     /// <exception cref="DeployException">The settings name a folder that does not exist.</exception>
@@ -47,6 +57,9 @@ public sealed class DockerfileBuild(string folder)
     public async Task<LocalImage> BuildAsync(DockerfileSource source, string architecture, CancellationToken cancellation)
     {
         var (path, context) = source;
+        var directory = DockerfileSource.IsAddress(context) ? folder : context;
+        if (source.Inline is not null)
+            await File.WriteAllTextAsync(path = Path.Combine(folder, "Dockerfile"), source.Inline, cancellation).ConfigureAwait(false);
 
         // Other users see the arguments of a process. For a name without a value, the engine looks in its environment.
         var secrets = source.Arguments.Where(argument => SecretRules.IsSecret(argument.Key, argument.Value)).ToDictionary();
@@ -55,20 +68,22 @@ public sealed class DockerfileBuild(string folder)
             .. source.Arguments.Select(argument => secrets.ContainsKey(argument.Key) ? $"--build-arg={argument.Key}" : $"--build-arg={argument.Key}={argument.Value}"),
             .. source.Target.Length > 0 ? (string[])["--target", source.Target] : [],
             .. source.Secrets.Select(secret => SecretOption(secret.Key, secret.Value, source)),
+            .. source.Options,
         ];
         foreach (var (name, value) in source.SecretVariables)
             secrets[name] = value;
 
         // Docker before version 23 takes its older builder, which has no secrets.
-        if (source.Secrets.Count > 0)
+        if (source.Secrets.Count > 0 || source.Options.Count > 0)
             secrets["DOCKER_BUILDKIT"] = "1";
-        var engine = await FindEngineAsync(context, cancellation).ConfigureAwait(false);
+        var engine = await FindEngineAsync(directory, cancellation).ConfigureAwait(false);
         var identifier = Path.Combine(folder, Path.GetRandomFileName());
-        var (code, log) = await BuildProcess.RunAsync(engine, ["build", "--platform", $"linux/{architecture}", "--iidfile", identifier, .. options, "--file", path, context], context, null, cancellation, secrets).ConfigureAwait(false);
+        var (code, log) = await BuildProcess.RunAsync(engine, ["build", "--platform", $"linux/{architecture}", "--iidfile", identifier, .. options, "--file", path, context], directory, null, cancellation, secrets).ConfigureAwait(false);
         if (code != 0)
         {
             var end = string.Join('\n', log.TrimEnd().Split('\n').TakeLast(ShownLines).Select(line => "  " + line));
-            throw new DeployException($"Cannot build {Path.GetFileName(path)} with {engine}:\n{end}{ContextAdvice(source)}");
+            var advice = directory == context ? ContextAdvice(source with { Path = path }) : "";
+            throw new DeployException($"Cannot build {Path.GetFileName(path)} with {engine}:\n{end}{advice}");
         }
 
         var image = (await File.ReadAllTextAsync(identifier, cancellation).ConfigureAwait(false)).Trim();

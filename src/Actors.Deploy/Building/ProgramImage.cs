@@ -34,7 +34,9 @@ internal static class ProgramImage
 
     /// <summary>Packs a file, or the files of a folder, into an image of one layer.</summary>
     public static async Task<LocalImage> OfFilesAsync(string path, string folder, CancellationToken cancellation) =>
-        ImageOf([await PackAsync(File.Exists(path) ? [(path, Path.GetFileName(path))] : FilesOf(path), folder, cancellation).ConfigureAwait(false)], "unknown", []);
+        OfFiles(await PackAsync(File.Exists(path) ? [(path, Path.GetFileName(path))] : FilesOf(path), folder, cancellation).ConfigureAwait(false));
+
+    public static LocalImage OfFiles(LocalLayer layer) => ImageOf([layer], "unknown", []);
 
     private static IEnumerable<(string Path, string Name)> FilesOf(string root) => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories)
         .Select(path => (Path: path, Name: Path.GetRelativePath(root, path).Replace('\\', '/')))
@@ -66,7 +68,7 @@ internal static class ProgramImage
         ];
     }
 
-    private static async Task<LocalLayer> PackAsync(IEnumerable<(string Path, string Name)> files, string folder, CancellationToken cancellation)
+    public static async Task<LocalLayer> PackAsync(IEnumerable<(string Path, string Name)> files, string folder, CancellationToken cancellation)
     {
         var path = Path.Combine(folder, Path.GetRandomFileName());
         await using (var archive = File.Create(path))

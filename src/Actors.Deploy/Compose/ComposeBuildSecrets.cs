@@ -15,10 +15,10 @@ internal static class ComposeBuildSecrets
         var id = reader.Text(item["target"]) ?? name;
         var declared = reader.File.Root["secrets"]?[name];
         if (reader.Text(declared?["file"]) is { } file)
-            return source with { Secrets = source.Secrets.SetItem(id, new BuildSecret(reader.File.FullPath(file), "")) };
+            return source with { Secrets = source.Secrets.SetItem(id, new BuildSecret(declared!.FullPath(file), "")) };
         if (reader.Text(declared?["environment"]) is { } variable)
         {
-            var values = reader.File.Variables.Find(variable) is { } value ? source.SecretVariables.SetItem(variable, value.Text) : source.SecretVariables;
+            var values = item.Source.Variables.Find(variable) is { } value ? source.SecretVariables.SetItem(variable, value.Text) : source.SecretVariables;
             return source with { Secrets = source.Secrets.SetItem(id, new BuildSecret("", variable)), SecretVariables = values };
         }
 

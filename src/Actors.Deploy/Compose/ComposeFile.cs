@@ -1,76 +1,114 @@
 using Actors.JobSpec;
-using YamlDotNet.Core;
+using static System.IO.Path;
 
 namespace Actors.Deploy.Compose;
 
-/// <summary>A compose file with the variables of its environment and of <c>.env</c>.</summary>
+/// <summary>What the command line says about a project. Paths are full paths.</summary>
+/// <param name="Files">Exactly these are merged; none: they are found as Docker Compose finds them.</param>
+/// <param name="EnvFiles">Read instead of <c>.env</c>.</param>
+public sealed record ComposeOptions(IReadOnlyList<string> Files, IReadOnlyList<string> EnvFiles, string? Name = null);
+
+/// <summary>A compose project: its files merged into one, with the variables of the environment and of <c>.env</c>.</summary>
 public sealed class ComposeFile
 {
-    private const int MaxBytes = 4 * 1024 * 1024;
+    private const string NameVariable = "COMPOSE_PROJECT_NAME";
 
-    private readonly Func<string, string> _read;
+    /// <summary>The names of a folder's compose file. The first that exists counts.</summary>
+    internal static readonly string[] DefaultNames = ["compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"];
 
-    private ComposeFile(string path, Func<string, string> read, Func<string, string?> variable)
+    private static readonly string[] OverrideNames =
+        ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
+
+    private readonly string? _project;
+
+    private ComposeFile(string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions options)
     {
-        (Path, _read) = (path, read);
-        Variables = new ComposeVariables(name => variable(name) is { } value ? new Expanded(value) : null);
-        Text = ReadText(path).ReplaceLineEndings("\n");
-        try
-        {
-            Root = YamlValue.Parse(Text, FileName);
-        }
-        catch (YamlException e)
-        {
-            var problem = new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnexpectedToken, $"invalid YAML: {e.Message}", YamlValue.SpanOf(FileName, e.Start, e.End));
-            if (Array.FindIndex(Text.Split('\n'), line => line.TrimStart(' ').StartsWith('\t')) is >= 0 and var tab)
-                problem = problem with { Suggestion = $"line {tab + 1} is indented with a tab. Use spaces" };
-            throw new DeployException($"{FileName} cannot be read. Nothing was started.\n{Render(problem, false)}", e);
-        }
+        var home = GetDirectoryName(Path = path)!;
+        Loader = new ComposeLoader(home, read);
+        Variables = Loader.ReadVariables(Outer, home, options.EnvFiles);
+        var paths = options.Files.Count > 0 ? options.Files : FindFiles(path);
+        Folder = GetDirectoryName(paths[0])!;
+        var documents = paths.Select(file => Loader.Parse(file, Folder, Variables)).ToList();
+
+        var given = options.Name ?? (Variables.Find(NameVariable) is { Text.Length: > 0 } set ? set.Text : null);
+        var name = given ?? documents.Select(NameIn).LastOrDefault(found => found is not null) ?? GetFileName(Folder);
+        Name = App.NameOf(name);
+        var isFound = options.Files.Count == 0 && File.Exists(path);
+        var main = isFound ? new ComposeLoader(home, read).Parse(path, home, Variables) : null;
+        NameOfMainFile = main is null ? Name : App.NameOf(given ?? NameIn(main) ?? GetFileName(home));
+        _project = string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')).TrimStart('-', '_');
+
+        var developer = new DeveloperSettings(Notes);
+        Root = developer.RemoveHttps(Loader.Merge(documents.Select(developer.RemoveEnvironment)));
+
+        Expanded? Outer(string key) => ((key == NameVariable ? _project : null) ?? variable(key)) is { } value ? new Expanded(value) : null;
     }
 
     public string Path { get; }
 
     /// <summary>A name for its job: that of the project, or of the folder.</summary>
-    public string Name => App.NameOf(Variables.Find("COMPOSE_PROJECT_NAME") is { Text.Length: > 0 } name ? name.Text : new ComposeReader(this).Text(Root["name"]) ?? System.IO.Path.GetFileName(Folder));
+    public string Name { get; }
 
-    internal string FileName => System.IO.Path.GetFileName(Path);
+    /// <summary>The name that it has without the files that were found beside <see cref="Path"/>. Earlier releases used that.</summary>
+    public string NameOfMainFile { get; }
 
-    internal string Folder => System.IO.Path.GetDirectoryName(Path)!;
+    /// <summary>A line for each file besides <see cref="Path"/>, with the keys that it sets.</summary>
+    public IEnumerable<string> FurtherFiles => Loader.Documents.Where(document => document.Source.Name != FileName).Select(Describe).Distinct();
+
+    internal string FileName => GetFileName(Path);
+
+    internal string Folder { get; }
 
     internal YamlValue Root { get; }
 
     internal ComposeVariables Variables { get; }
 
-    private string Text { get; }
+    internal ComposeLoader Loader { get; }
 
-    /// <param name="path">The full path.</param>
+    /// <summary>What was left out while the files were merged.</summary>
+    internal List<Diagnostic> Notes { get; } = [];
+
+    /// <param name="path">The full path. A file with a default name stands for the project of its folder.</param>
     /// <param name="read">Reads a text file.</param>
     /// <param name="variable">Finds an environment variable.</param>
-    /// <exception cref="DeployException">The file is no YAML, or <c>.env</c> is invalid.</exception>
-    public static ComposeFile Read(string path, Func<string, string> read, Func<string, string?> variable)
+    /// <exception cref="DeployException">A file is missing or no YAML, or <c>.env</c> is invalid.</exception>
+    public static ComposeFile Read(string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions? options = null) =>
+        new(path, read, variable, options ?? new ComposeOptions([], []));
+
+    /// <summary>The files that <c>COMPOSE_FILE</c> names for a folder.</summary>
+    public static IReadOnlyList<string> ListedFor(string folder, Func<string, string> read, Func<string, string?> variable, IReadOnlyList<string> envFiles)
     {
-        var file = new ComposeFile(path, read, variable);
-        try
-        {
-            if (File.Exists(file.FullPath(".env")))
-                file.Variables.Read(file.ReadText(file.FullPath(".env")));
-            return file;
-        }
-        catch (DeployException e)
-        {
-            throw new DeployException($".env is invalid. {e.Message}", e);
-        }
+        var loader = new ComposeLoader(folder, read);
+        return Listed(loader.ReadVariables(name => variable(name) is { } value ? new Expanded(value) : null, folder, envFiles), folder);
     }
 
-    /// <summary>A problem with its line, unless the line may have a secret: the output of CI systems is often public.</summary>
-    public string Render(Diagnostic problem, bool colour)
+    /// <inheritdoc cref="ComposeSource.Render" />
+    public string Render(Diagnostic problem, bool colour) =>
+        (Loader.Documents.FirstOrDefault(document => document.Source.Name == problem.Span?.File) ?? Root).Source.Render(problem, colour);
+
+    private List<string> FindFiles(string path)
     {
-        var line = Text.Split('\n').ElementAtOrDefault((problem.Span?.Line ?? 0) - 1) ?? "";
-        return problem.Render(line.Split([':', '='], 2) is [var name, { Length: > 0 }] && SecretRules.IsSecret(name, line) ? null : Text, colour);
+        var folder = GetDirectoryName(path)!;
+        if (!DefaultNames.Contains(GetFileName(path)))
+            return [path];
+        return Listed(Variables, folder) is { Count: > 0 } listed
+            ? listed
+            : [path, .. OverrideNames.Select(name => Combine(folder, name)).Where(File.Exists).Take(1)];
     }
 
-    internal string FullPath(string path) => System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path.Replace('\\', '/').Replace('\0', ' '), Folder));
+    private static List<string> Listed(ComposeVariables variables, string folder)
+    {
+        var separator = variables.Find("COMPOSE_PATH_SEPARATOR") is { Text.Length: > 0 } given ? given.Text : $"{PathSeparator}";
+        var names = variables.Find("COMPOSE_FILE")?.Text.Split(separator, StringSplitOptions.RemoveEmptyEntries) ?? [];
+        return [.. names.Select(name => ComposeSource.FullPath(name, folder))];
+    }
 
-    /// <exception cref="DeployException">It is too large.</exception>
-    internal string ReadText(string path) => new FileInfo(path).Length <= MaxBytes ? _read(path) : throw new DeployException($"{path} has more than {MaxBytes / 1024 / 1024} MB.");
+    private static string? NameIn(YamlValue document) => document["name"] is { } name && ComposeLoader.TextOf(name) is { Length: > 0 } text ? text : null;
+
+    private static string Describe(YamlValue document)
+    {
+        var services = (document["services"]?.Entries ?? [])
+            .Select(service => $"{service.Key} ({string.Join(", ", (service.Entries ?? []).Select(entry => entry.Key))})");
+        return $"{document.Source.Name}: {string.Join(", ", services.DefaultIfEmpty("no services"))}";
+    }
 }

@@ -9,19 +9,21 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
 {
     private const int MaxServiceName = 63;
     private static readonly TimeSpan PortInterval = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
     private ComposeService Service => main.Service;
 
-    /// <param name="tasks">The service's own task, and those that run to completion before it.</param>
+    /// <param name="tasks">The service's own task, and those that run before or beside it.</param>
     public AppService Read(IReadOnlyList<(ComposeTask Source, AppProgram Program)> tasks)
     {
-        var count = main.Policies.Count() ?? target.Counts.GetValueOrDefault(Service.TaskName, 1);
+        var count = main.Count;
+        var hasCallers = count > 1 || reader.File.Root["services"]?.Entries?.Count > 1;
         var volumes = tasks.SelectMany(task => task.Source.Mounts.Volumes).GroupBy(mount => mount.Volume).ToList();
         var restarts = main.Policies.Restart()?.Attempts != 0;
-        foreach (var (first, _) in tasks.Where(task => task.Source != main))
+        foreach (var (first, _) in tasks.Where(task => task.Source != main && !task.Source.Service.IsSidecar))
             reader.Note(first.Service.Value, $"{first.Service.Name} runs before each new instance of {Service.Name}{(count > 1 ? $", so up to {count} times at once" : "")}");
-        if (!restarts && Service.Ports.Count == 0)
-            reader.Note(Service["restart"] ?? Service.Value, $"{Service.Name} must keep running. If it is meant to end, let another service depend on it with the condition service_completed_successfully");
+        if (Service.NetworkMode is not null && Service["ports"] is { } ports)
+            reader.Note(ports, $"ports has no effect with network_mode {Service.NetworkMode}");
         if (Service.Ports.Count == 0 && Service.Settings is not { Address: "", Health: "" } && (main.Build is null || target.Built.ContainsKey(Service.Name)))
             reader.Error(Service.Value, $"{DeployFile.Name} has an address or a health path for {Service.Name}, whose port is unknown", "add the port, such as: expose: [\"8080\"]", DiagnosticCodes.Required);
         foreach (var (source, _) in tasks)
@@ -34,7 +36,9 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             After = [.. Service.After.Select(other => other.TaskName).Order(StringComparer.Ordinal)],
             Constraints = [.. tasks.SelectMany(task => task.Source.Constraints()).Distinct()],
             StaysFailed = !restarts,
-            Network = Network(),
+            LongestPause = LongestPause,
+            Network = Service.NetworkMode is null ? Network() : null,
+            Relay = Service.NetworkMode is null && hasCallers && target.RelaysPorts ? NameOf("-any-port") : null,
             Ports = [.. Service.Ports.OrderBy(port => port.Number).ThenBy(port => port.IsUdp).Select(port => Port(port, script))],
             Hostnames = [.. Service.Hostnames],
             Check = Service.Ports.Count == 0 && script is not null ? (NameOf(""), script) : null,
@@ -54,7 +58,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
     }
 
     private static VolumeRequest Volume(IGrouping<string, HostMount> mounts) =>
-        new() { Name = mounts.Key, Type = "host", Source = mounts.Key, ReadOnly = mounts.All(mount => mount.IsReadOnly) };
+        new() { Name = mounts.Key, Type = "host", Source = mounts.Key, ReadOnly = mounts.All(mount => !mount.ChangesVolume) };
 
     private NetworkResource Network()
     {

@@ -13,16 +13,20 @@ public static class ComposeJob
     /// <summary>Reads the files of the project, and changes nothing. The same files and the same target give the same job.</summary>
     public static ComposeResult Create(ComposeFile file, ComposeTarget target)
     {
+        file.Loader.Budget.Reset();
         var reader = new ComposeReader(file);
         var services = ServiceKeys.Select(reader, target);
         StartOrder.Arrange(reader, services);
-        List<ComposeTask> sources = [.. services.Select(service => new ComposeTask(reader, service, target))];
+        var builds = ServiceBuild.ReadAll(reader, services);
+        List<ComposeTask> sources = [.. services.Select(service => new ComposeTask(reader, service, target, builds.GetValueOrDefault(service.Name)))];
         TaskEnvironment.Read([.. sources.Select(source => source.Environment)]);
-        List<(ComposeTask Source, AppProgram Program)> tasks = [.. sources.Select(source => (source, source.Create()))];
+        var storage = new ProjectStorage(reader, target, sources);
+        List<(ComposeTask Source, AppProgram Program)> tasks = [.. sources.Select(source => (source, source.Create(storage)))];
         var images = sources.Where(source => source.Image is not null).ToDictionary(source => source.Service.Name, source => source.Image!, StringComparer.Ordinal);
-        ServicePorts.Read(reader, [.. services.Where(service => service.Host is null)]);
+        ServicePorts.Read(reader, target, [.. services.Where(service => service is { Host: null, NetworkMode: null })]);
         PortSearch.Complete(reader, target, services, images);
         ServicePorts.MoveLocalPorts(reader, services);
+        tasks = tasks.ConvertAll(task => (task.Source, task.Source.WithLifecycle(task.Program)));
         var groups = tasks.GroupBy(task => task.Source.Service.Host ?? task.Source.Service)
             .Select(group => new ComposeGroup(reader, target, sources.Find(source => source.Service == group.Key)!).Read([.. group]));
         var app = new AppModel(target.JobId, target.Namespace, [.. groups])
@@ -38,7 +42,7 @@ public static class ComposeJob
             job,
             reader.Problems,
             [.. reader.Entries(file.Root["services"]).Select(service => service.Key)],
-            sources.Where(source => source.Build is not null).ToDictionary(source => source.Service.Name, source => source.Build!, StringComparer.Ordinal),
+            builds,
             images,
             [.. sources.SelectMany(source => source.Files.Uploads).Distinct()],
             [.. sources.SelectMany(source => source.Environment.Secrets)],
@@ -65,5 +69,5 @@ public static class ComposeJob
     };
 
     /// <summary>The beginning of the names of the volumes that are created for a job.</summary>
-    public static string VolumePrefix(string job, string place) => TaskMounts.PrefixOf(job, place);
+    public static string VolumePrefix(string job, string place) => VolumeNames.PrefixOf(job, place);
 }

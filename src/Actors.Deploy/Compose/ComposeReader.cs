@@ -12,11 +12,11 @@ namespace Actors.Deploy.Compose;
 /// </summary>
 internal sealed partial class ComposeReader(ComposeFile file)
 {
-    private readonly HashSet<Diagnostic> _problems = [];
+    private readonly HashSet<Diagnostic> _problems = [.. file.Notes];
 
     public ComposeFile File => file;
 
-    public IReadOnlyList<Diagnostic> Problems => [.. _problems.OrderBy(problem => problem.Span?.Offset)];
+    public IReadOnlyList<Diagnostic> Problems => [.. _problems.OrderBy(problem => problem.Span?.File).ThenBy(problem => problem.Span?.Offset)];
 
     public void Error(YamlValue place, string message, string? help, string code = DiagnosticCodes.NotAllowed) =>
         _problems.Add(new Diagnostic(DiagnosticSeverity.Error, code, message, place.Span, Suggestion: help));
@@ -38,15 +38,23 @@ internal sealed partial class ComposeReader(ComposeFile file)
         try
         {
             if (value.Text is not null)
-                return file.Variables.Expand(value.Text);
+                return value.Source.Variables.Expand(value.Text);
             Expected(value, "a text");
         }
         catch (FormatException e)
         {
+            ThrowIfTooLarge(value);
             Error(value, e.Message, null, DiagnosticCodes.InvalidVariable);
         }
 
         return null;
+    }
+
+    /// <summary>Ends the reading if the project has exceeded its <see cref="TextBudget"/>, because every further value would fail too.</summary>
+    public void ThrowIfTooLarge(YamlValue place)
+    {
+        if (file.Loader.Budget.IsExceeded)
+            throw place.Source.Unreadable(place.Span, TextBudget.Problem, code: DiagnosticCodes.LimitExceeded);
     }
 
     /// <summary>The text for use in the job.</summary>
@@ -115,11 +123,11 @@ internal sealed partial class ComposeReader(ComposeFile file)
     /// <summary>Reads a map, or a list of <c>NAME=value</c>. A name without a value has null.</summary>
     public IEnumerable<(string Name, Expanded? Value, YamlValue Place)> Pairs(YamlValue? value)
     {
-        foreach (var entry in value?.Entries ?? [])
-            yield return (entry.Key, entry.IsNull ? null : Expand(entry), entry);
-        foreach (var item in value?.Entries is null ? Items(value) : [])
+        foreach (var item in value?.Entries ?? Items(value))
         {
-            if (item.Entries is not null)
+            if (item.Key.Length > 0 && value!.Text is null)
+                yield return (item.Key, item.IsNull ? null : Expand(item), item);
+            else if (item.Entries is not null)
                 Error(item, "expected NAME=value, found a map", "write \"- NAME=value\" with quotes, or \"NAME: value\" without the dash", DiagnosticCodes.WrongAttributeType);
             else if (Expand(item) is { } pair)
                 yield return pair.Text.Split('=', 2) is [var name, var text] ? (name, pair with { Text = text }, item) : (Plain(item, pair), null, item);
@@ -133,14 +141,17 @@ internal sealed partial class ComposeReader(ComposeFile file)
             return [.. Items(value).Select(Expand).OfType<Expanded>()];
         if (Expand(value) is not { } whole)
             return [];
-        if (ShellWords.Split(whole.Text) is not { } words)
+        if (ShellWords.Split(whole.Text, out var isCut) is not { } words)
         {
             Error(value, $"{value.Key}: a quote is never closed", "close it, or write the words as a list", DiagnosticCodes.Unclosed);
             return [];
         }
 
+        if (isCut)
+            Note(value, $"as with Docker Compose, {value.Key} ends before the first ; & | < or > outside of quotes. For a shell, write: sh -c \"…\"");
+
         // Word by word, only those with a secret count as secret. That is wrong if a value has blanks or quotes.
-        var single = ExpandEach(ShellWords.Split(value.Text) ?? []);
+        var single = ExpandEach(value, ShellWords.Split(value.Text, out _) ?? []);
         return single.Where(word => word.Text.Length > 0 || !word.IsSecret).Select(word => word.Text).SequenceEqual(words) ? single : [.. words.Select(word => whole with { Text = word })];
     }
 
@@ -150,20 +161,23 @@ internal sealed partial class ComposeReader(ComposeFile file)
     {
         try
         {
-            return System.IO.File.Exists(path) ? file.ReadText(path) : null;
+            var text = System.IO.File.Exists(path) ? file.Loader.ReadText(path) : null;
+            file.Loader.Budget.Spend(text?.Length ?? 0);
+            return text;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or DeployException)
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or DeployException or FormatException)
         {
+            ThrowIfTooLarge(place);
             Error(place, e.Message, null);
             return null;
         }
     }
 
-    private List<Expanded> ExpandEach(List<string> words)
+    private static List<Expanded> ExpandEach(YamlValue place, List<string> words)
     {
         try
         {
-            return [.. words.Select(file.Variables.Expand)];
+            return [.. words.Select(place.Source.Variables.Expand)];
         }
         catch (FormatException)
         {

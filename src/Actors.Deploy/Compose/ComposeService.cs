@@ -1,3 +1,4 @@
+using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -14,8 +15,23 @@ internal sealed class ComposeService(YamlValue value, ComposeTarget target)
 
     public ServiceSettings Settings => target.Settings.Services.GetValueOrDefault(Name) ?? new ServiceSettings();
 
-    /// <summary>The service in whose group it runs to completion first; null: it has a group of its own.</summary>
+    /// <summary>The service in whose group it runs; null: it has a group of its own.</summary>
     public ComposeService? Host { get; set; }
+
+    /// <summary>It runs beside its <see cref="Host"/>, whose network it shares. Otherwise it runs to completion before it.</summary>
+    public bool IsSidecar { get; set; }
+
+    /// <summary>Others wait until it has ended with 0.</summary>
+    public bool MustComplete { get; set; }
+
+    /// <summary>It declares ports, or another service names it as a host.</summary>
+    public bool IsServer { get; set; }
+
+    /// <summary><c>host</c> or <c>none</c>; null: it is in the network of its group.</summary>
+    public string? NetworkMode { get; set; }
+
+    /// <summary>Its task in the job that the region has, or null.</summary>
+    public JobTask? Running => target.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == TaskName);
 
     /// <summary>The services whose groups must be ready before its own starts.</summary>
     public HashSet<ComposeService> After { get; } = [];

@@ -1,3 +1,4 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Dotnet;
@@ -20,8 +21,14 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
     /// <summary>The host volumes that jobs of the namespace can use; null: the region was not asked.</summary>
     public IReadOnlyList<NodeVolume>? Volumes { get; init; }
 
-    /// <summary>A node allows privileged containers.</summary>
-    public bool AllowsPrivileged { get; init; }
+    /// <summary>For each ready node with the driver: its attributes <c>driver.&lt;name&gt;.*</c> without this prefix. Null: the region was not asked.</summary>
+    public IReadOnlyList<IReadOnlyDictionary<string, string>>? Nodes { get; init; }
+
+    /// <summary>Whether the region may have a value for the item of a variable.</summary>
+    public Func<string, string, bool> HasSecret { get; init; } = (_, _) => true;
+
+    /// <summary>The <c>VOLUME</c> paths of the images whose configuration is known, by service.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> ImageVolumes { get; init; } = new Dictionary<string, IReadOnlyList<string>>();
 
     /// <summary>The images that were built, by service.</summary>
     public IReadOnlyDictionary<string, StoredImage> Built { get; init; } = new Dictionary<string, StoredImage>();
@@ -40,9 +47,20 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
     /// <summary>The ports in the configuration of images, by service.</summary>
     public IReadOnlyDictionary<string, IReadOnlyList<int>> ImagePorts { get; init; } = new Dictionary<string, IReadOnlyList<int>>();
 
-    /// <summary>The files and folders that were uploaded, by their full path.</summary>
-    public IReadOnlyDictionary<string, StoredImage> Uploads { get; init; } = new Dictionary<string, StoredImage>();
+    /// <summary>The files and folders that were uploaded.</summary>
+    public IReadOnlyDictionary<ProjectUpload, StoredImage> Uploads { get; init; } = new Dictionary<ProjectUpload, StoredImage>();
+
+    /// <summary>No node is known to run an earlier release, where names lead only to declared ports.</summary>
+    internal bool RelaysPorts => Nodes?.All(node => node.ContainsKey(NodeNeeds.Release)) != false;
+
+    internal bool HasVolume(string name) => Volumes?.Any(volume => volume.Name == name) == true;
 }
+
+/// <summary>A file or folder of this machine that the region must store.</summary>
+/// <param name="Path">The full path.</param>
+/// <param name="Excluded">Full paths within it that are left out.</param>
+/// <param name="IsSeed">It fills a volume, so owners, modes, links and empty folders are kept.</param>
+public sealed record ProjectUpload(string Path, EquatableList<string> Excluded, bool IsSeed = false);
 
 /// <summary>A host volume of a node.</summary>
 /// <param name="Path">Its folder on the node; "" if unknown.</param>
@@ -54,14 +72,14 @@ public sealed record NodeVolume(string Name, string NodeId, string NodeName, str
 /// <param name="Services">The names of all services, also those of other profiles.</param>
 /// <param name="Builds">What must be built, by service.</param>
 /// <param name="Images">The images of the other services.</param>
-/// <param name="Uploads">Full paths of the files and folders that must be uploaded.</param>
+/// <param name="Uploads">The files and folders that must be uploaded.</param>
 public sealed record ComposeResult(
     Job Job,
     IReadOnlyList<Diagnostic> Problems,
     IReadOnlyList<string> Services,
     IReadOnlyDictionary<string, DockerfileSource> Builds,
     IReadOnlyDictionary<string, string> Images,
-    IReadOnlyList<string> Uploads,
+    IReadOnlyList<ProjectUpload> Uploads,
     IReadOnlyList<ComposeSecret> Secrets,
     IReadOnlyList<VolumeSet> Volumes,
     AppReport Report);

@@ -11,17 +11,19 @@ internal sealed class ComposeTask
 {
     private readonly ComposeReader _reader;
     private readonly ComposeTarget _target;
+    private readonly NodeNeeds _needs;
 
-    public ComposeTask(ComposeReader reader, ComposeService service, ComposeTarget target)
+    public ComposeTask(ComposeReader reader, ComposeService service, ComposeTarget target, DockerfileSource? build)
     {
         (_reader, Service, _target) = (reader, service, target);
-        Environment = new TaskEnvironment(reader, service, $"nomad/jobs/{target.JobId}/{(service.Host is null ? "" : service.Host.TaskName + "/")}{service.TaskName}");
+        var variable = $"nomad/jobs/{target.JobId}/{(service.Host is null ? "" : service.Host.TaskName + "/")}{service.TaskName}";
+        Environment = new TaskEnvironment(reader, service, target, variable);
         Files = new TaskFiles(reader, service, target, Environment);
-        Mounts = new TaskMounts(reader, service, target, Files);
+        _needs = new NodeNeeds(reader, target);
+        Mounts = new TaskMounts(reader, service, target, Files, _needs);
         Policies = new ServicePolicies(reader, service);
-        Build = service["build"] is { } build ? ReadBuild(build) : null;
-        Image = service["build"] is null ? reader.Text(service["image"]) ?? "" : null;
-        if (Image is "" && service["extends"] is null && service["image"]?.Text?.Contains('?') != true)
+        (Build, Image) = (build, build is null ? reader.Text(service["image"]) ?? "" : null);
+        if (Image is "" && service["image"]?.Text?.Contains('?') != true)
             reader.Error(service["image"] ?? service.Value, $"{service.Name} has no image", "add \"image\" or \"build\"", DiagnosticCodes.Required);
     }
 
@@ -40,6 +42,8 @@ internal sealed class ComposeTask
     /// <summary>Null: it is built.</summary>
     public string? Image { get; }
 
+    public int Count => Policies.Count() ?? _target.Counts.GetValueOrDefault((Service.Host ?? Service).TaskName, 1);
+
     public ServiceHealth Health { get; private set; } = new(null, false, TimeSpan.Zero);
 
     /// <summary>What it requires of a node.</summary>
@@ -47,30 +51,27 @@ internal sealed class ComposeTask
     {
         if (Build is not null && _target.Architecture is { } architecture)
             yield return ServiceJob.OnArchitecture(architecture);
-        if (_reader.Flag(Service["privileged"]) == true || Service["devices"] is not null)
-            yield return new Constraint { LeftTarget = $"${{attr.driver.{_target.Driver}.privileged.enabled}}", Operand = Operands.Equal, RightTarget = "true" };
-        foreach (var constraint in Policies.Constraints())
+        foreach (var constraint in _needs.Constraints.Concat(Policies.Constraints()))
             yield return constraint;
     }
 
     /// <summary>Call it once, after the environments of all services were read.</summary>
-    public AppProgram Create()
+    public AppProgram Create(ProjectStorage storage)
     {
-        Mounts.Read();
+        Mounts.Read(storage);
         Files.ReadSecretsAndConfigs();
-        if (Service.Host is null)
+        if (Service is { Host: null, MustComplete: false })
             Health = ServiceHealth.Read(_reader, Service, Environment);
-        var config = new ContainerConfig(_reader, Service, _target).Read(Image ?? Service.Name, Environment, Files, Mounts);
+        var config = new ContainerConfig(_reader, Service, _target, _needs).Read(Image ?? Service.Name, Environment, Files, Mounts);
         var (resources, limit) = Policies.Resources(_target.Driver == "docker");
         var task = new JobTask
         {
             Name = Service.TaskName,
             Driver = _target.Driver,
             User = _reader.Text(Service["user"]) ?? "",
-            Lifecycle = Service.Host is null ? null : new TaskLifecycle { Hook = "prestart" },
             Config = limit is null ? config : config.SetItem("memory_hard_limit", ConfigValue.Of(limit.Value)),
             Env = Environment.Plain,
-            Meta = Build is null ? EquatableMap<string>.Empty : EquatableMap.Of((ServiceJob.SourceKey, $"{_reader.File.FileName}#{Service.Name}")),
+            Meta = Build is null ? Mounts.Meta : Mounts.Meta.SetItem(ServiceJob.SourceKey, $"{_reader.File.FileName}#{Service.Name}"),
             Templates = [.. Environment.Templates, .. Files.Templates],
             Artifacts = [.. Files.Artifacts],
             VolumeMounts = [.. Mounts.Volumes.Select(mount => new VolumeMount { Volume = mount.Volume, Destination = mount.Inside, ReadOnly = mount.IsReadOnly ? true : null })],
@@ -87,27 +88,21 @@ internal sealed class ComposeTask
         };
     }
 
-    private DockerfileSource? ReadBuild(YamlValue build)
+    /// <summary>Adds what depends on the ports of all services.</summary>
+    public AppProgram WithLifecycle(AppProgram program)
     {
-        if (build.Entries is not null)
-            _reader.Map(build, ["context", "dockerfile", "args", "target", "dockerfile_inline", "secrets", "ssh", "additional_contexts"], "cache_from", "cache_to", "labels", "tags", "platforms", "pull", "no_cache", "network", "shm_size", "extra_hosts");
-        foreach (var refused in ((string[])["dockerfile_inline", "ssh", "additional_contexts"]).Select(key => build[key]).OfType<YamlValue>())
-            _reader.Error(refused, $"{refused.Key} of a build is not supported", "build and push the image yourself, and name it under \"image\"", DiagnosticCodes.NotSupported);
-        var written = _reader.Text(build.Entries is null ? build : build["context"]) ?? ".";
-        var context = _reader.File.FullPath(written);
-        var dockerfile = _reader.File.FullPath(Path.Combine(context, _reader.Text(build["dockerfile"]) ?? "Dockerfile"));
-        if (!Directory.Exists(context))
-            _reader.Error(build["context"] ?? build, $"there is no folder {written}", "name a folder of this machine as the context", DiagnosticCodes.DanglingReference);
-        else if (!File.Exists(dockerfile) && build["dockerfile_inline"] is null)
-            _reader.Error(build["dockerfile"] ?? build, $"there is no file {Path.GetRelativePath(_reader.File.Folder, dockerfile)}", "name the Dockerfile under \"dockerfile\", relative to the context", DiagnosticCodes.DanglingReference);
-        var arguments = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value, place) in _reader.Pairs(build["args"]))
-        {
-            if ((value ?? _reader.File.Variables.Find(name)) is { } found)
-                arguments[name] = _reader.Plain(place, found);
-        }
+        var task = program.Task;
+        if (task.RestartPolicy?.Mode == "delay")
+            task = task with { Meta = task.Meta.SetItem(TaskMeta.UnhealthyRestarts, $"{ServicePolicies.RestartsInRow}") };
+        if (Service is { Host: null, MustComplete: true })
+            _needs.ThisRelease(Service.Value, "a one-off service before another one");
 
-        var source = new DockerfileSource(dockerfile, context) { Target = _reader.Text(build["target"]) ?? "", Arguments = arguments.ToEquatableMap() };
-        return _reader.Items(build["secrets"]).Aggregate(source, (all, item) => ComposeBuildSecrets.Add(all, item, _reader));
+        if (Service.IsSidecar)
+            task = task with { Lifecycle = new TaskLifecycle { Hook = "poststart", Sidecar = !Service.MustComplete && !Policies.MayComplete() } };
+        else if (Service.Host is not null)
+            task = task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } };
+        else if (Service.MustComplete || Policies.MayComplete())
+            task = task with { Meta = task.Meta.SetItem(TaskMeta.Completion, Service.MustComplete ? "required" : "allowed") };
+        return program with { Task = task };
     }
 }

@@ -5,7 +5,7 @@ using Actors.JobSpec;
 namespace Actors.Deploy.Compose;
 
 /// <summary>Writes the <c>config</c> of a service's task, for Docker or Podman.</summary>
-internal sealed class ContainerConfig(ComposeReader reader, ComposeService service, ComposeTarget target)
+internal sealed class ContainerConfig(ComposeReader reader, ComposeService service, ComposeTarget target, NodeNeeds needs)
 {
     private readonly Dictionary<string, ConfigValue> _values = new(StringComparer.Ordinal);
 
@@ -27,13 +27,16 @@ internal sealed class ContainerConfig(ComposeReader reader, ComposeService servi
         Set("pids_limit", reader.Number(service["pids_limit"] ?? service["deploy"]?["resources"]?["limits"]?["pids"], least: -1));
         foreach (var (key, name) in new[] { ("read_only", "readonly_rootfs"), ("init", "init"), ("tty", "tty"), ("privileged", "privileged") })
             Set(name, reader.Flag(service[key]));
-        foreach (var key in (string[])["security_opt", "cap_add", "cap_drop"])
+        foreach (var key in (string[])["security_opt", "cap_drop"])
             Set(key, reader.Texts(service[key]));
         Set("ulimit", reader.Entries(service["ulimits"]).Select(limit => (limit.Key, Limit(limit))));
         Set("sysctl", reader.Pairs(service["sysctls"]).Select(pair => (pair.Name, pair.Value is null ? "" : reader.Plain(pair.Place, pair.Value))));
         Set("extra_hosts", [.. ExtraHosts()]);
         SetMemoryMounts(mounts.Memory);
         SetRights();
+        SetCapabilities();
+        SetNamespaces();
+        Set("network_mode", service.NetworkMode);
         if (IsDocker)
         {
             Set("interactive", reader.Flag(service["stdin_open"]));
@@ -60,7 +63,7 @@ internal sealed class ContainerConfig(ComposeReader reader, ComposeService servi
         }
     }
 
-    private void SetMemoryMounts(List<MemoryMount> mounts)
+    private void SetMemoryMounts(List<ComposeMount> mounts)
     {
         if (!IsDocker)
         {
@@ -77,15 +80,54 @@ internal sealed class ContainerConfig(ComposeReader reader, ComposeService servi
 
     private void SetRights()
     {
-        var devices = reader.Texts(service["devices"]).Select(device => device.Split(':')).ToList();
+        var devices = reader.Items(service["devices"]).Select(Device).ToList();
         if (devices.Count > 0)
             _values["devices"] = ConfigValue.Of(devices.Select(device => Block(("host_path", ConfigValue.Of(device[0])), ("container_path", ConfigValue.Of(device.ElementAtOrDefault(1) ?? device[0])), ("cgroup_permissions", ConfigValue.Of(device.ElementAtOrDefault(2) ?? "rwm")))));
-        foreach (var key in ((string[])["privileged", "devices"]).Where(key => _values.ContainsKey(key) && target is { AllowsPrivileged: false, Volumes: not null }))
-            reader.Error(service[key]!, $"{key} needs a node that allows privileged containers, and there is none", $"remove it, or add to the configuration of a node: actors.client.drivers.{target.Driver}.allow_privileged = true", DiagnosticCodes.NotSupported);
-        if (service["cap_add"] is { } capabilities)
-            reader.Note(capabilities, $"nodes refuse capabilities that containers do not have by default, unless they list them in actors.client.drivers.{target.Driver}.allow_caps");
+        foreach (var key in ((string[])["privileged", "devices"]).Where(_values.ContainsKey))
+            needs.Privileges(service[key]!);
         if (reader.Items(service["security_opt"]).FirstOrDefault(option => reader.Text(option)?.Split([':', '='], 2) is ["seccomp", not "unconfined"]) is { } profile)
             reader.Error(profile, "a seccomp profile from a file is not supported", "remove it, or write seccomp=unconfined", DiagnosticCodes.NotSupported);
+    }
+
+    private string[] Device(YamlValue item)
+    {
+        var source = reader.Text(item["source"] ?? item) ?? "";
+        return item.Entries is null ? source.Split(':') : [source, reader.Text(item["target"]) ?? source, reader.Text(item["permissions"]) ?? "rwm"];
+    }
+
+    private void SetCapabilities()
+    {
+        // Docker gives NET_RAW to every container that does not drop it.
+        var added = reader.Texts(service["cap_add"]).FindAll(name => !(IsDocker && service["cap_drop"] is null && Canonical(name) == "NET_RAW"));
+        Set("cap_add", added);
+        if (added.Count > 0)
+            needs.Capabilities(service["cap_add"]!, [.. added.Select(Canonical)]);
+
+        static string Canonical(string name) => name.ToUpperInvariant().Replace("CAP_", "", StringComparison.Ordinal);
+    }
+
+    private void SetNamespaces()
+    {
+        (string Key, string Docker, string? Podman)[] keys =
+        [
+            ("pid", "pid_mode", "pid_mode"), ("ipc", "ipc_mode", "ipc_mode"), ("uts", "uts_mode", null),
+            ("userns_mode", "userns_mode", "userns"), ("cgroup", "cgroupns", null), ("runtime", "runtime", null),
+        ];
+        foreach (var (key, docker, podman) in keys)
+        {
+            if (service[key] is not { } place || reader.Text(place) is not { Length: > 0 } mode)
+                continue;
+            if ((IsDocker ? docker : podman) is not { } name)
+                reader.Error(place, $"{key} is not supported with Podman", "remove it, or use -driver docker", DiagnosticCodes.NotSupported);
+            else if (mode.Split(':')[0] is "service" or "container")
+                reader.Error(place, $"{key} cannot be shared with another container", "run both programs in one service", DiagnosticCodes.NotSupported);
+            else
+                Set(name, mode);
+            if (key == "runtime")
+                needs.Runtime(place, mode);
+            else if (mode == "host")
+                needs.Privileges(place);
+        }
     }
 
     private static ConfigValue Block(params (string Key, ConfigValue Value)[] entries) => ConfigValue.Of(EquatableMap.Of(entries));

@@ -4,7 +4,7 @@ using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
 
-/// <summary>Finds the ports that a compose file does not declare. On one machine a name leads to all ports of a container; in a region it leads to those that are known.</summary>
+/// <summary>Finds the ports that a compose file does not declare. Known ports are checked, and reached without a relay.</summary>
 internal static partial class PortSearch
 {
     private static readonly (int[] Ports, string[] Images)[] KnownImages =
@@ -51,13 +51,14 @@ internal static partial class PortSearch
     /// <param name="images">The images of the services that are not built.</param>
     public static void Complete(ComposeReader reader, ComposeTarget target, List<ComposeService> services, IReadOnlyDictionary<string, string> images)
     {
-        var uses = services.SelectMany(user => user.Texts.SelectMany(text => UsesIn(user, text.Name, text.Text).Select(use => (use.Host, use.Port, User: user, text.Place))))
+        var uses = services.SelectMany(user => UsesOf(user).Select(use => (use.Host, use.Port, User: user.IsSidecar ? user.Host! : user, use.Place)))
             .ToLookup(use => use.Host, StringComparer.OrdinalIgnoreCase);
-        foreach (var service in services.Where(service => service.Host is null))
+        foreach (var service in services.Where(service => service is { Host: null, NetworkMode: null, MustComplete: false }))
         {
             var own = service.Hostnames.SelectMany(name => uses[name]).Where(use => use.User != service).ToList();
             foreach (var port in own.Select(use => use.Port).OfType<int>().Order())
                 ServicePorts.Add(service, port, isUsed: true);
+            service.IsServer |= own.Count > 0;
             var isNeeded = own.Count > 0 || services.Exists(other => other.After.Contains(service));
             IReadOnlyList<int> ofImage = [.. target.ImagePorts.GetValueOrDefault(service.Name) ?? [], .. OfImage(images.GetValueOrDefault(service.Name, ""))];
 
@@ -68,7 +69,7 @@ internal static partial class PortSearch
 
             // The image is not built yet, or the region was not asked for it.
             var mayFollow = images.ContainsKey(service.Name) ? target.Volumes is null : !target.Built.ContainsKey(service.Name);
-            if (mayFollow || !isNeeded || service.Ports.Exists(port => !port.IsUdp))
+            if (target.RelaysPorts || mayFollow || !isNeeded || service.Ports.Exists(port => !port.IsUdp))
                 continue;
             if (own.Count > 0)
                 reader.Error(service.Value, $"the port of {service.Name} is unknown, and {own[0].User.Name} uses this name in line {own[0].Place.Span.Line}", $"add the port on which {service.Name} listens, such as: expose: [\"8080\"]", DiagnosticCodes.Required);
@@ -77,24 +78,26 @@ internal static partial class PortSearch
         }
     }
 
-    public static int[] OfImage(string image)
+    public static int[] OfImage(string image) => KnownImages.FirstOrDefault(known => known.Images.Any(ImageName.Of(image).Is)).Ports ?? [];
+
+    private static IEnumerable<(string Host, int? Port, YamlValue Place)> UsesOf(ComposeService user)
     {
-        var name = image.Split('@')[0];
-        var repository = "/" + (name.LastIndexOf(':') > name.LastIndexOf('/') ? name[..name.LastIndexOf(':')] : name);
-        return KnownImages.FirstOrDefault(known => known.Images.Any(end => repository.EndsWith("/" + end, StringComparison.Ordinal))).Ports ?? [];
+        var variables = user.Texts.ToLookup(text => text.Name, text => text.Text, StringComparer.OrdinalIgnoreCase);
+        return user.Texts.SelectMany(text => UsesIn(variables, text.Name, text.Text), (text, use) => (use.Host, use.Port, text.Place));
     }
 
     // Everything that looks like a host. Most of it is none, and no service has such a name.
-    private static IEnumerable<(string Host, int? Port)> UsesIn(ComposeService user, string name, string text)
+    private static IEnumerable<(string Host, int? Port)> UsesIn(ILookup<string, string> variables, string name, string text)
     {
         foreach (Match match in HostAndPort().Matches(text))
             yield return (match.Groups["host"].Value, PortOf(match.Groups["port"].Value));
         foreach (Match match in Url().Matches(text))
             yield return (match.Groups["host"].Value, SchemePorts.TryGetValue(match.Groups["scheme"].Value, out var port) ? port : null);
+        var portSetting = PortSetting().Match(text);
         foreach (Match match in HostSetting().Matches(text))
-            yield return (match.Groups["host"].Value, PortOf((match.Groups["port"].Success ? match : PortSetting().Match(text)).Groups["port"].Value));
+            yield return (match.Groups["host"].Value, PortOf((match.Groups["port"].Success ? match : portSetting).Groups["port"].Value));
         if (HostVariable().Match(name) is { Success: true } variable)
-            yield return (text, PortOf(user.Texts.Find(other => other.Name.Equals(variable.Groups["prefix"].Value + "PORT", StringComparison.OrdinalIgnoreCase)).Text));
+            yield return (text, PortOf(variables[variable.Groups["prefix"].Value + "PORT"].FirstOrDefault()));
     }
 
     private static int? PortOf(string? text) => ushort.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0 ? port : null;

@@ -9,6 +9,9 @@ namespace Actors.Deploy.Compose;
 /// <summary>Reads <c>deploy</c>, <c>restart</c> and the limits of a service.</summary>
 internal sealed partial class ServicePolicies(ComposeReader reader, ComposeService service)
 {
+    /// <summary>A deployment gives up on a task after so many restarts.</summary>
+    public const int RestartsInRow = 4;
+
     private const int MhzPerCore = 1000;
     private const int ReservedMb = 256;
     private const int MinimumMb = 10;
@@ -16,6 +19,9 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
     // Compose has no limit by default, and every task has one. Only Docker's driver lets it be higher than what is reserved.
     private const int DockerLimitMb = 4096;
     private const int PodmanLimitMb = 1024;
+
+    private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MinimumDelay = TimeSpan.FromSeconds(1);
 
     // Includes the time to pull the image.
     private static readonly TimeSpan HealthyDeadline = TimeSpan.FromMinutes(5);
@@ -26,7 +32,7 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
     public int? Count()
     {
         if (reader.OneOf(_deploy?["mode"], "replicated", "global") == "global")
-            reader.Error(_deploy!["mode"]!, "the mode global is not supported", "write \"replicas\", or run the service in a job of type system", DiagnosticCodes.NotSupported);
+            reader.Note(_deploy!["mode"]!, "the mode global has no effect. For an instance on each node, run the service in a job of type system");
         return service.Settings.Count ?? reader.Number(_deploy?["replicas"] ?? service["scale"]);
     }
 
@@ -36,7 +42,7 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
         var resources = reader.Map(_deploy?["resources"], ["limits", "reservations"]);
         var (limits, reservations) = (reader.Map(resources?["limits"], ["memory", "pids"], "cpus"), reader.Map(resources?["reservations"], ["memory", "cpus", "devices"]));
         if (reservations?["devices"] is { } devices)
-            reader.Error(devices, "reserved devices are not supported", "remove them, save the job with \"pbm up -write\", and add a device block", DiagnosticCodes.NotSupported);
+            reader.Error(devices, "reserved devices are not supported", "write \"runtime: nvidia\" or \"devices\" instead", DiagnosticCodes.NotSupported);
         var (limit, reserved) = (service.Settings.Memory ?? Megabytes(limits?["memory"] ?? service["mem_limit"]), service.Settings.Memory ?? Megabytes(reservations?["memory"] ?? service["mem_reservation"]));
         var memory = isDocker ? reserved ?? Math.Min(limit ?? ReservedMb, ReservedMb) : limit ?? Math.Max(reserved ?? 0, PodmanLimitMb);
         var cpu = service.Settings.Cpu ?? (reader.Cores(reservations?["cpus"]) is { } cores and > 0 ? (int)Math.Ceiling(cores * MhzPerCore) : null);
@@ -56,8 +62,23 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
             attempts ??= limit;
         else if (restart is not (null or "" or "always" or "unless-stopped" or "on-failure"))
             reader.Expected(service["restart"]!, "no, always, on-failure or unless-stopped");
-        return attempts is null && delay is null ? null : new RestartPolicy { Attempts = attempts, Delay = delay, Interval = TimeSpan.FromHours(24) };
+        if (attempts is not null)
+            return new RestartPolicy { Attempts = attempts, Delay = delay, Interval = TimeSpan.FromHours(24) };
+
+        // Without an end, in the same allocation, which has the instance's volumes.
+        var pause = delay > MinimumDelay ? delay.Value : delay is null ? RestartDelay : MinimumDelay;
+        return service.MustComplete || (restart is null or "" && policy is null)
+            ? null
+            : new RestartPolicy { Attempts = RestartsInRow, Delay = pause, Interval = pause * (RestartsInRow + 2), Mode = "delay" };
     }
+
+    /// <summary>Whether it stays ended after exit code 0. A server without <c>restart</c> is kept running.</summary>
+    public bool MayComplete() => (reader.Text(_deploy?["restart_policy"]?["condition"]) ?? reader.Text(service["restart"])) switch
+    {
+        "always" or "unless-stopped" or "any" => false,
+        null or "" => !service.IsServer,
+        _ => true,
+    };
 
     /// <param name="startPeriod">The time that its health check allows for a start.</param>
     public AppUpdates Updates(int count, TimeSpan startPeriod)
@@ -97,7 +118,9 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
                 "node.platform.arch" => "attr.cpu.arch",
                 _ => left.StartsWith("node.labels.", StringComparison.Ordinal) ? $"meta.{left["node.labels.".Length..]}" : null,
             };
-            if (attribute is null)
+            if (left == "node.role")
+                reader.Note(item, "node.role has no effect");
+            else if (attribute is null)
                 reader.Error(item, "expected a comparison of node.hostname, node.id, node.platform.os, node.platform.arch or node.labels.<name>", "write one such as \"node.labels.disk == ssd\". Labels are the meta of a node", DiagnosticCodes.InvalidPlacementRule);
             else
                 yield return new Constraint { LeftTarget = $"${{{attribute}}}", Operand = match.Groups["operator"].Value == "!=" ? Operands.NotEqual : Operands.Equal, RightTarget = right switch { "x86_64" => "amd64", "aarch64" => "arm64", _ => right } };

@@ -2,12 +2,14 @@ using System.Text;
 
 namespace Actors.Deploy.Compose;
 
-/// <summary>Splits and joins commands with the quotes of a POSIX shell.</summary>
+/// <summary>Splits commands as Docker Compose does, and joins them for a POSIX shell.</summary>
 internal static class ShellWords
 {
+    /// <param name="isCut">An operator of shells ends the command early.</param>
     /// <returns>The words, or null if a quote is never closed.</returns>
-    public static List<string>? Split(string command)
+    public static List<string>? Split(string command, out bool isCut)
     {
+        isCut = false;
         var words = new List<string>();
         StringBuilder? word = null;
         char? quote = null;
@@ -22,12 +24,18 @@ internal static class ShellWords
                 continue;
             }
 
-            var isEscape = character == '\\' && i + 1 < command.Length && (quote is null || (quote == '"' && command[i + 1] is '"' or '\\' or '$' or '`' or '\n'));
-            if (isEscape && command[++i] == '\n')
-                continue;
+            isCut = quote is null && character is ';' or '&' or '|' or '<' or '>';
+            if (isCut)
+            {
+                // The 2 of 2>&1.
+                word = character == '>' && word is { Length: 1 } && char.IsAsciiDigit(word[0]) ? null : word;
+                break;
+            }
+
+            var isEscape = character == '\\' && i + 1 < command.Length && quote != '\'';
             word ??= new StringBuilder();
             if (isEscape)
-                word.Append(command[i]);
+                word.Append(command[++i] switch { 'n' => '\n', 't' => '\t', var other => other });
             else if (character == quote)
                 quote = null;
             else if (quote is null && character is '"' or '\'')

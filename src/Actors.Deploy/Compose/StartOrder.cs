@@ -6,6 +6,7 @@ namespace Actors.Deploy.Compose;
 /// <summary>
 /// Reads <c>depends_on</c>. A service that others wait for until it has completed becomes a prestart task of the first of them, and the others start after that one.
 /// A batch job could not do it: host names such as <c>db</c> exist only within a job.
+/// Where such services wait for each other, the earlier ones have groups that are healthy when they have completed.
 /// </summary>
 internal static class StartOrder
 {
@@ -18,24 +19,35 @@ internal static class StartOrder
         var order = new List<ComposeService>();
         foreach (var service in services.OrderBy(service => service.Name, StringComparer.Ordinal))
             Visit(reader, service, needs, [], order);
-        var oneOffs = needs.Values.SelectMany(list => list).Where(need => need.MustComplete).Select(need => need.Service).ToHashSet();
-        foreach (var service in order)
+        foreach (var need in needs.Values.SelectMany(list => list).Where(need => need.MustComplete))
+            need.Service.MustComplete = true;
+
+        var waiting = order.SelectMany(service => needs[service], (service, need) => (need.Service, Waiter: service))
+            .ToLookup(pair => pair.Service, pair => pair.Waiter);
+        foreach (var service in order.Where(service => service is { MustComplete: true, Host: null } && !services.Exists(other => other.Host == service)))
         {
-            foreach (var need in needs[service].Where(need => oneOffs.Contains(need.Service)))
-            {
-                if (oneOffs.Contains(service))
-                    reader.Error(need.Place, $"{service.Name} and {need.Service.Name} both run to completion, and one cannot wait for the other", "run both commands in one service: sh -c \"first && second\"", DiagnosticCodes.NotSupported);
-                else
-                    need.Service.Host ??= service;
-            }
+            if (waiting[service].All(waiter => waiter is { MustComplete: false, IsSidecar: false, NetworkMode: null }))
+                service.Host = waiting[service].First();
         }
 
-        foreach (var service in order)
+        // A sidecar cannot wait for a service that waits for the sidecar's own group.
+        var hasSidecars = services.Exists(service => service.IsSidecar);
+        foreach (var service in order.OrderBy(service => service.IsSidecar))
         {
             var group = service.Host ?? service;
-            group.After.UnionWith(needs[service].Select(need => need.Service.Host ?? need.Service).Where(other => other != group));
+            foreach (var need in needs[service])
+            {
+                var other = need.Service.Host ?? need.Service;
+                if (other != group && hasSidecars && WaitsFor(other, group, []))
+                    reader.Note(need.Place, $"{service.Name} does not wait for {need.Service.Name}, because services that share a network start together");
+                else if (other != group)
+                    group.After.Add(other);
+            }
         }
     }
+
+    private static bool WaitsFor(ComposeService service, ComposeService other, HashSet<ComposeService> seen) =>
+        service.After.Contains(other) || service.After.Where(seen.Add).Any(earlier => WaitsFor(earlier, other, seen));
 
     private static void Visit(ComposeReader reader, ComposeService service, Dictionary<ComposeService, List<Need>> needs, List<ComposeService> path, List<ComposeService> order)
     {
@@ -61,7 +73,9 @@ internal static class StartOrder
         foreach (var (name, place) in named.Concat(reader.Items(service["links"]).Select(link => (Name: reader.Text(link)?.Split(':')[0], Place: link))))
         {
             if (place.Entries is not null)
-                reader.Map(place, ["condition", "required"], "restart");
+                reader.Map(place, ["condition", "required", "restart"]);
+            if (reader.Flag(place["restart"]) == true)
+                reader.Note(place["restart"]!, "a service is not restarted when one that it depends on is");
             var condition = reader.OneOf(place["condition"], "service_started", "service_healthy", Completed);
             if (services.Find(other => other.Name == name) is { } found)
                 yield return new Need(found, condition == Completed, place);

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
@@ -10,17 +11,18 @@ namespace Actors.Deploy.Compose;
 
 /// <summary>The environment of a service's task. Secrets are kept out of the job: they are items of a variable that only this task's group can read.</summary>
 /// <param name="path">The variable.</param>
-internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeService service, string path)
+internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeService service, ComposeTarget target, string path)
 {
     // Nodes replace ${NAME} in arguments. ${COMPOSE_DOLLAR}{NAME} arrives as ${NAME}, for the container's shell.
     private const string Dollar = "COMPOSE_DOLLAR";
 
     // Shorter values, such as "postgres" or "true", also occur where they are no secret.
     private const int DistinctiveLength = 10;
+    private const int ComparedLength = 64;
 
     private readonly SortedDictionary<string, string> _plain = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _hidden = new(StringComparer.Ordinal);
-    private readonly HashSet<string> _knownSecrets = [];
+    private SearchValues<string> _knownSecrets = SearchValues.Create([], StringComparison.Ordinal);
     private Dictionary<string, (Expanded Value, YamlValue Place)> _declared = [];
     private int _arguments;
 
@@ -35,16 +37,17 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     /// <summary>Reads <c>env_file</c> and <c>environment</c> of all services. A secret of one is a secret wherever its value occurs.</summary>
     public static void Read(IReadOnlyCollection<TaskEnvironment> all)
     {
-        var secrets = all.SelectMany(environment => environment.ReadDeclared()).Where(secret => secret.Length >= DistinctiveLength).ToList();
+        var secrets = all.SelectMany(environment => environment.ReadDeclared()).Where(secret => secret.Length >= DistinctiveLength);
+        var known = SearchValues.Create([.. secrets.Select(secret => secret[..Math.Min(secret.Length, ComparedLength)])], StringComparison.Ordinal);
         foreach (var environment in all)
         {
-            environment._knownSecrets.UnionWith(secrets);
+            environment._knownSecrets = known;
             foreach (var (name, (value, place)) in environment._declared)
                 environment.Set(name, value, place);
         }
     }
 
-    public bool IsSecret(Expanded value) => value.IsSecret || SecretRules.HasSecret(value.Text) || _knownSecrets.Any(secret => value.Text.Contains(secret, StringComparison.Ordinal));
+    public bool IsSecret(Expanded value) => value.IsSecret || SecretRules.HasSecret(value.Text) || value.Text.AsSpan().ContainsAny(_knownSecrets);
 
     /// <summary>Whether a word of a command is a secret, or follows an option such as <c>--password</c>.</summary>
     public bool IsSecret(List<Expanded> words, int index) => IsSecret(words[index]) || (index > 0 && words[index - 1].Text is ['-', ..] option && !option.Contains('=') && SecretRules.IsSecretName(option));
@@ -81,20 +84,29 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     private IEnumerable<string> ReadDeclared()
     {
         _declared = new(StringComparer.Ordinal);
+        var pairs = reader.Pairs(service["environment"]).ToList();
+        var written = pairs.ToLookup(pair => pair.Name, pair => pair.Value);
         foreach (var item in reader.Items(service["env_file"]))
         {
-            foreach (var (name, value) in ReadEnvFile(item))
+            var variables = new ComposeVariables(name => item.Source.Variables.Find(name) ?? written[name].LastOrDefault(), reader.File.Loader.Budget)
+            {
+                Earlier = name => _declared.GetValueOrDefault(name).Value,
+            };
+            ReadEnvFile(item, variables);
+            foreach (var (name, value) in variables.Own)
                 _declared[name] = (value, item);
         }
 
-        foreach (var (name, written, place) in reader.Pairs(service["environment"]))
+        foreach (var (name, given, place) in pairs)
         {
             if (name.Length == 0 || name.Any(char.IsWhiteSpace))
-                reader.Error(place, "the name of an environment variable is empty or has a blank", "write NAME=value", DiagnosticCodes.InvalidName);
-            else if ((written ?? reader.File.Variables.Find(name)) is { } value)
-                _declared[name] = (value, place);
-            else if (SecretRules.IsSecretName(name) && !_declared.ContainsKey(name))
-                _declared[name] = (new Expanded("", true, ValueOrigin.Unset, $"the variable {name} is not set and counts as empty"), place);
+                reader.Note(place, "this variable is left out, because its name is empty or has a blank. Write NAME=value");
+            else if ((given ?? place.Source.Variables.Find(name)) is { } value)
+                _declared[name] = (AsTyped(value, place), place);
+            else if (SecretRules.IsSecretName(name) && target.HasSecret(path, name))
+                _declared[name] = (new Expanded("", true, ValueOrigin.Default), place);
+            else
+                _declared.Remove(name);
         }
 
         foreach (var (name, value) in service.Settings.Env)
@@ -104,29 +116,38 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
         return _declared.Where(variable => SecretRules.IsSecretName(variable.Key)).Select(variable => variable.Value.Value.Text);
     }
 
-    private IReadOnlyDictionary<string, Expanded> ReadEnvFile(YamlValue item)
+    private Expanded AsTyped(Expanded value, YamlValue place)
     {
-        var variables = new ComposeVariables(reader.File.Variables.Find);
-        if (reader.Text(item.Entries is null ? item : reader.Map(item, ["path", "required"])!["path"] ?? item) is not { } name)
-            return variables.Own;
-        var full = reader.File.FullPath(name);
+        if (place is not { IsPlain: true, Key.Length: > 0, Text: { } text })
+            return value;
+        if (RewrittenNumber().IsMatch(text))
+            reader.Note(place, $"{place.Key} keeps its digits as they are written. Docker Compose would rewrite this number, because it has no quotes");
+        return text is "True" or "TRUE" or "False" or "FALSE" ? value with { Text = text.ToLowerInvariant() } : value;
+    }
+
+    private void ReadEnvFile(YamlValue item, ComposeVariables variables)
+    {
+        if (reader.Text(item.Entries is null ? item : reader.Map(item, ["path", "required", "format"])!["path"] ?? item) is not { } name)
+            return;
+        var full = item.FullPath(name);
+        var text = reader.ReadFile(item, full);
         try
         {
-            if (reader.ReadFile(item, full) is { } text)
-                variables.Read(text);
+            if (text is not null)
+                variables.Read(text, isRaw: reader.OneOf(item["format"], "raw") is not null);
             else if (!System.IO.File.Exists(full) && reader.Flag(item["required"]) != false)
                 reader.Error(item, $"there is no file {name}", $"create it, or write: - {{ path: {name}, required: false }}", DiagnosticCodes.DanglingReference);
         }
         catch (DeployException e)
         {
+            reader.ThrowIfTooLarge(item);
             reader.Error(item, $"{name} is invalid. {e.Message}", null, DiagnosticCodes.InvalidVariableFile);
         }
-
-        return variables.Own;
     }
 
     private void Set(string name, Expanded value, YamlValue place)
     {
+        reader.ThrowIfTooLarge(place);
         service.Texts.Add((name, value.Text, place));
 
         // Nodes would replace ${…} in a plain value, unless it is one of deploy.hcl, where that is meant.
@@ -158,6 +179,9 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     // A changed secret arrives with a new version of the job, so that it is rolled out and watched like any other change.
     private Template Reading(string destination, string content, string end) =>
         new() { Destination = destination, Data = $"{{{{ with nomadVar \"{path}\" }}}}{content}{{{{ end }}}}{end}", ChangeMode = "noop", ErrorOnMissingKey = true };
+
+    [GeneratedRegex(@"^(0[0-9]+|0x[0-9a-fA-F]+|[0-9]+\.[0-9]*0|[0-9]+_[0-9_]+|[0-9]{4}-[0-9]{2}-[0-9]{2})$")]
+    private static partial Regex RewrittenNumber();
 
     [GeneratedRegex("[^A-Za-z0-9_]")]
     private static partial Regex NoIdentifier();

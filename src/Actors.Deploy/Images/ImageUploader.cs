@@ -71,10 +71,10 @@ public sealed class ImageUploader(SendToAgent send, string folder)
     public async Task<StoredImage> PushFilesAsync(string repository, string tag, string path, CancellationToken cancellation) =>
         await PushAsync(repository, tag, await ProgramImage.OfFilesAsync(path, folder, cancellation).ConfigureAwait(false), cancellation).ConfigureAwait(false);
 
-    /// <summary>The TCP ports in the configuration of a stored image. None if the region does not have it, or has it for several architectures.</summary>
+    /// <summary>A stored image without its layers. Null if the region does not have it, or has it for several architectures.</summary>
     /// <param name="reference">Its tag or digest.</param>
-    public async Task<IReadOnlyList<int>> FindPortsAsync(string repository, string reference, CancellationToken cancellation) =>
-        (await FindLayersAsync(repository, reference, cancellation).ConfigureAwait(false)).Ports;
+    public async Task<LocalImage?> FindConfigurationAsync(string repository, string reference, CancellationToken cancellation) =>
+        (await FindLayersAsync(repository, reference, cancellation).ConfigureAwait(false)).Image;
 
     private async Task<(ManifestLayer Layer, long Uploaded)> EnsureAsync(string repository, LocalLayer local, IReadOnlyList<ManifestLayer> stored, CancellationToken cancellation)
     {
@@ -102,22 +102,22 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         return layer with { IsCompressed = true, Open = () => File.OpenRead(path) };
     }
 
-    // The digest, the layers and the ports of the image that has the tag now.
-    private async Task<(string? Digest, IReadOnlyList<ManifestLayer> Layers, IReadOnlyList<int> Ports)> FindLayersAsync(string repository, string tag, CancellationToken cancellation)
+    // The digest, the layers and the configuration of the image that has the tag now.
+    private async Task<(string? Digest, IReadOnlyList<ManifestLayer> Layers, LocalImage? Image)> FindLayersAsync(string repository, string tag, CancellationToken cancellation)
     {
         if (await ReadAsync($"/v2/{repository}/manifests/{tag}", cancellation).ConfigureAwait(false) is not { } manifest)
-            return (null, [], []);
+            return (null, [], null);
         try
         {
             var node = JsonNode.Parse(manifest)!;
             return await ReadAsync($"/v2/{repository}/blobs/{(string?)node["config"]?["digest"]}", cancellation).ConfigureAwait(false) is { } bytes && JsonNode.Parse(bytes) is JsonObject configuration
-                ? (Digest.Of(manifest), ImageManifest.ReadLayers(node, configuration), new LocalImage(configuration, []).ExposedPorts)
-                : (null, [], []);
+                ? (Digest.Of(manifest), ImageManifest.ReadLayers(node, configuration), new LocalImage(configuration, []))
+                : (null, [], null);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or NullReferenceException or FormatException)
         {
             // Somebody else's image, such as one for several architectures.
-            return (null, [], []);
+            return (null, [], null);
         }
     }
 

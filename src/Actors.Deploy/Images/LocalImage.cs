@@ -15,6 +15,9 @@ public sealed record LocalImage(JsonObject Configuration, IReadOnlyList<LocalLay
             .Select(port => int.TryParse(port[0], out var number) ? number : 0).Where(port => port > 0).Order(),
     ];
 
+    /// <summary>The paths of its <c>VOLUME</c> instructions.</summary>
+    public IReadOnlyList<string> Volumes => [.. (Configuration["config"]?["Volumes"] as JsonObject ?? []).Select(volume => volume.Key)];
+
     /// <summary>What nodes must have to run it, such as <c>amd64</c>.</summary>
     public string Architecture => (string?)Configuration["architecture"] ?? "";
 }

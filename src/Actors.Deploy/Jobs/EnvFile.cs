@@ -1,78 +1,88 @@
-using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Actors.Deploy.Jobs;
 
-/// <summary>Reads <c>.env</c> files: <c>NAME=value</c> in each line, with or without quotes. Quoted values may have several lines.</summary>
-public static class EnvFile
+/// <summary>Reads <c>.env</c> files as Docker Compose does: <c>NAME=value</c> or <c>NAME: value</c>. Quoted values may have several lines.</summary>
+public static partial class EnvFile
 {
     /// <exception cref="DeployException">A line is no variable: the message names it.</exception>
     public static IReadOnlyDictionary<string, string> Parse(string text)
     {
         ArgumentNullException.ThrowIfNull(text);
         var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, value, _) in Entries(text, escapesDollars: false))
-            variables[name] = value;
+        foreach (var (name, value, line) in Entries(text, escapesDollars: false))
+            variables[name] = value ?? throw NoVariable(line, name);
         return variables;
     }
 
-    /// <summary>The variables in the order of the file.</summary>
-    /// <param name="escapesDollars">A dollar sign in single quotes or after a backslash becomes <c>$$</c>, for a caller that replaces references.</param>
-    internal static IEnumerable<(string Name, string Value, int Line)> Entries(string text, bool escapesDollars)
+    /// <summary>The variables in the order of the file. A name that stands alone has no value.</summary>
+    /// <param name="escapesDollars">A literal dollar sign becomes <c>$$</c>, for a caller that replaces references.</param>
+    /// <param name="isRaw">Quotes, comments and dollar signs in values have no meaning.</param>
+    internal static IEnumerable<(string Name, string? Value, int Line)> Entries(string text, bool escapesDollars, bool isRaw = false)
     {
-        text = text.TrimStart('\uFEFF').ReplaceLineEndings("\n");
-        var line = 1;
-        for (var position = 0; position < text.Length;)
+        text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
+        var dollar = escapesDollars ? "$$" : "$";
+        for (int position = 0, line = 1, end; position < text.Length; line += text.AsSpan(position, end - position).Count('\n') + 1, position = end + 1)
         {
-            var end = text.IndexOf('\n', position) is >= 0 and var found ? found : text.Length;
-            var content = text[position..end].Trim();
-            if (content.Length == 0 || content[0] == '#')
-            {
-                (position, line) = (end + 1, line + 1);
+            end = EndOfLine(text, position);
+            var content = text[position..end];
+            if (content.TrimStart() is "" or ['#', ..])
                 continue;
-            }
+            if (Assignment().Match(content) is not { Success: true } match)
+                throw NoVariable(line, content.Trim());
 
-            var equals = text.IndexOf('=', position, end - position);
-            var name = equals < 0 ? "" : text[position..equals].Trim();
-            if (name.StartsWith("export ", StringComparison.Ordinal))
-                name = name["export ".Length..].TrimStart();
-            if (name.Length == 0 || name.Any(char.IsWhiteSpace))
-                throw new DeployException($"Line {line}: expected NAME=value, found \"{(content.Length > 20 ? content[..20] + "…" : content)}\".");
-            var start = equals + 1;
-            while (start < end && text[start] is ' ' or '\t')
-                start++;
-            if (start < end && text[start] is '"' or '\'')
+            var (name, rest) = (match.Groups["name"].Value, content[match.Length..]);
+            if (!match.Groups["sign"].Success)
             {
-                var (value, after) = Quoted(text, start, line, escapesDollars);
-                yield return (name, value, line);
-                end = text.IndexOf('\n', after) is >= 0 and var next ? next : text.Length;
+                yield return (name, null, line);
+            }
+            else if (isRaw)
+            {
+                yield return (name, rest.Replace("$", dollar, StringComparison.Ordinal), line);
+            }
+            else if (rest.TrimStart() is [var quote and ('"' or '\''), ..] quoted)
+            {
+                var start = end - quoted.Length;
+                var closing = ClosingQuote(text, start) ?? throw new DeployException($"Line {line}: a quote is opened and never closed.");
+                yield return (name, Unescape(text[(start + 1)..closing], quote, dollar), line);
+                end = EndOfLine(text, closing);
             }
             else
             {
-                var comment = text.IndexOf(" #", start, end - start, StringComparison.Ordinal);
-                yield return (name, text[start..(comment < 0 ? end : comment)].Trim(), line);
+                yield return (name, rest.TrimStart().Split(" #", 2)[0].TrimEnd(), line);
             }
-
-            line += text.AsSpan(position, end - position).Count('\n') + 1;
-            position = end + 1;
         }
     }
 
-    private static (string Value, int After) Quoted(string text, int start, int line, bool escapesDollars)
+    private static int EndOfLine(string text, int position) => text.IndexOf('\n', position) is >= 0 and var end ? end : text.Length;
+
+    private static int? ClosingQuote(string text, int start)
     {
-        var quote = text[start];
-        var value = new StringBuilder();
-        for (var i = start + 1; i < text.Length; i++)
+        for (var i = start + 1; i < text.Length; i += text[i] == '\\' ? 2 : 1)
         {
-            if (text[i] == quote)
-                return (value.ToString(), i + 1);
-            if (escapesDollars && (quote == '\'' ? text[i] == '$' : text.AsSpan(i).StartsWith("\\$")))
-                value.Append('$');
-            if (quote == '\'' || text[i] != '\\' || i + 1 == text.Length)
-                value.Append(text[i]);
-            else
-                value.Append(text[++i] switch { 'n' => '\n', 'r' => '\r', 't' => '\t', var other => other });
+            if (text[i] == text[start])
+                return i;
         }
 
-        throw new DeployException($"Line {line}: a quote is opened and never closed.");
+        return null;
     }
+
+    private static string Unescape(string value, char quote, string dollar) => quote == '\''
+        ? value.Replace("\\'", "'", StringComparison.Ordinal).Replace("$", dollar, StringComparison.Ordinal)
+        : Escape().Replace(value, found => found.Value[1] switch
+        {
+            '$' => dollar,
+            '0' => $"{(char)Convert.ToInt32(found.Value[1..], 8)}",
+            var letter => $"{"\a\b\f\n\r\t\v\"\\"["abfnrtv\"\\".IndexOf(letter, StringComparison.Ordinal)]}",
+        });
+
+    private static DeployException NoVariable(int line, string content) =>
+        new($"Line {line}: expected NAME=value, found \"{(content.Length > 20 ? content[..20] + "…" : content)}\".");
+
+    // Logging:Level=Debug is a setting of .NET with a colon in its name.
+    [GeneratedRegex(@"^(?>\s*)(export(?>\s+))?((?<name>(?>[^\s=]+))(?<!:)(?>\s*)(?<sign>=)|(?<name>(?>[^\s=:]+))(?>\s*)((?<sign>:)|$))")]
+    private static partial Regex Assignment();
+
+    [GeneratedRegex("""\\([abfnrtv$"\\]|0[0-3][0-7]{2})""")]
+    private static partial Regex Escape();
 }

@@ -4,6 +4,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
+using Actors.Ingress;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Model;
@@ -11,6 +12,7 @@ namespace Actors.Deploy.Model;
 /// <summary>Writes the job of an application: a group for each service.</summary>
 public static class AppMapper
 {
+    private const string RelayLabel = "relay";
     private const int HelperMemoryMb = 32;
     private const int HelperCpuMhz = 10;
 
@@ -51,7 +53,8 @@ public static class AppMapper
         Meta = service.After.Count == 0 ? EquatableMap<string>.Empty : EquatableMap.Of((GroupOrder.MetaKey, string.Join(',', service.After))),
         Constraints = service.Constraints,
         Update = Update(service),
-        ReschedulePolicy = service.StaysFailed ? new ReschedulePolicy { Attempts = 0, Unlimited = false } : null,
+        ReschedulePolicy = service.StaysFailed ? new ReschedulePolicy { Attempts = 0, Unlimited = false }
+            : service.LongestPause is { } pause ? new ReschedulePolicy { MaxDelay = pause } : null,
         Networks = Networks(service),
         Volumes = service.Volumes.Select(volume => KeyValuePair.Create(volume.Name, volume)).ToEquatableMap(),
         Services = [.. Services(service)],
@@ -73,6 +76,8 @@ public static class AppMapper
         if (service is { Network: null, Ports.Count: 0 })
             return [];
         var ports = service.Ports.Select(port => new Port { Label = port.Label, To = port.Number });
+        if (service.Relay is not null)
+            ports = ports.Append(new Port { Label = RelayLabel, To = JobNames.RelayPort });
         return [(service.Network ?? new NetworkResource()) with { DynamicPorts = [.. ports] }];
     }
 
@@ -83,6 +88,11 @@ public static class AppMapper
             .ToList();
         if (service.Check is var (name, check))
             services.Add(new Service { Name = name, Checks = [check] });
+        if (service.Relay is { } relay)
+        {
+            var meta = EquatableMap.Of((JobNames.Key, string.Join(',', service.Hostnames ?? [])), (JobNames.InstanceKey, "${NOMAD_ALLOC_INDEX}"));
+            services.Add(new Service { Name = relay, PortLabel = RelayLabel, Meta = meta });
+        }
 
         // Only this provider lets a script fail several times before an instance gets no requests. It needs no Consul.
         var provider = services.SelectMany(registered => registered.Checks).Any(found => found.Type == "script") ? "consul" : "nomad";

@@ -52,6 +52,12 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>An instance that has failed is not replaced.</summary>
     public bool StaysFailed { get; init; }
 
+    /// <summary>The longest time until an instance that has failed is replaced; null: the default of jobs.</summary>
+    public TimeSpan? LongestPause { get; init; }
+
+    /// <summary>The registered name of the relay through which <see cref="Hostnames"/> reach all other TCP ports; null: it has none.</summary>
+    public string? Relay { get; init; }
+
     public EquatableList<Constraint> Constraints { get; init; } = [];
 
     /// <summary>Its own network, without ports; null: it uses that of its node or container engine.</summary>

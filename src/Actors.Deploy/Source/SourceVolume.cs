@@ -48,7 +48,7 @@ internal static class SourceVolume
     /// <summary>Mounts the service's volume. Its name does not depend on the folder, so the data stays when the folder changes.</summary>
     public static AppService Mount(AppService service, string inside, SourceTarget target)
     {
-        var name = $"{TaskMounts.PrefixOf(target.JobId, target.Namespace)}{App.NameOf(service.Name)}";
+        var name = $"{VolumeNames.PrefixOf(target.JobId, target.Namespace)}{App.NameOf(service.Name)}";
         var mount = new VolumeMount { Volume = name, Destination = inside };
         var mounted = service.WithMain(main => main with { Task = main.Task with { VolumeMounts = [mount] } });
         return mounted with { Volumes = [new VolumeRequest { Name = name, Type = "host", Source = name }] };

@@ -18,6 +18,9 @@ internal static class ContainerSpec
     /// <summary>The label of the node's id.</summary>
     public const string NodeLabel = "com.hashicorp.nomad.node_id";
 
+    /// <summary>Stands for the socket of the node's engine in <c>volumes</c>, wherever that is.</summary>
+    private const string EngineSocket = "@engine";
+
     private const long Mebibyte = 1024 * 1024;
 
     /// <summary>The container.</summary>
@@ -189,22 +192,34 @@ internal static class ContainerSpec
     {
         (string Host, string Inside)[] own = [(task.Paths.Shared, "/alloc"), (task.Paths.Local, "/local"), (task.Paths.Secrets, "/secrets")];
         var binds = own.Select(directory => Bind(directory.Host, directory.Inside, "", options)).ToList();
-        foreach (var mount in task.Mounts)
-        {
-            var propagation = mount.Propagation switch { "host-to-task" => "rslave", "bidirectional" => "rshared", _ => "rprivate" };
-            binds.Add($"{mount.HostPath}:{mount.TaskPath}:{(mount.ReadOnly ? "ro," : "")}{propagation}");
-        }
-
+        binds.AddRange(task.Mounts.Select(BindOf));
         foreach (var volume in config.TextList("volumes") ?? [])
         {
             var parts = volume.Split(':');
             if (parts.Length is < 2 or > 3) throw Refused("volumes", $"expected \"host-path:container-path[:mode]\", found \"{volume}\"");
+            if (parts[0] == EngineSocket)
+            {
+                var socket = options.EngineSocket ?? throw Refused("volumes", "the engine's socket is not allowed on this node (docker.allow_engine_socket)");
+                binds.Add(string.Join(':', [socket, .. parts[1..]]));
+                continue;
+            }
+
             parts[0] = HostPath(task, options, parts[0], named: !string.IsNullOrEmpty(config.Text("volume_driver")), "volumes");
             binds.Add(Bind(parts[0], parts[1], parts.ElementAtOrDefault(2) ?? "", options));
         }
 
         return binds;
     }
+
+    public static string BindOf(TaskMount mount)
+    {
+        var propagation = mount.Propagation switch { "host-to-task" => "rslave", "bidirectional" => "rshared", _ => "rprivate" };
+        return $"{mount.HostPath}:{mount.TaskPath}:{(mount.ReadOnly ? "ro," : "")}{propagation}";
+    }
+
+    /// <summary>The labels of a further container of a task, which is removed with the allocation at the latest.</summary>
+    public static Dictionary<string, string> HelperLabels(TaskConfig task) =>
+        new() { [AllocationLabel] = task.AllocationId.ToString(), [NodeLabel] = task.NodeId.ToString() };
 
     /// <summary>A bind with the operator's SELinux label, unless its mode has one.</summary>
     private static string Bind(string host, string inside, string mode, DockerOptions options)

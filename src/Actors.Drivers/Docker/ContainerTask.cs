@@ -37,6 +37,9 @@ internal sealed class ContainerTask : IDriverTask
     /// <summary>Told when the task is destroyed.</summary>
     public Action? Removed { get; init; }
 
+    /// <summary>Runs a command in a new container with the same settings, also after this one has ended.</summary>
+    public required Func<ExecRequest, CancellationToken, Task<IDriverExec>> RunOneOff { get; init; }
+
     public TaskHandle Handle { get; }
 
     public Task<TaskExit> Exited => _exited.Task;

@@ -81,6 +81,7 @@ public sealed partial class DockerDriver : ITaskDriver
         string created;
         try
         {
+            await EngineErrors.AskAsync("Cannot prepare the volumes", () => PrepareMountsAsync(task, container, cancellationToken)).ConfigureAwait(false);
             created = await CreateAsync(container, (int)(config.Integer("container_exists_attempts") ?? _options.ContainerExistsAttempts), cancellationToken).ConfigureAwait(false);
             await EngineErrors.AskAsync(
                 "Failed to start container", () => _engine.Containers.StartContainerAsync(created, new ContainerStartParameters(), cancellationToken)).ConfigureAwait(false);
@@ -93,7 +94,7 @@ public sealed partial class DockerDriver : ITaskDriver
             throw;
         }
 
-        return Attach(task, created, ContainerSight.Watched, container.Tty, container.Image!, events);
+        return Attach(task, created, ContainerSight.Watched, container, events);
     }
 
     public Task<IDriverTask?> RecoverAsync(TaskConfig task, TaskHandle? handle, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
@@ -104,7 +105,8 @@ public sealed partial class DockerDriver : ITaskDriver
             if (inspected.State!.Status != "created")
             {
                 await _collector.UseAsync(ImageReference.Parse(inspected.Config!.Image!).ToString(), task.HostName, cancellationToken).ConfigureAwait(false);
-                return Attach(task, inspected.ID, SightOf(handle), inspected.Config.Tty, inspected.Config.Image!, events);
+                var container = new CreateContainerParameters(inspected.Config) { HostConfig = inspected.HostConfig };
+                return Attach(task, inspected.ID, SightOf(handle), container, events);
             }
 
             // The agent died between making and starting it: it never ran.
@@ -126,13 +128,15 @@ public sealed partial class DockerDriver : ITaskDriver
             ? ContainerSight.EngineAway
             : ContainerSight.AgentAway;
 
-    private ContainerTask Attach(TaskConfig task, string id, ContainerSight sight, bool tty, string image, IProgress<DriverEvent> events)
+    private ContainerTask Attach(TaskConfig task, string id, ContainerSight sight, CreateContainerParameters container, IProgress<DriverEvent> events)
     {
-        var logs = task.Logs.Disabled || _options.DisableLogCollection ? null : new ContainerLogs(_logStream, id, tty, task, _time);
+        var logs = task.Logs.Disabled || _options.DisableLogCollection ? null : new ContainerLogs(_logStream, id, container.Tty, task, _time);
         return new ContainerTask(Name, _engine, _watch, id, sight, logs, events, _time)
         {
             KeepContainer = !_options.RemoveContainers,
-            Removed = () => _collector.Release(ImageReference.Parse(image).ToString(), task.HostName, task.NodeId),
+            Removed = () => _collector.Release(ImageReference.Parse(container.Image!).ToString(), task.HostName, task.NodeId),
+            RunOneOff = (request, cancellationToken) =>
+                EngineErrors.AskAsync("Cannot start a new container", () => OneOffContainer.StartAsync(_engine, task, container, request, cancellationToken)),
         };
     }
 
@@ -198,11 +202,16 @@ public sealed partial class DockerDriver : ITaskDriver
         {
             var version = await _engine.System.GetVersionAsync(deadline.Token).ConfigureAwait(false);
             var info = await _engine.System.GetSystemInfoAsync(deadline.Token).ConfigureAwait(false);
+            var capabilities = Isolation.Capabilities.All.Append("ALL").Where(name => Isolation.Capabilities.Holds(_options.AllowCapabilities, name));
             return new DriverFingerprint(true, true, "Healthy", EquatableMap.Of(
                 ($"driver.{Name}", "1"),
                 ($"driver.{Name}.version", version.Version),
                 ($"driver.{Name}.os_type", info.OSType ?? "linux"),
                 ($"driver.{Name}.runtimes", string.Join(',', (info.Runtimes?.Keys ?? []).Order(StringComparer.Ordinal))),
+                ($"driver.{Name}.allowed_runtimes", string.Join(',', _options.AllowRuntimes)),
+                ($"driver.{Name}.allowed_caps", string.Join(',', capabilities)),
+                ($"driver.{Name}.engine_socket.enabled", _options.EngineSocket is null ? "false" : "true"),
+                ($"driver.{Name}.compose", "1"),
                 ($"driver.{Name}.privileged.enabled", _options.AllowPrivileged ? "true" : "false"),
                 ($"driver.{Name}.volumes.enabled", _options.VolumesEnabled ? "true" : "false")));
         }

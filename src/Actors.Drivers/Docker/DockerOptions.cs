@@ -18,6 +18,12 @@ public sealed record DockerOptions
     /// <summary>Tasks may mount any path of the host and named volumes; default false.</summary>
     public bool VolumesEnabled { get; init; }
 
+    /// <summary>Tasks may mount the socket of the engine, and so control the node.</summary>
+    internal bool AllowEngineSocket { get; init; }
+
+    /// <summary>The path of the engine's socket, if tasks may mount it.</summary>
+    internal string? EngineSocket => AllowEngineSocket && Endpoint.StartsWith("unix://", StringComparison.Ordinal) ? Endpoint["unix://".Length..] : null;
+
     /// <summary>Relabels the task's directories and its <c>volumes</c> for SELinux: <c>z</c> or <c>Z</c>; "" for none.</summary>
     internal string SeLinuxLabel { get; init; } = "";
 
@@ -91,7 +97,7 @@ public sealed record DockerOptions
         var keys = new PluginOptions(
             "docker", json, "enabled", "endpoint", "allow_privileged", "volumes", "allow_caps", "allow_runtimes", "nvidia_runtime", "auth", "logging", "extra_labels", "gc",
             "disable_log_collection", "image_pull_timeout", "pull_activity_timeout", "pids_limit", "oom_score_adj", "container_exists_attempts", "infra_image",
-            "infra_image_pull_timeout", "allowed_modes", "tls", "windows_allow_insecure_container_admin");
+            "infra_image_pull_timeout", "allowed_modes", "allow_engine_socket", "tls", "windows_allow_insecure_container_admin");
         if (keys.Block("tls", "cert", "key", "ca").Text("cert") is not null)
             throw new FormatException("docker.tls: engines are reached by a socket of this machine, or by plain tcp inside a network that is trusted; TLS to an engine is not supported");
 
@@ -105,6 +111,7 @@ public sealed record DockerOptions
             Endpoint = keys.Text("endpoint") ?? defaults.Endpoint,
             AllowPrivileged = keys.Flag("allow_privileged") ?? defaults.AllowPrivileged,
             VolumesEnabled = volumes.Flag("enabled") ?? defaults.VolumesEnabled,
+            AllowEngineSocket = keys.Flag("allow_engine_socket") ?? volumes.Flag("enabled") ?? false,
             SeLinuxLabel = volumes.Text("selinuxlabel") ?? defaults.SeLinuxLabel,
             AllowCapabilities = keys.Texts("allow_caps") ?? defaults.AllowCapabilities,
             AllowRuntimes = keys.Texts("allow_runtimes") ?? (keys.Text("nvidia_runtime") is { } nvidia ? [.. defaults.AllowRuntimes, nvidia] : defaults.AllowRuntimes),

@@ -10,6 +10,8 @@ namespace Actors.Drivers.Docker;
 /// </summary>
 internal static class PinnedVolume
 {
+    public const string FolderName = "volumes";
+
     private const UnixFileMode Passable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     /// <summary>Pins what a path leads to. It is released with the allocation's directory, or when the task starts again.</summary>
@@ -21,7 +23,18 @@ internal static class PinnedVolume
         var (root, control) = (task.Paths.Allocation, Path.GetDirectoryName(task.Paths.Control)!);
         var relative = Path.GetRelativePath(root, path);
         if (relative == "." || path == control || path.StartsWith(control + "/", StringComparison.Ordinal)) throw new IOException($"\"{relative}\" belongs to the agent");
+        return Pin(task, root, path);
+    }
 
+    /// <summary>The directory for what containers of an allocation mount. Tasks cannot reach it.</summary>
+    public static string MakeFolder(TaskConfig task) =>
+        Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(task.Paths.Control)!, FolderName), Passable).FullName;
+
+    /// <summary>Pins a path beneath another directory, such as a host volume.</summary>
+    /// <exception cref="IOException">A link is in the way.</exception>
+    public static string Pin(TaskConfig task, string root, string path)
+    {
+        var relative = Path.GetRelativePath(task.Paths.Allocation, path);
         using var parent = HeldDirectory.Open(root, Path.GetDirectoryName(path)!, out var obstacle, create: true) ?? throw IsLink(obstacle);
         var place = parent.At(Path.GetFileName(path));
         if (!Path.Exists(place) && new FileInfo(place).LinkTarget is null) Directory.CreateDirectory(place);
@@ -30,8 +43,7 @@ internal static class PinnedVolume
         var held = $"/proc/self/fd/{source.DangerousGetHandle()}";
         var isDirectory = Directory.Exists(held);
         var name = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(relative)))[..16];
-        var volumes = Directory.CreateDirectory(Path.Combine(control, "volumes"), Passable).FullName;
-        var target = Path.Combine(volumes, $"{task.Task}-{name}-{(isDirectory ? "directory" : "file")}");
+        var target = Path.Combine(MakeFolder(task), $"{task.Task}-{name}-{(isDirectory ? "directory" : "file")}");
         if (Mounts.IsMounted(target)) Mounts.Unmount(target);
         if (isDirectory) Directory.CreateDirectory(target);
         else File.Create(target).Dispose();

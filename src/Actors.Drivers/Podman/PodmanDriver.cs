@@ -25,7 +25,9 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
     /// <exception cref="FormatException">A key has the wrong shape.</exception>
     public PodmanDriver(JsonObject? options, TimeProvider time)
     {
-        var keys = new PluginOptions(DriverName, options, "enabled", "socket_path", "volumes", "gc", "recover_stopped", "disable_log_collection", "allow_privileged", "allow_caps", "image_pull_timeout", "pids_limit");
+        var keys = new PluginOptions(
+            DriverName, options, "enabled", "socket_path", "volumes", "gc", "recover_stopped", "disable_log_collection",
+            "allow_privileged", "allow_engine_socket", "allow_caps", "image_pull_timeout", "pids_limit");
         var (defaults, volumes) = (new DockerOptions(), keys.Block("volumes", "enabled", "selinuxlabel"));
         var endpoint = keys.Text("socket_path") is { Length: > 0 } socket ? socket.Contains("://", StringComparison.Ordinal) ? socket : "unix://" + socket : "unix:///run/podman/podman.sock";
         _engine = new DockerDriver(
@@ -43,6 +45,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
                 RenewsLatest = false,
                 DisableLogCollection = keys.Flag("disable_log_collection") ?? false,
                 AllowPrivileged = keys.Flag("allow_privileged") ?? false,
+                AllowEngineSocket = keys.Flag("allow_engine_socket") ?? false,
                 AllowCapabilities = keys.Texts("allow_caps") ?? defaults.AllowCapabilities,
                 ImagePullTimeout = keys.Duration("image_pull_timeout") ?? defaults.ImagePullTimeout,
                 PidsLimit = keys.Integer("pids_limit") ?? 0,
@@ -136,6 +139,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
     {
         var own = new ConfigReader(task.Config[PodmanSchema.Carried].AsMap());
         var host = container.HostConfig!;
+        if (task.Network is { Hostname: { Length: > 0 } name } && host.NetworkMode is ['n', 's', ':', ..]) container.Hostname ??= name;
         if (own.Text("memory_reservation") is { Length: > 0 } reservation) host.MemoryReservation = Bytes("memory_reservation", reservation);
         if (own.Text("memory_swap") is { Length: > 0 } swap) host.MemorySwap = Bytes("memory_swap", swap);
         if (own.Integer("memory_swappiness") is { } swappiness) host.MemorySwappiness = swappiness;

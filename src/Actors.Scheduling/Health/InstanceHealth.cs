@@ -1,6 +1,7 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Ingress;
 using Actors.State;
 using Actors.State.Nodes;
 
@@ -103,7 +104,11 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     }
 
     private static bool Runs(Allocation allocation, TaskGroup group) => allocation.ClientStatus == AllocationClientStatus.Running
-        && group.Tasks.All(task => task.Lifecycle is { Sidecar: false } || allocation.TaskStates.GetValueOrDefault(task.Name)?.State is null or TaskRunState.Running);
+        && group.Tasks.All(task => task.Lifecycle is { Sidecar: false } || IsUp(group, task, allocation.TaskStates.GetValueOrDefault(task.Name)));
+
+    // A task that has completed does not answer at its public address.
+    private static bool IsUp(TaskGroup group, JobTask task, TaskState? state) => state?.State is null or TaskRunState.Running
+        || (TaskMeta.HasCompleted(task, state) && !ServicesOf(group).Any(service => service.Meta.ContainsKey(RuleReader.AddressKey)));
 
     private static IEnumerable<ServiceCheck> ChecksOf(TaskGroup group) => ServicesOf(group).SelectMany(service => service.Checks);
 

@@ -9,16 +9,8 @@ using CsCheck;
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary>The job that a compose file becomes.</summary>
-public sealed class ComposeJobSpecs : IDisposable
+public sealed class ComposeJobSpecs : TestCompose
 {
-    private static readonly string Samples = Path.Combine(AppContext.BaseDirectory, "Deploy", "ComposeFiles");
-    private static readonly Dictionary<string, string> Variables = new() { ["SET"] = "yes", ["EMPTY"] = "", ["DB_PASSWORD"] = "s3cr3t" };
-    private static readonly ComposeTarget Target = new("shop", "default", "docker") { Volumes = [] };
-
-    private readonly TemporaryFolder _folder = new("pbm-compose-");
-
-    public void Dispose() => _folder.Dispose();
-
     [Theory]
     [InlineData("$SET/${SET}x", "yes/yesx")]
     [InlineData("${UNSET:-a b}|${EMPTY:-b}|${EMPTY-b}", "a b|b|")]
@@ -29,7 +21,7 @@ public sealed class ComposeJobSpecs : IDisposable
     [InlineData("${FROM_FILE} ${LITERAL}", "yes-1 $SET")]
     public void Variables_are_replaced_and_the_environment_wins_over_the_env_file(string written, string expected)
     {
-        File.WriteAllText(_folder.At(".env"), "SET=no\nFIRST=1\nFROM_FILE=${SET}-$FIRST\nLITERAL='$SET'\n");
+        File.WriteAllText(Folder.At(".env"), "SET=no\nFIRST=1\nFROM_FILE=${SET}-$FIRST\nLITERAL='$SET'\n");
         Assert.Equal(expected, TaskOf($"environment: {{ A: '{written}' }}").Env["A"]);
     }
 
@@ -64,7 +56,7 @@ public sealed class ComposeJobSpecs : IDisposable
     [InlineData("volumes: [ './app.json:/app.json' ]")]
     public void A_secret_is_in_a_variable_and_not_in_the_job(string setting)
     {
-        File.WriteAllText(_folder.At("app.json"), "{ \"Password\": \"s3cr3t\" }");
+        File.WriteAllText(Folder.At("app.json"), "{ \"Password\": \"s3cr3t\" }");
         var result = Valid(Service(setting));
         Assert.DoesNotContain("s3cr3t", JobHcl.Write(result.Job), StringComparison.Ordinal);
         Assert.Contains(result.Secrets, secret => secret.Path == "nomad/jobs/shop/web" && secret.Value.Contains("s3cr3t", StringComparison.Ordinal));
@@ -103,15 +95,15 @@ public sealed class ComposeJobSpecs : IDisposable
     public void The_port_of_a_service_is_found_in_other_services_or_by_its_image(string image, string environment, string ports)
     {
         var job = Valid($"{Service($"environment: {{ {environment} }}")}\n  db:\n    image: {image}").Job;
-        Assert.Equal(ports, string.Join(' ', job.TaskGroups[1].Networks[0].DynamicPorts.Select(port => port.To)));
+        Assert.Equal(ports, string.Join(' ', job.TaskGroups[1].Networks[0].DynamicPorts.SkipLast(1).Select(port => port.To)));
     }
 
     [Fact]
     public void The_port_of_a_service_is_found_in_a_mounted_file()
     {
-        Directory.CreateDirectory(_folder.At("conf"));
-        File.WriteAllText(_folder.At("conf", "site.conf"), "location / { proxy_pass http://api:5000; }");
-        Assert.Equal(5000, Assert.Single(Valid($"{Service("volumes: ['./conf:/etc/nginx/conf.d:ro']")}\n  api:\n    image: api").Job.TaskGroups[1].Networks[0].DynamicPorts).To);
+        Directory.CreateDirectory(Folder.At("conf"));
+        File.WriteAllText(Folder.At("conf", "site.conf"), "location / { proxy_pass http://api:5000; }");
+        Assert.Equal(5000, Assert.Single(Valid($"{Service("volumes: ['./conf:/etc/nginx/conf.d:ro']")}\n  api:\n    image: api").Job.TaskGroups[1].Networks[0].DynamicPorts.SkipLast(1)).To);
     }
 
     [Fact]
@@ -180,8 +172,8 @@ public sealed class ComposeJobSpecs : IDisposable
     [Fact]
     public async Task Mistakes_are_shown_without_a_region_and_without_secrets()
     {
-        await File.WriteAllTextAsync(_folder.At("compose.yaml"), Service("environment:\n      DB_PASSWORD: s3cr3t${\n    restart: never").ReplaceLineEndings("\r\n"), Encoding.Unicode);
-        var run = await PbmRun.InProcessAsync(["up", "-address", $"http://127.0.0.1:{FreePorts.Take(1)[0]}"], workingDirectory: _folder.Path);
+        await File.WriteAllTextAsync(Folder.At("compose.yaml"), Service("environment:\n      DB_PASSWORD: s3cr3t${\n    restart: never").ReplaceLineEndings("\r\n"), Encoding.Unicode);
+        var run = await PbmRun.InProcessAsync(["up", "-address", $"http://127.0.0.1:{FreePorts.Take(1)[0]}"], workingDirectory: Folder.Path);
         Assert.Contains("6 |     restart: never", run.Error, StringComparison.Ordinal);
         Assert.Contains("compose.yaml:5:7", run.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("s3cr3t", run.Error, StringComparison.Ordinal);
@@ -204,22 +196,5 @@ public sealed class ComposeJobSpecs : IDisposable
                 Assert.True(failure is null or DeployException, $"{lines[at]}\n{failure}");
             },
             iter: 1000);
-    }
-
-    private static string Service(string settings) => $"services:\n  web:\n    image: web\n    {settings}";
-
-    private JobTask TaskOf(string settings) => Valid(Service(settings)).Job.TaskGroups[0].Tasks[0];
-
-    private ComposeResult Valid(string text, ComposeTarget? target = null)
-    {
-        var result = Create(text, target);
-        Assert.Empty(result.Problems.Concat(JobValidator.Validate(JobCanonicalizer.Canonicalize(result.Job))).Where(problem => problem.Severity == DiagnosticSeverity.Error).Select(problem => problem.Message));
-        return result;
-    }
-
-    private ComposeResult Create(string text, ComposeTarget? target = null)
-    {
-        File.WriteAllText(_folder.At("compose.yaml"), text);
-        return ComposeJob.Create(ComposeFile.Read(_folder.At("compose.yaml"), File.ReadAllText, Variables.GetValueOrDefault), target ?? Target);
     }
 }

@@ -54,8 +54,11 @@ public sealed class ComposeRegion : IAsyncLifetime
     /// <summary>A copy of a folder in <c>ComposeFiles</c>.</summary>
     public string Copy(string name) => SampleSolution.Copy(Path.Combine(AppContext.BaseDirectory, "Deploy", "ComposeFiles", name), Nodes.Folder.At(name));
 
-    internal Task<PbmRun> TryUpAsync(string folder, IReadOnlyList<string> arguments, params (string Name, string Value)[] variables) => PbmRun.InProcessAsync(
-        ["up", .. arguments],
+    internal Task<PbmRun> TryUpAsync(string folder, IReadOnlyList<string> arguments, params (string Name, string Value)[] variables) =>
+        RunAsync(folder, ["up", .. arguments], variables);
+
+    internal Task<PbmRun> RunAsync(string folder, IReadOnlyList<string> arguments, params (string Name, string Value)[] variables) => PbmRun.InProcessAsync(
+        [.. arguments],
         environment: variables.Concat([("NOMAD_ADDR", $"http://{Nodes.Api.Address}"), ("BASE", _base), ("MACHINE_FOLDER", MachineFolder)]).ToDictionary(),
         workingDirectory: folder);
 

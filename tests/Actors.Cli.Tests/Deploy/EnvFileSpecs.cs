@@ -14,6 +14,10 @@ public sealed class EnvFileSpecs
             variables.ToDictionary());
     }
 
+    [Fact]
+    public void A_backslash_that_begins_no_escape_and_a_colon_in_a_name_are_kept() =>
+        Assert.Equal(@"Server=.\MAIN", EnvFile.Parse(@"Db:Shop=""Server=.\MAIN""")["Db:Shop"]);
+
     [Theory]
     [InlineData("A=1\nnonsense", "Line 2: expected NAME=value, found \"nonsense\".")]
     [InlineData("A=1\n\nB=\"x", "Line 3: a quote is opened and never closed.")]

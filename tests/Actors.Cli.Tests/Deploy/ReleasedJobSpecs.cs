@@ -1,5 +1,7 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Cli.Tests.Deploy;
@@ -15,11 +17,38 @@ public sealed class ReleasedJobSpecs : TestSource
     [InlineData("migration")]
     [InlineData("ports")]
     [InlineData("shop")]
-    public void A_compose_file_gets_the_job_of_the_release(string name)
+    public void A_compose_file_keeps_the_volumes_secrets_and_services_of_the_release(string name)
     {
         var file = ComposeFile.Read(Directory.GetFiles(Path.Combine(Folder, "ComposeFiles", name), "*compose.y*ml").Single(), File.ReadAllText, _ => null);
 
-        AssertIsReleased(name, ComposeJob.Create(file, new ComposeTarget("shop", "default", "docker") { Volumes = [] }).Job);
+        var released = JobFile.Parse(File.ReadAllText(Path.Combine(Folder, "ReleasedJobs", $"{name}.nomad.hcl"))).Job!;
+        var volumes = released.TaskGroups.SelectMany(group => group.Volumes.Keys).ToList();
+        var target = new ComposeTarget("shop", "default", "docker")
+        {
+            Running = released,
+            Volumes = [.. volumes.Select(volume => new NodeVolume(volume, "id", "node", ""))],
+            Nodes = [new Dictionary<string, string>()],
+        };
+
+        var job = ComposeJob.Create(file, target).Job;
+
+        JobTask AsReleased(JobTask task, JobTask before) => task with
+        {
+            Meta = task.Meta.Where(meta => before.Meta.ContainsKey(meta.Key)).ToEquatableMap(),
+            RestartPolicy = task.RestartPolicy?.Mode == "delay" ? null : task.RestartPolicy,
+            VolumeMounts = [.. task.VolumeMounts.Where(mount => volumes.Contains(mount.Volume))],
+            Config = task.Config.TryGetValue("volumes", out var binds)
+                ? task.Config.SetItem("volumes", AppMapper.ListOf(binds.AsList().Select(bind => string.Join(':', [.. bind.ToText()!.Split(':')[..2], "ro"]))))
+                : task.Config,
+        };
+        var groups = job.TaskGroups.Zip(released.TaskGroups, (group, before) => group with
+        {
+            ReschedulePolicy = before.ReschedulePolicy,
+            Update = group.Volumes.Count > before.Volumes.Count ? before.Update : group.Update,
+            Volumes = group.Volumes.Where(volume => volumes.Contains(volume.Key)).ToEquatableMap(),
+            Tasks = [.. group.Tasks.Zip(before.Tasks, AsReleased)],
+        });
+        AssertIsReleased(name, job with { TaskGroups = [.. groups] });
     }
 
     [Theory]

@@ -1,9 +1,11 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Cli.Tests.Agents;
+using Actors.Testing;
 
 namespace Actors.Cli.Tests.Deploy;
 
-/// <summary><c>pbm up</c> with the files in <c>ComposeFiles</c>: five come up on two nodes, and seven are refused.</summary>
+/// <summary><c>pbm up</c> with the files in <c>ComposeFiles</c>: they come up on two nodes, or are refused.</summary>
 public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixture<ComposeRegion>
 {
     [Fact]
@@ -11,10 +13,13 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
     {
         var shop = region.Copy("shop");
         await Task.WhenAll(ShopAsync(shop), FilesAsync(), LimitsAsync(), MigrationAsync(), PortsAsync());
+        var kept = region.Copy("kept");
+        await KeptAsync(kept);
         var before = await InstancesAsync("shop");
         await Task.WhenAll(region.StartAsync(0), region.StartAsync(1));
         await region.Nodes.Api.ReadyAsync(nodes: 2, TwoNodes.Patience);
         Assert.Equal(before, await InstancesAsync("shop"));
+        await UpdateKeptAsync(kept);
 
         // As in CI, which has no .env: the password stays.
         File.Delete(Path.Combine(shop, ".env"));
@@ -31,12 +36,10 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
 
     [Theory]
     [InlineData("machine.yaml")]
-    [InlineData("unknown-port.yaml")]
     [InlineData("order.yaml")]
     [InlineData("mistakes.yaml")]
     [InlineData("missing.yaml")]
     [InlineData("data.yaml")]
-    [InlineData("several-files.yaml")]
     public async Task All_problems_of_a_file_are_named_with_their_lines_and_nothing_is_changed(string name)
     {
         var folder = region.Copy("refused");
@@ -76,6 +79,58 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
         await region.UpAsync(folder, []);
         Assert.Empty(before.Intersect(await InstancesAsync("shop")));
         await region.AnswersAsync(1, 18080, "/cgi-bin/page", "Hello http://shop:secondSecret@db:8080\nfirst\nfirst\n");
+    }
+
+    private async Task KeptAsync(string folder)
+    {
+        await BaseImage.RunAsync("chown", "-R", "1654", Path.Combine(folder, "records"));
+        var output = await region.UpAsync(folder, ["-d"]);
+        Assert.Contains("Merged   compose.override.yml: store (environment, ports)", output, StringComparison.Ordinal);
+        var port = int.Parse(FreePort().Match(output).Groups[1].Value, CultureInfo.InvariantCulture);
+        await region.AnswersAsync(1, port, "/", "from-image\n");
+        await SaysAsync(folder, "store", "stat -c %u:%a /www; cat /site/node_modules/lib; echo ${OTHER_PASSWORD-unset}", "1654:750 library unset");
+        await SaysAsync(folder, "helper", "wget -qO- 127.0.0.1:8080; id -g", "from-image 1701");
+        await SaysAsync(folder, "store", "for i in 0 1; do wget -qO- member-instance-$i:4055; done", "member-instance-0 member-instance-1");
+        await SaysAsync(folder, "store", "wget -qO- member:4055 | cut -d- -f1", "member");
+
+        var store = (await region.RunningAsync("kept")).Single(allocation => (string?)allocation["TaskGroup"] == "store");
+        Assert.Equal(0, (await region.RunAsync(folder, ["alloc", "restart", (string)store["ID"]!])).ExitCode);
+        await SaysAsync(folder, "store", "cat /state/log /tmp/log /data/setup/setup", "one one one one ran");
+        await region.AnswersAsync(0, port, "/", "from-image\n");
+        await SaysAsync(folder, "helper", "echo runs", "runs");
+
+        // Also for a service that has ended.
+        var run = await region.RunAsync(region.Nodes.Folder.Path, ["exec", "-new", "kept", "setup", "sh", "-c", "cat /out/setup; exit 7"]);
+        Assert.Equal((7, "ran\n", ""), (run.ExitCode, run.Output, run.Error));
+    }
+
+    private async Task UpdateKeptAsync(string folder)
+    {
+        foreach (var name in (string[])["orders.db", "records/log", "site/log", "site/page"])
+            await File.WriteAllTextAsync(Path.Combine(folder, name), "edited\n");
+        File.Delete(Path.Combine(folder, "site", "old"));
+
+        Assert.Contains("setup: unchanged", await region.UpAsync(folder, [], ("EDITION", "two")), StringComparison.Ordinal);
+
+        await SaysAsync(folder, "store", "cat /state/log /tmp/log /data/setup/setup /site/page; ls /site", "one one two two ran edited log node_modules page");
+        foreach (var file in (string[])["/orders.db", "/data/log", "/site/log"])
+            await SaysAsync(folder, "store", $"cat {file}", "local one one two");
+        Assert.Equal(0, (await region.RunAsync(folder, ["stop", "-detach", "kept"])).ExitCode);
+        await Eventually.IsSoAsync(
+            async () => (await region.Nodes.Api.AllocationsAsync("kept")).All(allocation => (string?)allocation["ClientStatus"] == "complete"),
+            "all allocations have ended",
+            TwoNodes.Patience);
+    }
+
+    private async Task SaysAsync(string folder, string service, string script, string expected)
+    {
+        await Eventually.BecomesAsync(AskAsync, text => text == expected, $"{service} answers \"{script}\" with {expected}", TwoNodes.Patience);
+
+        async Task<string> AskAsync()
+        {
+            var run = await region.RunAsync(folder, ["exec", service, "sh", "-c", script]);
+            return (run.Output + run.Error).Trim().Replace('\n', ' ');
+        }
     }
 
     private async Task FilesAsync()
@@ -132,6 +187,9 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
 
     private async Task<List<string>> InstancesAsync(string job) =>
         [.. (await region.RunningAsync(job)).Select(allocation => $"{allocation["ID"]} {allocation["TaskStates"]![(string)allocation["TaskGroup"]!]!["Restarts"]}")];
+
+    [GeneratedRegex("is published on port ([0-9]+)")]
+    private static partial Regex FreePort();
 
     [GeneratedRegex(@"^ *[0-9]* \|.*\n", RegexOptions.Multiline)]
     private static partial Regex Excerpt();

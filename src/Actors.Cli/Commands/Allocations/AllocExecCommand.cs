@@ -18,9 +18,15 @@ internal static class AllocExecCommand
 
     public static Command Make() => new(
         "alloc exec",
-        "<allocation> <command> [args...]",
-        "Run a command in a task and return its exit code. Options must precede the allocation.",
-        [AllocationArgument.Task, AllocationArgument.ByJob, .. SessionFlags],
+        "<allocation|job [task]|service> <command> [args...]",
+        "Run a command in a task and return its exit code. Options must precede the allocation.\n\n"
+            + "\"pbm exec shop db psql\" uses the latest instance of the task db in the job shop. In the folder of the application, omit the job.",
+        [
+            AllocationArgument.Task,
+            AllocationArgument.ByJob,
+            Flag.Switch("new", "Run it in a new container with the image, entrypoint, variables, volumes and network of the task."),
+            .. SessionFlags,
+        ],
         2,
         int.MaxValue,
         RunAsync)
@@ -46,16 +52,18 @@ internal static class AllocExecCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        var task = await AllocationArgument.TaskAsync(invocation, api, id, invocation.Flags.Text("task")).ConfigureAwait(false);
+        var (id, named, words) = await ExecTarget.FindAsync(invocation, api).ConfigureAwait(false);
+        var task = await AllocationArgument.TaskAsync(invocation, api, id, named).ConfigureAwait(false);
         var command = JsonText.Write(json =>
         {
             json.WriteStartArray();
-            foreach (var word in invocation.Arguments.Skip(1))
+            foreach (var word in words)
                 json.WriteStringValue(word);
             json.WriteEndArray();
         });
-        return await TalkAsync(invocation, api, $"/v1/client/allocation/{id}/exec", ("task", task), ("command", System.Text.Encoding.UTF8.GetString(command))).ConfigureAwait(false);
+        (string, string?)[] query =
+            [("task", task), ("command", System.Text.Encoding.UTF8.GetString(command)), ("new", invocation.Flags.IsOn("new") ? "true" : null)];
+        return await TalkAsync(invocation, api, $"/v1/client/allocation/{id}/exec", query).ConfigureAwait(false);
     }
 
     private static async Task<int> RunActionAsync(Invocation invocation)

@@ -26,11 +26,26 @@ internal static class AllocationArgument
         var written = invocation.Arguments[0];
         if (!invocation.Flags.IsOn("job"))
             return await Lookup.IdAsync(api, ThingKind.Allocation, written, invocation.Cancellation).ConfigureAwait(false);
-        var (job, ns) = await Lookup.JobAsync(api, written, invocation.Cancellation).ConfigureAwait(false);
-        var allocations = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/allocations", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
-        var latest = allocations.EnumerateArray().OrderByDescending(allocation => allocation.Text("ClientStatus") == "running").ThenByDescending(allocation => allocation.Number("CreateIndex")).FirstOrDefault();
-        return latest.ValueKind == JsonValueKind.Object ? latest.Text("ID") : throw new CommandFailedException($"job \"{job}\" has no allocation");
+        var job = await Lookup.JobAsync(api, written, invocation.Cancellation).ConfigureAwait(false);
+        return LatestWith(await OfJobAsync(invocation, api, job).ConfigureAwait(false), invocation.Flags.Text("task"));
     }
+
+    /// <summary>The allocations of a job: running ones first, and of those the latest.</summary>
+    /// <exception cref="CommandFailedException">It has none.</exception>
+    public static async Task<List<JsonElement>> OfJobAsync(Invocation invocation, ApiClient api, (string Id, string Namespace) job)
+    {
+        var path = $"/v1/job/{Uri.EscapeDataString(job.Id)}/allocations";
+        var all = (await api.GetAsync(path, invocation.Cancellation, ("namespace", job.Namespace)).ConfigureAwait(false)).Body.EnumerateArray()
+            .OrderByDescending(allocation => allocation.Text("ClientStatus") == "running")
+            .ThenByDescending(allocation => allocation.Number("CreateIndex")).ToList();
+        return all.Count > 0 ? all : throw new CommandFailedException($"job \"{job.Id}\" has no allocation");
+    }
+
+    /// <summary>The ID of the first allocation that has a task, or else of the first one.</summary>
+    public static string LatestWith(List<JsonElement> allocations, string? task) =>
+        allocations.FirstOrDefault(allocation => TasksOf(allocation).Contains(task), allocations[0]).Text("ID");
+
+    public static IEnumerable<string> TasksOf(JsonElement allocation) => allocation.Members("TaskStates").Select(task => task.Name);
 
     /// <summary>The task: the one given, or the allocation's only one.</summary>
     /// <exception cref="CommandFailedException">There is none of that name, or there are several and none is given.</exception>

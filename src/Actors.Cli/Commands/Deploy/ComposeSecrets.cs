@@ -33,6 +33,9 @@ internal sealed class ComposeSecrets(Invocation invocation, ApiClient api, strin
         }
     }
 
+    /// <summary>Earlier releases stored an empty value for a secret that was not set.</summary>
+    public bool Has(string path, string key) => _stored.GetValueOrDefault(path).Items?.GetValueOrDefault(key) is { Length: > 0 };
+
     /// <summary>The secrets that neither this machine nor the region has.</summary>
     public IEnumerable<Diagnostic> Problems(IReadOnlyList<ComposeSecret> secrets) => secrets.Where(secret => StoredValue(secret) is null).Select(secret => secret.Problem).OfType<Diagnostic>();
 
@@ -43,7 +46,12 @@ internal sealed class ComposeSecrets(Invocation invocation, ApiClient api, strin
     public void Describe(IReadOnlyList<ComposeSecret> secrets)
     {
         foreach (var changed in Changes(secrets))
-            invocation.Cli.Out.WriteLine($"Secret   {string.Join(", ", changed.Select(secret => secret.Key))} → variable {changed.Key}");
+        {
+            var replaced = string.Join(", ", changed.Where(secret => Has(secret.Path, secret.Key)).Select(secret => secret.Key));
+            var line = $"Secret   {string.Join(", ", changed.Select(secret => secret.Key))} → variable {changed.Key}";
+            invocation.Cli.Out.WriteLine(replaced.Length == 0 ? line : $"{line} (replaces the value of {replaced})");
+        }
+
         foreach (var kept in secrets.Where(secret => secret.Origin != ValueOrigin.Given && StoredValue(secret) is { } value && value != secret.Value).GroupBy(secret => secret.Path))
             invocation.Cli.Out.WriteLine($"Secret   {string.Join(", ", kept.Select(secret => secret.Key))}: not set here, so variable {kept.Key} keeps its value");
     }

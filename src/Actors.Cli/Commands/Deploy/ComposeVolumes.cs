@@ -46,7 +46,7 @@ internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, Regio
                     Constraints = [.. set.Constraints],
                     RequestedCapabilities = [new(VolumeModes.FileSystem, VolumeModes.Writer), new(VolumeModes.FileSystem, VolumeModes.Reader)],
 
-                    // Docker gives a new volume to the user that the image names, which is not known here.
+                    // The user of the image is not known here. The node sets owner and mode when it copies files into the volume.
                     Parameters = volume.Owner is { } owner ? EquatableMap.Of(("mode", "0755"), ("uid", owner.ToString(CultureInfo.InvariantCulture))) : EquatableMap.Of(("mode", "0777")),
                 };
                 node = (await VolumeApplyCommands.Create.ApplyAsync(api, wanted, waits: true, invocation.Cancellation).ConfigureAwait(false)).Text("NodeID");

@@ -113,7 +113,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
     private async Task<GitHubAccess> AddComposeAsync(GitHubAccess access)
     {
         var known = await new ComposeVolumes(invocation, api, await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false), access.Namespace).ReadAsync().ConfigureAwait(false);
-        var job = ComposeJob.Create(UpCompose.Read(invocation, app.Path), new ComposeTarget(access.JobId, access.Namespace, "docker") { Profiles = invocation.Flags.List("profile"), Volumes = known }).Job;
+        var job = ComposeJob.Create(ComposeProject.Read(invocation, app.Path), new ComposeTarget(access.JobId, access.Namespace, "docker") { Profiles = invocation.Flags.List("profile"), Volumes = known }).Job;
         var prefix = ComposeJob.VolumePrefix(access.JobId, access.Namespace);
         var named = job.TaskGroups.SelectMany(group => group.Volumes.Keys).Where(name => !name.StartsWith(prefix, StringComparison.Ordinal));
         return access with { StoresSecrets = true, VolumePrefix = prefix, Volumes = [.. named.Distinct()] };
@@ -127,17 +127,17 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
 
         // The runner's folder has the name of the repository, and must not become the name of another job.
         if (app.Kind == AppKind.Compose)
-            variables["COMPOSE_PROJECT_NAME"] = UpCompose.Read(invocation, app.Path).Name;
+            variables["COMPOSE_PROJECT_NAME"] = ComposeProject.Read(invocation, app.Path).Name;
         else if (app.Kind == AppKind.Dockerfile && settings.Values.Name.Length == 0 && Path.GetRelativePath(root, app.Folder) == "." && app.Name != App.NameOf(access.Repository.Split('/')[1]))
             throw new CommandFailedException($"The job has the name of this folder, and would have that of the repository in CI. Write this line into deploy.hcl: name = \"{app.Name}\"");
-        var path = Path.GetRelativePath(root, app.Path).Replace(Path.DirectorySeparatorChar, '/');
+        var paths = ComposeProject.ArgumentsFrom(invocation, app, root);
         var assembly = typeof(UpCi).Assembly;
         var home = assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(attribute => attribute.Key == "RepositoryUrl")?.Value;
         return new GitHubWorkflow(
             App.NameOf($"deploy-{access.JobId}{(access.Namespace == JobId.DefaultNamespace ? "" : "-" + access.Namespace)}"),
             access.Branch,
             variables,
-            [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), path.StartsWith('-') ? $"./{path}" : path])
+            [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), .. paths])
         {
             Download = home is { Length: > 0 } ? $"{home}/releases/download/v{AgentVersion.Current.Split('+')[0]}/pbm-linux-x64.tar.gz" : null,
 

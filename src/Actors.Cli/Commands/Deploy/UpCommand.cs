@@ -21,11 +21,13 @@ internal static class UpCommand
             Flag.Switch("yes", "Skip the confirmation."),
             Flag.Switch("force", "Replace the job even if somebody else deploys it while this command runs."),
             Flag.Switch("write", "Save the generated job file. Later runs of \"pbm up\" use it."),
-            Flag.List("profile", "name", "Profile of a compose file whose services run too. Can be repeated."),
+            .. ComposeProject.Flags,
             Flag.Text("arch", "name", "Architecture to build for, such as arm64. Default: that of most nodes."),
             Flag.Text("driver", "name", "Task driver: docker, podman, exec or raw_exec. Default: the container driver that the job has, or the best one that the nodes have."),
             .. JobSource.Flags.Where(flag => flag.Name is "var" or "var-file"),
             Flag.Switch("detach", "Exit as soon as the region has accepted the job."),
+            Flag.Switch("d", "No effect: services always run in the background. For users of Docker Compose."),
+            Flag.Switch("build", "No effect: images are always built. For users of Docker Compose."),
             .. UpCi.Flags,
             Output.Verbose,
         ],
@@ -39,10 +41,10 @@ internal static class UpCommand
         var folder = Directory.CreateTempSubdirectory("pbm-up-").FullName;
         try
         {
-            var app = App.Find(invocation.Cli.FullPath(invocation.Arguments.Count > 0 ? invocation.Arguments[0] : "."));
+            var app = ComposeProject.FindApp(invocation);
             var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-            if (invocation.Flags.Has("profile") && app.Kind != AppKind.Compose)
-                throw new UsageException($"-profile needs a compose file, found {Path.GetFileName(app.Path)}");
+            if (app.Kind != AppKind.Compose && ComposeProject.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } misplaced)
+                throw new UsageException($"-{misplaced.Name} needs a compose file, found {Path.GetFileName(app.Path)}");
             if (!invocation.Flags.Has("ci") && UpCi.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } alone)
                 throw new UsageException($"-{alone.Name} needs -ci github");
             return await (app.Kind switch

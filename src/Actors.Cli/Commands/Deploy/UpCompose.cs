@@ -9,7 +9,6 @@ using Actors.Deploy.Compose;
 using Actors.Deploy.Images;
 using Actors.Deploy.Source;
 using Actors.JobSpec;
-using Actors.Machine;
 
 namespace Actors.Cli.Commands.Deploy;
 
@@ -17,10 +16,8 @@ namespace Actors.Cli.Commands.Deploy;
 /// <param name="folder">An existing folder for what is built.</param>
 internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, UpSettings settings, string folder)
 {
-    private readonly ComposeFile _file = Read(invocation, app.Path);
+    private readonly ComposeFile _file = ComposeProject.Read(invocation, app.Path);
     private readonly string _place = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
-
-    public static ComposeFile Read(Invocation invocation, string path) => ComposeFile.Read(path, file => TextFile.Read(file, Path.GetFileName(file)), invocation.Cli.Variable);
 
     /// <summary>The file of a source such as <c>compose.yaml#web</c>; null for other sources.</summary>
     public static string? FileOf(string source) => source.Split('#') is [var file, _] && Path.GetExtension(file) is ".yaml" or ".yml" ? file : null;
@@ -30,25 +27,28 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
     public static Dictionary<string, DockerfileSource> BuildsOf(Invocation invocation, string root, string file, IEnumerable<string> sources)
     {
         var path = Path.GetFullPath(file, root);
-        var builds = File.Exists(path) ? ComposeJob.Create(Read(invocation, path), new ComposeTarget("", "", "") { Profiles = ["*"] }).Builds : throw new DeployException($"A task is built from {file}, which does not exist.");
+        var builds = File.Exists(path) ? ComposeJob.Create(ComposeProject.Read(invocation, path), new ComposeTarget("", "", "") { Profiles = ["*"] }).Builds : throw new DeployException($"A task is built from {file}, which does not exist.");
         return sources.Select(source => source[(file.Length + 1)..]).ToDictionary(name => name, name => builds.GetValueOrDefault(name) ?? throw new DeployException($"A task is built from the service {name} of {file}, which has no such service with \"build\"."));
     }
 
     public async Task<int> RunAsync()
     {
         var target = new ComposeTarget(settings.JobId(_file.Name), _place, "docker") { Profiles = invocation.Flags.List("profile"), Settings = settings.Values };
+        foreach (var line in _file.FurtherFiles)
+            invocation.Cli.Out.WriteLine($"Merged   {line}");
         var nodes = await ExamineNodesAsync(target).ConfigureAwait(false);
         var guard = await VersionGuard.BeginAsync(invocation, api, target.JobId, _place, app.Folder).ConfigureAwait(false);
         var (volumes, secrets) = (new ComposeVolumes(invocation, api, nodes, _place), new ComposeSecrets(invocation, api, _place));
         target = await WithRegionAsync(target with { Environment = settings.Environment, Running = guard.Known }, nodes, volumes).ConfigureAwait(false);
+        await CheckNameAsync(target).ConfigureAwait(false);
         var result = ComposeJob.Create(_file, target);
         await secrets.ReadAsync(result.Secrets).ConfigureAwait(false);
         Check([.. result.Problems, .. secrets.Problems(result.Secrets)]);
         settings.CheckServices(result.Services);
         await UpSteps.CheckVariablesAsync(invocation, api, target.JobId, _place, SourceApp.VariablesOf(target.JobId, settings.Values)).ConfigureAwait(false);
 
-        // The images tell further ports.
-        target = await WithUploadsAsync(target, result, nodes.Summary).ConfigureAwait(false);
+        // The images tell further ports and volumes.
+        target = await WithUploadsAsync(target with { HasSecret = secrets.Has }, result, nodes.Summary).ConfigureAwait(false);
         result = ComposeJob.Create(_file, target);
         Check(result.Problems);
         UpSteps.Show(invocation.Cli, result.Report);
@@ -81,6 +81,20 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         return await UpSteps.RunAsync(invocation, api, app, await JobSource.ParseAsync(invocation, name, text).ConfigureAwait(false), _place, guard, hasPrevious).ConfigureAwait(false);
     }
 
+    // A second job would start on empty volumes.
+    private async Task CheckNameAsync(ComposeTarget target)
+    {
+        var former = settings.JobId(_file.NameOfMainFile);
+        if (former == target.JobId || target.Running is not null)
+            return;
+        var hasVolumes = target.Volumes!.Any(volume => volume.Name.StartsWith(ComposeJob.VolumePrefix(former, _place), StringComparison.Ordinal));
+        if (hasVolumes || (await CurrentJob.ReadAsync(api, former, _place, invocation.Cancellation).ConfigureAwait(false)).Groups.Count > 0)
+        {
+            throw new CommandFailedException($"The merged files name the project {_file.Name}, but the region has it as {former}. Nothing was started. "
+                + $"To keep its volumes and secrets, add -p {_file.NameOfMainFile}. For a second job, add -p {_file.Name}.");
+        }
+    }
+
     private async Task<RegionNodes> ExamineNodesAsync(ComposeTarget target)
     {
         try
@@ -100,20 +114,34 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         var driver = invocation.Flags.Text("driver") ?? nodes.Summary.ContainerDriver ?? throw new DeployException("A compose file needs nodes with Docker or Podman, and no node that is ready has one.");
         if (!NodeSummary.IsContainerDriver(driver))
             throw new UsageException($"-driver: a compose file needs docker or podman, found {driver}");
-        var (store, ports) = (UpSteps.StoreOf(api, folder), new Dictionary<string, IReadOnlyList<int>>(StringComparer.Ordinal));
-        foreach (var (service, name) in ComposeJob.Create(_file, target).Images)
+        var store = UpSteps.StoreOf(api, folder);
+        var (ports, folders) = (new Dictionary<string, IReadOnlyList<int>>(), new Dictionary<string, IReadOnlyList<string>>());
+        foreach (var users in ComposeJob.Create(_file, target).Images.GroupBy(image => image.Value, image => image.Key))
         {
-            if (Contracts.Images.RegionImage.Parse(name) is { } image)
-                ports[service] = await store.FindPortsAsync(image.Repository, image.Digest.Length > 0 ? image.Digest : image.Tag, invocation.Cancellation).ConfigureAwait(false);
+            var stored = Contracts.Images.RegionImage.Parse(users.Key) is { } image && (image.Digest.Length > 0 ? image.Digest : image.Tag) is var version
+                ? await store.FindConfigurationAsync(image.Repository, version, invocation.Cancellation).ConfigureAwait(false)
+                : null;
+            var declared = stored?.Volumes ?? await EngineImage.FindVolumesAsync(driver, users.Key, folder, invocation.Cancellation).ConfigureAwait(false);
+            foreach (var service in users)
+            {
+                ports[service] = stored?.ExposedPorts ?? [];
+                if (declared is not null)
+                    folders[service] = declared;
+            }
         }
 
+        var prefix = $"driver.{driver}.";
+        var attributes = nodes.Details.Select(node => node.Members("Attributes")
+            .Where(attribute => attribute.Name.StartsWith(prefix, StringComparison.Ordinal))
+            .ToDictionary(attribute => attribute.Name[prefix.Length..], attribute => attribute.Value.Show()));
         return target with
         {
             Driver = driver,
             ImagePorts = ports,
             Volumes = await volumes.ReadAsync().ConfigureAwait(false),
             Counts = (await CurrentJob.ReadAsync(api, target.JobId, _place, invocation.Cancellation).ConfigureAwait(false)).Counts,
-            AllowsPrivileged = nodes.Details.Any(node => node.Child("Attributes")?.Text($"driver.{driver}.privileged.enabled") == "true"),
+            ImageVolumes = folders,
+            Nodes = [.. attributes.Where(node => node.Count > 0)],
         };
     }
 
@@ -131,20 +159,27 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
                 Architecture = built.Architecture,
                 Built = stored.ToDictionary(service => NameOf(service.Source), service => service.Image),
                 Dotnet = stored.ToDictionary(service => NameOf(service.Source), service => service.Dotnet),
+                ImageVolumes = target.ImageVolumes
+                    .Concat(built.Services.Select(service => KeyValuePair.Create(NameOf(service.Source), service.Image.Volumes))).ToDictionary(),
                 ImagePorts = target.ImagePorts.Concat(built.Services.Select(service => KeyValuePair.Create(NameOf(service.Source), service.Image.ExposedPorts))).ToDictionary(),
             };
         }
 
-        var (store, uploads) = (UpSteps.StoreOf(api, folder), new Dictionary<string, StoredImage>(StringComparer.Ordinal));
-        foreach (var path in needs.Uploads)
-            uploads[path] = await store.PushFilesAsync($"{prefix}/files/{App.NameOf(Path.GetRelativePath(app.Folder, path))}", settings.Tag, path, invocation.Cancellation).ConfigureAwait(false);
+        var (store, uploads) = (UpSteps.StoreOf(api, folder), new Dictionary<ProjectUpload, StoredImage>());
+        foreach (var upload in needs.Uploads)
+        {
+            var repository = $"{prefix}/files/{App.NameOf(Path.GetRelativePath(app.Folder, upload.Path))}";
+            var packed = await ProjectFiles.PackAsync(upload, folder, invocation.Cancellation).ConfigureAwait(false);
+            uploads[upload] = await store.PushAsync(repository, settings.Tag, packed, invocation.Cancellation).ConfigureAwait(false);
+        }
+
         return target with { Uploads = uploads };
     }
 
     /// <exception cref="CommandFailedException">There are errors: they were shown.</exception>
     private void Check(IReadOnlyList<Diagnostic> problems)
     {
-        var errors = problems.Where(problem => problem.Severity == DiagnosticSeverity.Error).OrderBy(problem => problem.Span?.Offset).ToList();
+        var errors = InOrder(problems).Where(problem => problem.Severity == DiagnosticSeverity.Error).ToList();
         foreach (var error in errors)
             invocation.Cli.Error.WriteLine(_file.Render(error, invocation.Cli.UseColor));
         if (errors.Count > 0)
@@ -153,7 +188,10 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
 
     private void ShowNotes(IReadOnlyList<Diagnostic> notes)
     {
-        foreach (var same in notes.OrderBy(note => note.Span?.Offset).GroupBy(note => note.Message))
-            UpSteps.Note(invocation.Cli, $"{Path.GetFileName(app.Path)}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key}.");
+        foreach (var same in InOrder(notes).GroupBy(note => (note.Span?.File, note.Message)))
+            UpSteps.Note(invocation.Cli, $"{same.Key.File}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key.Message}.");
     }
+
+    private static IEnumerable<Diagnostic> InOrder(IEnumerable<Diagnostic> problems) =>
+        problems.OrderBy(problem => problem.Span?.File, StringComparer.Ordinal).ThenBy(problem => problem.Span?.Offset);
 }

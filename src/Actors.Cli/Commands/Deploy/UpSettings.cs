@@ -50,7 +50,7 @@ internal sealed partial record UpSettings(DeploySettings Values, string? Environ
     public static async Task<string> NameAsync(Invocation invocation, App app) => app.Kind switch
     {
         AppKind.JobFile => (await JobSource.LoadAsync(invocation, app.Path).ConfigureAwait(false)).Job.Id,
-        AppKind.Compose => UpCompose.Read(invocation, app.Path).Name,
+        AppKind.Compose => ComposeProject.Read(invocation, app.Path).Name,
         _ => app.Name,
     };
 

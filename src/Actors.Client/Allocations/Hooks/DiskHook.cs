@@ -1,6 +1,8 @@
+using System.IO.Enumeration;
 using Actors.Client.Artifacts;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
+using Actors.Drivers.Docker;
 using Actors.Machine;
 
 namespace Actors.Client.Allocations.Hooks;
@@ -34,7 +36,15 @@ internal sealed class DiskHook : IAllocationHook
     public static long UsedBy(string directory, long enough = long.MaxValue)
     {
         var bytes = 0L;
-        foreach (var file in Directory.EnumerateFiles(directory, "*", Everything))
+
+        // The volumes of containers are no part of the ephemeral disk.
+        var volumes = Path.Combine(directory, AllocationDirectory.ControlName, PinnedVolume.FolderName);
+        var files = new FileSystemEnumerable<string>(directory, (ref entry) => entry.ToFullPath(), Everything)
+        {
+            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
+            ShouldRecursePredicate = (ref entry) => entry.ToFullPath() != volumes,
+        };
+        foreach (var file in files)
         {
             bytes += Libc.DiskUseOf(file);
             if (bytes >= enough) break;

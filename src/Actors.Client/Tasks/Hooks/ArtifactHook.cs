@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Actors.Client.Artifacts;
 using Actors.Client.Fingerprints;
+using Actors.Client.Volumes.Seeding;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 
@@ -21,7 +22,7 @@ internal sealed class ArtifactHook : ITaskHook
         var doneFile = Path.Combine(start.Paths.Control, DoneFile);
         var done = File.Exists(doneFile) ? (await File.ReadAllLinesAsync(doneFile, cancellationToken).ConfigureAwait(false)).ToHashSet() : [];
         var requests = start.Origin.Task.Artifacts.Select((artifact, i) => (Artifact: artifact, Request: Request(start, artifact, i))).ToList();
-        var missing = requests.Where(r => !done.Contains(Key(r.Request))).ToList();
+        var missing = requests.Where(r => !done.Contains(Key(r.Request)) && !new ContainerVolumes(start).IsObsolete(r.Artifact)).ToList();
         if (missing.Count == 0) return;
 
         start.Control.Tell(TaskEventTypes.DownloadingArtifacts, "Client is downloading artifacts");

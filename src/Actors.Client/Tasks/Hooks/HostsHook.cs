@@ -28,7 +28,8 @@ internal sealed class HostsHook : ITaskHook
             {
                 var gateway = isBridge ? BridgeDns.Address(start.Client.Options).Address : null;
                 var first = isContainer ? HostsFile.OfContainers : await File.ReadAllTextAsync(OfMachine, cancellationToken).ConfigureAwait(false) + "\n";
-                var own = start.Origin.Group.Networks[0].Hostname is var host && JobNames.IsHostName(host) && network.Status is { Address.Length: > 0 } status ? $"{status.Address}\t{host}\n" : "";
+                var host = JobNames.HostnameOf(start.Origin.Group, start.Origin.Allocation.NameIndex);
+                var own = JobNames.IsHostName(host) && network.Status is { Address.Length: > 0 } status ? $"{status.Address}\t{host}\n" : "";
                 start.HostsFile = GroupNames.HostsFileOf(start.Scope, start.Origin.Task.Name);
                 await CreateAsync(start, first + own + string.Concat(extra.Select(item => HostsFile.Line(start.Replace(item), gateway))), cancellationToken).ConfigureAwait(false);
             }

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using Actors.Client.Artifacts;
 using Actors.Contracts.Allocations;
+using Actors.Drivers;
 using Actors.Machine;
 
 namespace Actors.Client.Tasks.Hooks;
@@ -21,9 +22,14 @@ internal static partial class TaskOwner
     /// <exception cref="TaskHookException">There is no such user, or the agent may not do it.</exception>
     public static void GiveTree(TaskStart start, string path)
     {
-        if (Find(start) is not var (user, group)) return;
-        using var parent = SafePaths.MakeDirectory(start.Paths.Allocation, Path.GetDirectoryName(path)!);
-        GiveTree(parent, Path.GetFileName(path), user, group, depth: 0);
+        if (Find(start) is { } owner) GiveTree(start.Paths.Allocation, path, owner);
+    }
+
+    /// <param name="root">A directory above the path that no task can replace.</param>
+    public static void GiveTree(string root, string path, (int User, int Group) owner)
+    {
+        using var parent = SafePaths.MakeDirectory(root, Path.GetDirectoryName(path)!);
+        GiveTree(parent, Path.GetFileName(path), owner.User, owner.Group, depth: 0);
     }
 
     /// <summary>Gives one file to the user of a task that has one.</summary>
@@ -41,11 +47,12 @@ internal static partial class TaskOwner
             throw new TaskHookException(TaskEventTypes.SetupFailure, $"could not give \"{path}\" to {user}:{group}: error {Marshal.GetLastPInvokeError()} (does the agent run as root?)", recoverable: false);
     }
 
-    /// <summary>The user of a task; null: it names none.</summary>
+    /// <summary>The user of a task; null: it names none, or one that only its image knows.</summary>
     /// <exception cref="TaskHookException">There is no such user.</exception>
     public static (int User, int Group)? Find(TaskStart start)
     {
         var name = start.Replace(start.Origin.Task.User);
+        if (start.Driver.Capabilities.Isolation == FileSystemIsolation.Image) return OfContainer(name.Split(':'));
         return name.Length == 0 ? null : Find(name) ?? throw new TaskHookException(TaskEventTypes.SetupFailure, $"user: there is no user \"{name}\" on this node", recoverable: false);
     }
 
@@ -67,6 +74,14 @@ internal static partial class TaskOwner
         if (directory is null) return;
         if (depth == MaxDepth) throw new TaskHookException(TaskEventTypes.SetupFailure, $"could not give all files to {user}:{group}: there are more than {MaxDepth} directories in each other", recoverable: false);
         foreach (var entry in new DirectoryInfo(directory.Path).EnumerateFileSystemInfos()) GiveTree(directory, entry.Name, user, group, depth + 1);
+    }
+
+    private static (int User, int Group)? OfContainer(string[] parts)
+    {
+        var known = Find(parts[0]);
+        return (NumberOf(parts[0]) ?? known?.User) is { } user ? (user, NumberOf(parts.ElementAtOrDefault(1)) ?? known?.Group ?? Unchanged) : null;
+
+        static int? NumberOf(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
     }
 
     private static (int User, int Group)? Find(string name)

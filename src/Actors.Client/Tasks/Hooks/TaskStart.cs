@@ -1,13 +1,15 @@
-using Actors.Machine;
-using Actors.Contracts.Text;
-using Actors.Client.Dns;
 using Actors.Client.Allocations.Hooks;
+using Actors.Client.Dns;
 using Actors.Client.Images;
 using Actors.Client.Vault;
+using Actors.Client.Volumes.Seeding;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Text;
 using Actors.Drivers;
 using Actors.Drivers.Config;
+using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Tasks.Hooks;
 
@@ -122,6 +124,7 @@ internal sealed class TaskStart
             Math.Max(1, Origin.Task.LogConfig?.MaxFileSizeMb ?? 10) * 1024L * 1024,
             Origin.Task.LogConfig?.Disabled ?? Origin.Task.LogConfig?.Enabled == false),
         Mounts = [.. Mounts],
+        PrepareMounts = new ContainerVolumes(this) is { IsNeeded: true } volumes ? volumes.PrepareAsync : null,
     };
 
     private TaskNetwork? Network()
@@ -131,7 +134,7 @@ internal sealed class TaskStart
         var dns = BridgeDns.Of(Client.Options, asked);
         return new TaskNetwork(made.Namespace, made.Holder)
         {
-            Hostname = asked.Hostname,
+            Hostname = JobNames.HostnameOf(Origin.Group, Origin.Allocation.NameIndex),
             HostsFile = HostsFile,
             DnsServers = dns.Servers,
             DnsSearches = dns.Searches,

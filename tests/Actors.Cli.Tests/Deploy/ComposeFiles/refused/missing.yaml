@@ -8,13 +8,8 @@ services:
       DB_PASSWORD: ${DB_PASSWORD:?} # pbm var set nomad/jobs/refused/web DB_PASSWORD=<value>
     volumes:
       - cache:/cache # "cache" is not listed under "volumes"
-      - archive:/archive
-      - ./nginx.conf:/etc/nginx/nginx.conf # there is no file or folder ./nginx.conf
     secrets: [certificate]
     configs: [banner] # "banner" is not listed under "configs"
-volumes:
-  archive: # the volume archive is external, and no node has it
-    external: true
 secrets:
   certificate: # there is no file ./certificate.pem
     file: ./certificate.pem

@@ -16,7 +16,7 @@ services:
   seed:
     image: example/seed
     depends_on:
-      migrate: # run both commands in one service
+      migrate:
         condition: service_completed_successfully
   migrate:
     image: example/migrate

@@ -30,9 +30,10 @@ internal sealed record Expanded(string Text, bool IsSecret = false, ValueOrigin 
 
 /// <summary>Replaces <c>$NAME</c>, <c>${NAME}</c> and the forms with <c>-</c>, <c>+</c> and <c>?</c>, as the Compose specification describes.</summary>
 /// <param name="outer">Finds the variables that win over those of a file.</param>
-internal sealed class ComposeVariables(Func<string, Expanded?> outer)
+internal sealed class ComposeVariables(Func<string, Expanded?> outer, TextBudget budget)
 {
     private const int MaxDepth = 32;
+    private const int CostOfVariable = 64;
     private const int MaxLength = 1024 * 1024;
 
     private readonly Dictionary<string, Expanded> _own = new(StringComparer.Ordinal);
@@ -40,17 +41,28 @@ internal sealed class ComposeVariables(Func<string, Expanded?> outer)
     /// <summary>The variables that were read from files.</summary>
     public IReadOnlyDictionary<string, Expanded> Own => _own;
 
-    public Expanded? Find(string name) => (outer(name) ?? _own.GetValueOrDefault(name)) is { } value ? value with { IsSecret = value.IsSecret || SecretRules.IsSecret(name, value.Text) } : null;
+    /// <summary>Finds the variables of the files before this one.</summary>
+    public Func<string, Expanded?> Earlier { get; init; } = _ => null;
+
+    public Expanded? Find(string name)
+    {
+        if ((outer(name) ?? _own.GetValueOrDefault(name) ?? Earlier(name)) is not { } value)
+            return null;
+        budget.Add(value.Text.Length);
+        return value with { IsSecret = value.IsSecret || budget.IsExceeded || SecretRules.IsSecret(name, value.Text) };
+    }
 
     /// <summary>Adds the lines of a file such as <c>.env</c>. They may use earlier ones.</summary>
     /// <exception cref="DeployException">A line is invalid: the message names it.</exception>
-    public void Read(string text)
+    public void Read(string text, bool isRaw = false)
     {
-        foreach (var (name, value, line) in EnvFile.Entries(text, escapesDollars: true))
+        foreach (var (name, value, line) in EnvFile.Entries(text, escapesDollars: true, isRaw))
         {
             try
             {
-                _own[name] = Expand(value);
+                budget.Spend(CostOfVariable);
+                if ((value is null ? Find(name) : Expand(value)) is { } found)
+                    _own[name] = found;
             }
             catch (FormatException e)
             {
@@ -64,6 +76,7 @@ internal sealed class ComposeVariables(Func<string, Expanded?> outer)
 
     private Expanded Expand(string text, int depth)
     {
+        budget.Spend(text.Length);
         var (result, written) = (new Expanded(""), new StringBuilder());
         for (var i = 0; i < text.Length; i++)
         {
@@ -93,6 +106,7 @@ internal sealed class ComposeVariables(Func<string, Expanded?> outer)
         var name = reference[..NameLength(reference)];
         var rest = reference[name.Length..];
         var value = Find(name);
+        budget.Spend(name.Length);
         if (rest.StartsWith(':'))
             (rest, value) = (rest.Length > 1 ? rest[1..] : rest, value is { Text: "" } ? null : value);
         if (name.Length == 0 || char.IsAsciiDigit(name[0]) || rest is not ("" or ['-' or '+' or '?', ..]) || depth == MaxDepth)

@@ -24,8 +24,8 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
     /// <summary>As <c>volumes</c> of the driver takes them.</summary>
     public List<string> Binds { get; } = [];
 
-    /// <summary>Full paths of what the artifacts need in the region's store.</summary>
-    public List<string> Uploads { get; } = [];
+    /// <summary>What the artifacts need in the region's store.</summary>
+    public List<ProjectUpload> Uploads { get; } = [];
 
     private string NextPlace => string.Create(CultureInfo.InvariantCulture, $"local/mount-{Binds.Count + 1}");
 
@@ -34,7 +34,7 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
         foreach (var (kind, folder) in new[] { ("secrets", "/run/secrets/"), ("configs", "/") })
         {
             var declared = reader.Entries(reader.File.Root[kind]);
-            foreach (var item in reader.Items(service[kind]))
+            foreach (var item in reader.Items(service[kind]).GroupBy(item => (item["target"] ?? item["source"] ?? item).Text, (_, same) => same.Last()))
             {
                 if (reader.Text(item.Entries is null ? item : reader.Map(item, ["source", "target", "mode", "uid", "gid"])!["source"] ?? item) is not { } name)
                     continue;
@@ -53,38 +53,55 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
         if (SmallText(place, path) is { Length: > 0 } text)
             AddText(place, Path.GetFileName(path), new Expanded(text), inside, isReadOnly, isSecret: false);
         else
-            AddUpload(path, $"/{Path.GetFileName(path)}", inside, isReadOnly);
+            AddUpload(new ProjectUpload(path, []), $"/{Path.GetFileName(path)}", inside, isReadOnly);
     }
 
-    /// <summary>Mounts a copy of a folder of this machine, read-only: what a task wrote into it would be lost with the next update.</summary>
-    public void AddFolder(YamlValue place, string path, string inside)
+    public bool HasSecret(YamlValue place, string path) => SmallText(place, path) is { } text && environment.IsSecret(new Expanded(text));
+
+    /// <summary>Mounts a copy of a folder of this machine.</summary>
+    public void AddFolder(ComposeMount mount, ProjectUpload folder)
     {
         try
         {
-            var files = Directory.EnumerateFiles(path, "*", SearchOption.AllDirectories).Take(MaxFiles + 1).Order(StringComparer.Ordinal).ToList();
-            if (files.Count + Directory.EnumerateDirectories(path, "*", SearchOption.AllDirectories).Take(MaxFiles).Count() > MaxFiles)
-                reader.Error(place, $"the folder has more than {MaxFiles} files", "copy it into the image with a Dockerfile", DiagnosticCodes.LimitExceeded);
+            var entries = ProjectFiles.EntriesOf(folder, followsLinks: true).Take(MaxFiles + 1).Order(StringComparer.Ordinal).ToList();
+            if (entries.Count > MaxFiles)
+                reader.Error(mount.Place, $"the folder has more than {MaxFiles} files", "copy it into the image", DiagnosticCodes.LimitExceeded);
             else
-                service.Texts.AddRange(files.Select(file => ("", SmallText(place, file) ?? "", place)));
-            AddUpload(path, "", inside, isReadOnly: true);
+                service.Texts.AddRange(entries.Where(File.Exists).Select(file => ("", SmallText(mount.Place, file) ?? "", mount.Place)));
+            AddUpload(folder, "", mount.Inside, mount.IsReadOnly);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
-            reader.Error(place, $"the folder cannot be read: {e.Message}", null);
+            reader.Error(mount.Place, $"the folder cannot be read: {e.Message}", null);
         }
+    }
+
+    /// <summary>Lets the node download the files for a volume.</summary>
+    /// <param name="mount">The index of the volume's mount.</param>
+    /// <param name="archive">Their address, if the region has them already.</param>
+    public void AddSeed(int mount, ProjectUpload upload, string? archive)
+    {
+        if (archive is null)
+        {
+            Uploads.Add(upload);
+            archive = target.Uploads.TryGetValue(upload, out var stored) ? StoreAddress.OfArchive(stored.Repository, stored.Layers[0]) : null;
+        }
+
+        if (archive is not null)
+            Artifacts.Add(new TaskArtifact { Source = archive, Destination = TaskMeta.SeedArchive(mount), Mode = "file" });
     }
 
     private void AddDeclared(YamlValue source, YamlValue item, string inside, bool isSecret)
     {
         reader.Map(source, ["file", "environment", "content", "external", "name"], "labels");
-        var path = reader.Text(source["file"]) is { } file ? reader.File.FullPath(file) : null;
+        var path = reader.Text(source["file"]) is { } file ? source.FullPath(file) : null;
         if (!isSecret && path is not null && !File.Exists(path))
         {
             reader.Error(source["file"]!, $"there is no file {reader.Text(source["file"])}", "create it, or write its text under \"content\"", DiagnosticCodes.DanglingReference);
         }
         else if (!isSecret && path is not null && SmallText(source, path) is not { Length: > 0 })
         {
-            AddUpload(path, $"/{Path.GetFileName(path)}", inside, isReadOnly: true);
+            AddUpload(new ProjectUpload(path, []), $"/{Path.GetFileName(path)}", inside, isReadOnly: true);
         }
         else if (Content(source, path) is { } content)
         {
@@ -103,7 +120,7 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
         if (path is not null)
             reader.Error(source["file"]!, $"a secret must be text in UTF-8 of at most {MaxTemplateBytes / 1024} KB", "encode it, such as with base64 or as PEM", DiagnosticCodes.NotSupported);
         else if (reader.Text(source["environment"]) is { } name)
-            return reader.File.Variables.Find(name) ?? Missing($"the variable {name} is required and not set");
+            return source.Source.Variables.Find(name) ?? Missing($"the variable {name} is required and not set");
         else if (source["content"] is not null)
             return reader.Expand(source["content"]);
         else if (source["external"]?.Entries is not null || reader.Flag(source["external"]) == true)
@@ -125,15 +142,15 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
         Bind(template.Destination, inside, isReadOnly);
     }
 
-    private void AddUpload(string path, string within, string inside, bool isReadOnly)
+    private void AddUpload(ProjectUpload upload, string within, string inside, bool isReadOnly)
     {
-        Uploads.Add(path);
-        if (target.Uploads.TryGetValue(path, out var stored))
-            Artifacts.AddRange(stored.Layers.Select(layer => new TaskArtifact { Source = StoreAddress.OfLayer(stored.Repository, layer), Destination = NextPlace }));
+        Uploads.Add(upload);
+        if (target.Uploads.TryGetValue(upload, out var stored) && StoreAddress.OfLayer(stored.Repository, stored.Layers[0]) is var source)
+            Artifacts.Add(new TaskArtifact { Source = source, Destination = NextPlace, Chown = !isReadOnly });
         Bind(NextPlace + within, inside, isReadOnly);
     }
 
-    private void Bind(string source, string inside, bool isReadOnly) => Binds.Add($"{source}:{inside}{(isReadOnly ? ":ro" : "")}");
+    public void Bind(string source, string inside, bool isReadOnly) => Binds.Add($"{source}:{inside}{(isReadOnly ? ":ro" : "")}");
 
     private string? SmallText(YamlValue place, string path)
     {

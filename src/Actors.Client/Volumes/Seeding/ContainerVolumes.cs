@@ -1,0 +1,152 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+using System.Text;
+using Actors.Client.Artifacts;
+using Actors.Client.Tasks.Hooks;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+using Actors.Drivers;
+using Actors.Drivers.Docker;
+using Actors.Machine;
+
+namespace Actors.Client.Volumes.Seeding;
+
+/// <summary>Prepares the mounts of a container as its <see cref="TaskMeta"/> says: fills new volumes, finds subpaths, and adds instance volumes.</summary>
+internal sealed class ContainerVolumes(TaskStart start)
+{
+    private const string FromImage = "image";
+    private const string Once = "once";
+    private const string Update = "update";
+    private const int MaxFiles = 1_000_000;
+    private const UnixFileMode ForAll = (UnixFileMode)0b111_111_111;
+
+    private JobTask Definition => start.Origin.Task;
+
+    private IEnumerable<int> Indexes => Enumerable.Range(0, start.Mounts.Count);
+
+    public bool IsNeeded => Definition.Meta.ContainsKey(TaskMeta.InstanceVolumes) || Indexes.Any(index => (SeedOf(index) ?? SubpathOf(index)) is not null);
+
+    /// <summary>Whether an artifact is the first content of a volume that has data already.</summary>
+    public bool IsObsolete(TaskArtifact artifact) =>
+        Indexes.Any(index => artifact.Destination == TaskMeta.SeedArchive(index) && SeedOf(index) == Once && !VolumeSeed.IsEmpty(start.Mounts[index].HostPath));
+
+    /// <exception cref="DriverException">A volume cannot be filled.</exception>
+    public async Task<IReadOnlyList<TaskMount>> PrepareAsync(TaskConfig task, ImageFiles image, CancellationToken cancellationToken)
+    {
+        try
+        {
+            foreach (var index in Indexes.Where(MayChange)) await SeedAsync(index, image, cancellationToken).ConfigureAwait(false);
+            var mounts = Indexes.Select(index => WithSubpath(task, index)).ToList();
+            var listed = Definition.Meta.GetValueOrDefault(TaskMeta.InstanceVolumes, "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+            foreach (var inside in listed.SelectMany(path => path == FromImage ? image.Volumes : [path]).Distinct())
+                mounts.Add(await MakeInstanceVolumeAsync(task, inside, image, cancellationToken).ConfigureAwait(false));
+            return mounts;
+        }
+        catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException or ArtifactException or TaskHookException)
+        {
+            throw new DriverException($"Cannot prepare the volumes: {e.Message}", recoverable: e is IOException, e);
+        }
+    }
+
+    private string? SeedOf(int index) => Definition.Meta.GetValueOrDefault(TaskMeta.Seed(index));
+
+    private string? SubpathOf(int index) => Definition.Meta.GetValueOrDefault(TaskMeta.Subpath(index));
+
+    // The job must have the right to write, and folders that an operator offers keep their owner and content.
+    private bool MayChange(int index)
+    {
+        var request = start.Origin.Group.Volumes[Definition.VolumeMounts[index].Volume];
+        return !request.ReadOnly && start.Client.Volumes.IsManaged(request.SourceFor(start.Origin.Allocation.NameIndex));
+    }
+
+    // The owner of shared files must not depend on which task starts first.
+    private bool IsShared(int index) => start.Origin.Job.TaskGroups.SelectMany(group => group.Tasks)
+        .Count(task => task.VolumeMounts.Any(mount => mount.Volume == Definition.VolumeMounts[index].Volume)) > 1;
+
+    private async Task SeedAsync(int index, ImageFiles image, CancellationToken cancellationToken)
+    {
+        var (mount, seed) = (start.Mounts[index], SeedOf(index));
+        if (seed == FromImage) await FillFromImageAsync(mount, IsShared(index), image, cancellationToken).ConfigureAwait(false);
+        if (seed is not (Once or Update)) return;
+
+        var path = Path.Combine(start.Paths.Task, TaskMeta.SeedArchive(index));
+        using var file = PlainFiles.OpenToRead(start.Paths.Allocation, path);
+        if (seed == Once)
+        {
+            await VolumeSeed.FillAsync(mount.HostPath, UnpackArchiveAsync, cancellationToken).ConfigureAwait(false);
+        }
+        else if (await VolumeSeed.UpdateAsync(mount.HostPath, UnpackArchiveAsync, cancellationToken).ConfigureAwait(false) is [var first, ..] kept)
+        {
+            var names = kept.Count == 1 ? first : $"{first} and {kept.Count - 1} more";
+            start.Control.Tell(TaskEventTypes.TaskSetup, $"The volume at {mount.TaskPath} keeps its own version of {names}, which a task has changed");
+        }
+
+        using var folder = SafePaths.MakeDirectory(start.Paths.Allocation, Path.GetDirectoryName(path)!);
+        File.Delete(folder.At(Path.GetFileName(path)));
+
+        async Task<string?> UnpackArchiveAsync(string work)
+        {
+            if (file is null) return null;
+            await using var archive = new GZipStream(new FileStream(file, FileAccess.Read), CompressionMode.Decompress);
+            var content = await UnpackAsync(archive, work, cancellationToken).ConfigureAwait(false) ?? throw new InvalidDataException(
+                $"{TaskMeta.SeedArchive(index)} must have one folder with all files");
+            if (Environment.IsPrivilegedProcess && !IsShared(index) && await image.FindUserAsync(cancellationToken).ConfigureAwait(false) is { } user)
+                TaskOwner.GiveTree(work, content, user);
+            return content;
+        }
+    }
+
+    private Task FillFromImageAsync(TaskMount mount, bool isShared, ImageFiles image, CancellationToken cancellationToken)
+    {
+        return VolumeSeed.FillAsync(mount.HostPath, UnpackImageAsync, cancellationToken);
+
+        async Task<string?> UnpackImageAsync(string work)
+        {
+            var user = await image.FindUserAsync(cancellationToken).ConfigureAwait(false);
+            await using var archive = await image.OpenAsync(mount.TaskPath, cancellationToken).ConfigureAwait(false);
+            if (archive is null || await UnpackAsync(archive, work, cancellationToken).ConfigureAwait(false) is not { } content) return null;
+
+            // An empty folder of root says nothing, and another task of the volume may have another user.
+            if (Libc.OwnerOf(content) == 0 && VolumeSeed.IsEmpty(content) && isShared) return null;
+
+            // With Docker, the container could not write to such a volume.
+            if (user is not null && Libc.OwnerOf(content) == 0) TaskOwner.Give(content, user.Value.User, null);
+            return content;
+        }
+    }
+
+    /// <returns>The only folder of the archive; null: it has something else.</returns>
+    private async Task<string?> UnpackAsync(Stream archive, string work, CancellationToken cancellationToken)
+    {
+        var limits = start.Client.Options.Artifacts with { MaxFiles = MaxFiles };
+        var into = Path.Combine(work, "unpacked");
+        await new Unpacker(into, limits, asWritten: true).TarAsync(archive, cancellationToken).ConfigureAwait(false);
+        return new DirectoryInfo(into).GetFileSystemInfos() is [DirectoryInfo { LinkTarget: null } only] ? only.FullName : null;
+    }
+
+    private TaskMount WithSubpath(TaskConfig task, int index)
+    {
+        var mount = start.Mounts[index];
+        var root = Path.TrimEndingDirectorySeparator(mount.HostPath);
+        if (SubpathOf(index) is not { } subpath) return mount;
+        var path = Path.TrimEndingDirectorySeparator(SafePaths.Inside(root, subpath));
+        if (path == root) return mount;
+        if (!Path.Exists(path))
+        {
+            if (mount.ReadOnly && !MayChange(index)) throw new IOException($"the volume for {mount.TaskPath} has no \"{subpath}\"");
+            using var made = SafePaths.MakeDirectory(root, path);
+            if (MayChange(index)) File.SetUnixFileMode(made.Path, ForAll);
+        }
+
+        return mount with { HostPath = PinnedVolume.Pin(task, root, path) };
+    }
+
+    private async Task<TaskMount> MakeInstanceVolumeAsync(TaskConfig task, string inside, ImageFiles image, CancellationToken cancellationToken)
+    {
+        var name = $"{task.Task}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(inside)))[..16]}";
+        var mount = new TaskMount(Path.Combine(PinnedVolume.MakeFolder(task), name), inside, ReadOnly: false);
+        if (!Directory.Exists(mount.HostPath)) Directory.CreateDirectory(mount.HostPath).UnixFileMode = ForAll;
+        await FillFromImageAsync(mount, isShared: false, image, cancellationToken).ConfigureAwait(false);
+        return mount;
+    }
+}

@@ -1,0 +1,88 @@
+using System.Security.Cryptography;
+using Actors.Machine;
+
+namespace Actors.Client.Volumes.Seeding;
+
+/// <summary>
+/// A new version of the files that were copied into a volume. A list in the volume has the hashes of the last version,
+/// which tells changes of the source from those of tasks. What a task has written is never replaced or removed.
+/// </summary>
+internal sealed class CopiedFiles
+{
+    private const string ListName = ".pbm-files";
+    private const int MaxListBytes = 64 * 1024 * 1024;
+    private static readonly EnumerationOptions WithoutLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+
+    private readonly string _source;
+    private readonly Dictionary<string, string?> _hashes;
+
+    /// <param name="source">A directory that no task can reach. It gets the list.</param>
+    public CopiedFiles(string source)
+    {
+        var list = Path.Combine(_source = source, ListName);
+        File.Delete(list);
+        _hashes = Directory.EnumerateFiles(source, "*", WithoutLinks).ToDictionary(path => Path.GetRelativePath(source, path), HashOf);
+        File.WriteAllLines(list, _hashes.Select(file => $"{file.Value} {Uri.EscapeDataString(file.Key)}"));
+    }
+
+    /// <returns>The files that have changed on both sides.</returns>
+    public List<string> MergeInto(string volume)
+    {
+        var (before, conflicts) = (ReadList(volume), new List<string>());
+
+        // Tasks can write the list.
+        foreach (var (name, hash) in before.Where(file => !_hashes.ContainsKey(file.Key) && file.Key.Split('/').All(part => part is not ("" or "." or ".."))))
+        {
+            using var folder = HeldDirectory.Open(volume, Path.GetDirectoryName(Path.Combine(volume, name))!, out _);
+            if (folder?.At(Path.GetFileName(name)) is { } place && HashOf(place) == hash) File.Delete(place);
+        }
+
+        using var root = HeldDirectory.OpenOwn(volume);
+        Merge(new DirectoryInfo(_source), root);
+        File.Move(Path.Combine(_source, ListName), root.At(ListName), overwrite: true);
+        return conflicts;
+
+        void Merge(DirectoryInfo from, HeldDirectory to)
+        {
+            foreach (var entry in from.GetFileSystemInfos())
+            {
+                var (name, place) = (Path.GetRelativePath(_source, entry.FullName), to.At(entry.Name));
+                var (wanted, earlier) = (_hashes.GetValueOrDefault(name), before.GetValueOrDefault(name));
+                if (name == ListName || (wanted is not null && wanted == earlier)) continue;
+                if (!Path.Exists(place))
+                {
+                    Directory.Move(entry.FullName, place);
+                }
+                else if (entry is DirectoryInfo { LinkTarget: null } folder)
+                {
+                    using var inner = HeldDirectory.Open(to.Path, place, out _);
+                    if (inner is null) conflicts.Add(name);
+                    else Merge(folder, inner);
+                }
+                else if (HashOf(place) is var present && present != wanted)
+                {
+                    if (present is not null && present == earlier) File.Move(entry.FullName, place, overwrite: true);
+                    else conflicts.Add(name);
+                }
+            }
+        }
+    }
+
+    private static Dictionary<string, string> ReadList(string volume)
+    {
+        var hashes = new Dictionary<string, string>(StringComparer.Ordinal);
+        using var file = PlainFiles.OpenToRead(Path.Combine(volume, ListName));
+        if (file is null) return hashes;
+        var bytes = new byte[Math.Min(RandomAccess.GetLength(file), MaxListBytes)];
+        using var lines = new StreamReader(new MemoryStream(bytes, 0, RandomAccess.Read(file, bytes, 0)));
+        while (lines.ReadLine()?.Split(' ') is [var hash, var name]) hashes[Uri.UnescapeDataString(name).Replace('\0', ' ')] = hash;
+        return hashes;
+    }
+
+    private static string? HashOf(string path)
+    {
+        if (PlainFiles.OpenToRead(path) is not { } file) return null;
+        using var content = new FileStream(file, FileAccess.Read);
+        return Convert.ToHexStringLower(SHA256.HashData(content));
+    }
+}

@@ -1,0 +1,25 @@
+using Actors.Contracts.Jobs;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>A host volume that a service has in the job of the region.</summary>
+/// <param name="Seed">As in <see cref="TaskMeta.Seed"/>, or null.</param>
+/// <param name="Archive">The address of the files that fill it, or null.</param>
+internal sealed record RunningMount(string Volume, string Target, string Subpath, string? Seed, string? Archive)
+{
+    public static IEnumerable<RunningMount> Of(ComposeService service) => service.Running is not { } task ? [] : task.VolumeMounts.Select(
+        (mount, index) => new RunningMount(
+            mount.Volume,
+            mount.Destination.TrimEnd('/'),
+            task.Meta.GetValueOrDefault(TaskMeta.Subpath(index), ""),
+            task.Meta.GetValueOrDefault(TaskMeta.Seed(index)),
+            task.Artifacts.FirstOrDefault(artifact => artifact.Destination == TaskMeta.SeedArchive(index))?.Source));
+
+    public static RunningMount? At(ComposeService service, string target) => Of(service).FirstOrDefault(mount => mount.Target == target);
+
+    /// <summary>The item of the driver's <c>volumes</c> with which the running service mounts a copy of project files, or null.</summary>
+    public static string? CopyAt(ComposeService service, string target) =>
+        service.Running?.Config.TryGetValue("volumes", out var binds) == true && binds.Kind == Contracts.Collections.ConfigValueKind.List
+            ? binds.AsList().Select(bind => bind.ToText()).FirstOrDefault(bind => bind?.Split(':').ElementAtOrDefault(1)?.TrimEnd('/') == target)
+            : null;
+}

@@ -1,0 +1,214 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>A host volume in a container.</summary>
+/// <param name="Volume">Its name in the region.</param>
+/// <param name="ChangesVolume">The service writes to it, or the node copies files into it.</param>
+internal sealed record HostMount(string Volume, string Inside, bool IsReadOnly, bool ChangesVolume, YamlValue Place);
+
+/// <summary>Gives each mount of a service, and each <c>VOLUME</c> of its image, a place in the region.</summary>
+internal sealed class TaskMounts(ComposeReader reader, ComposeService service, ComposeTarget target, TaskFiles files, NodeNeeds needs)
+{
+    private const string FromImage = "image";
+
+    public List<ComposeMount> Written { get; } = new MountSyntax(reader).Read(service.Value);
+
+    public List<HostMount> Volumes { get; } = [];
+
+    public List<ComposeMount> Memory => Written.FindAll(mount => mount.Kind == MountKind.Memory);
+
+    /// <summary>Tells the node how to prepare the mounts.</summary>
+    public EquatableMap<string> Meta { get; private set; } = EquatableMap.Of((TaskMeta.InstanceVolumes, FromImage));
+
+    public void Read(ProjectStorage storage)
+    {
+        var lenders = reader.Texts(service["volumes_from"]).Select(name => storage.TaskOf(name.Split(':')[0])).OfType<ComposeTask>();
+
+        // A one-off service often has a database's image for its tools. That must not tie its group to a node.
+        var owners = service.MustComplete && !storage.LendsVolumes(service.Name) ? lenders : lenders.Append(storage.TaskOf(service.Name)!);
+        var ofImages = owners.SelectMany(task => task.Mounts.OfImage(task.Image));
+        foreach (var mount in Written.Concat(ofImages).DistinctBy(mount => mount.Target))
+        {
+            switch (mount.Kind)
+            {
+                case MountKind.Unnamed:
+                    AddUnnamed(mount, storage.TaskOf(mount.Source)?.Count ?? 1);
+                    break;
+                case MountKind.Named:
+                    AddNamed(mount);
+                    break;
+                case MountKind.Project:
+                    AddOfProject(mount, storage);
+                    break;
+                case MountKind.Machine:
+                    AddOfMachine(mount, storage);
+                    break;
+            }
+        }
+    }
+
+    private IEnumerable<ComposeMount> OfImage(string? image)
+    {
+        var declared = target.ImageVolumes.GetValueOrDefault(service.Name)?.Select(path => $"/{path.Trim('/')}").ToList();
+        var known = PathRules.DataOf(image ?? "");
+        if (declared is null && image is not null && known.Length == 0 && !Written.Exists(IsStorage))
+            reader.Note(service.Value, "there is no volume, so an update starts with the files of the image. If the service stores data, give it a volume");
+
+        // What this machine knows about an image, the next one may not.
+        var earlier = RunningMount.Of(service).Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
+        var certain = declared ?? [.. earlier.Select(mount => mount.Target)];
+        var isOfficial = declared is null && !ImageName.Of(image ?? "").Repository.Contains('/');
+        var guessed = known.Where(path => !certain.Concat(Written.Where(IsStorage).Select(mount => mount.Target)).Any(other => Covers(other, path)));
+        return certain.Concat(guessed)
+            .Where(path => path.Length > 1 && !path.Contains(':') && !PathRules.Scratch().IsMatch(path)).Order(StringComparer.Ordinal)
+            .Select(path => new ComposeMount(MountKind.Unnamed, service.Name, path, false, service["image"] ?? service.Value));
+
+        static bool IsStorage(ComposeMount mount) => !mount.IsReadOnly && !PathRules.FileName().IsMatch(mount.Target);
+
+        // The VOLUME of PostgreSQL hides a mount of its parent folder. Other folders of the list may be no VOLUME, and must not hide one.
+        bool Covers(string mounted, string path) => MountSyntax.IsWithin(mounted, $"{path}/data") || mounted == path
+            || (MountSyntax.IsWithin(path, mounted) && !(isOfficial && path is "/var/lib/postgresql/data" or "/data/db"));
+    }
+
+    private void AddUnnamed(ComposeMount mount, int instances)
+    {
+        var volume = VolumeNames.OfUnnamed(target, mount.Source, mount.Target);
+        if (instances > 1 || PathRules.Scratch().IsMatch(mount.Target))
+        {
+            reader.Note(mount.Place, $"each instance has its own {mount.Target}, which survives restarts but no update. To keep it, mount a named volume");
+            Meta = Meta.SetItem(TaskMeta.InstanceVolumes, $"{Meta[TaskMeta.InstanceVolumes]}:{mount.Target}");
+            return;
+        }
+
+        reader.Note(mount.Place, $"{mount.Target} of {mount.Source} is kept in the volume {volume} on a node");
+        AddVolume(mount, volume, "", mount.NoCopy ? null : FromImage);
+    }
+
+    private void AddNamed(ComposeMount mount)
+    {
+        var declared = reader.Entries(reader.File.Root["volumes"]).First(volume => volume.Key == mount.Source);
+        reader.Map(declared, ["name", "external", "driver", "driver_opts"], "labels");
+        var isExternal = declared["external"]?.Entries is not null || reader.Flag(declared["external"]) == true;
+        var volume = reader.Text(declared["name"] ?? declared["external"]?["name"]) ?? (isExternal ? mount.Source : VolumeNames.Plain(target, mount.Source));
+        var isMissing = target.Volumes is not null && !target.HasVolume(volume);
+        var driver = declared["driver_opts"] ?? (reader.Text(declared["driver"]) is null or "local" ? null : declared["driver"]);
+        if (reader.Text(driver?["type"]) == "tmpfs")
+        {
+            reader.Note(driver!, $"the volume {volume} is on the disk of a node, not in memory");
+        }
+        else if (driver is not null && isMissing)
+        {
+            var help = $"mount the storage on a node, and add to its configuration: actors.client.host-volumes.{volume}.path = \"<folder>\"";
+            reader.Error(driver, "volume drivers and their options are not supported", help, DiagnosticCodes.NotSupported);
+        }
+        else if (isExternal && isMissing && RunningMount.At(service, mount.Target) is not null)
+        {
+            const string Help = "start its node, or create it with \"pbm volume create\"";
+            reader.Error(declared, $"the volume {volume} is external, and no node has it", Help, DiagnosticCodes.DanglingReference);
+        }
+        else if (isExternal && isMissing)
+        {
+            reader.Note(declared, $"no node has the external volume {volume}, so it is created empty. Volumes of Docker are not copied");
+        }
+
+        AddVolume(mount, volume, mount.Subpath, mount is { NoCopy: false, Subpath: "" } ? FromImage : null);
+    }
+
+    private void AddOfProject(ComposeMount mount, ProjectStorage storage)
+    {
+        if (storage.IsWholeProject(mount.Source))
+            reader.Note(mount.Place, $"{mount.Written} is uploaded without .git, compose files, env files and secrets");
+        if (storage.VolumeOf(mount.Source) is { } volume)
+        {
+            reader.Note(mount.Place, $"{mount.Written} is {Describe(volume)}" + volume switch
+            {
+                { Seed: PathVolume.Once, Archive: null } => ". Its files are copied once, so stop the programs that write them here first",
+                { Seed: PathVolume.Update, Archive: null } => ". Files that you change are copied again. With \":ro\", the service could run on any node",
+                _ => "",
+            });
+            if (volume.Seed is not null)
+                files.AddSeed(Volumes.Count, storage.UploadOf(volume.Origin, isSeed: true), volume.Archive);
+            AddVolume(mount, volume.Name, volume.Subpath, volume.Seed);
+        }
+        else if (Path.Exists(mount.Source))
+        {
+            if (!mount.IsReadOnly)
+                reader.Note(mount.Place, $"each instance gets a copy of {mount.Written}, and what it writes there is not kept. For data, use a named volume");
+            if (File.Exists(mount.Source))
+                files.AddFile(mount.Place, mount.Source, mount.Inside, mount.IsReadOnly);
+            else
+                files.AddFolder(mount, storage.UploadOf(mount.Source, isSeed: false));
+        }
+        else if (RunningMount.CopyAt(service, mount.Target) is not null)
+        {
+            var problem = $"there is no file or folder {mount.Written}, which the running version has";
+            reader.Error(mount.Place, problem, "create it, or remove the mount", DiagnosticCodes.DanglingReference);
+        }
+        else
+        {
+            reader.Note(mount.Place, $"{mount.Written} does not exist, so nothing is mounted at {mount.Target}");
+        }
+    }
+
+    private void AddOfMachine(ComposeMount mount, ProjectStorage storage)
+    {
+        var path = mount.Source;
+        var setting = $"actors.client.host-volumes.{App.NameOf(path.Split('/')[^1])}.path = \"{path}\"";
+        var offered = target.Volumes?.Where(volume => volume.Path == path || (volume.Path.Length > 1 && MountSyntax.IsWithin(path, volume.Path.TrimEnd('/'))))
+            .OrderByDescending(volume => volume.Path.Length).ThenBy(volume => volume.Name, StringComparer.Ordinal).FirstOrDefault();
+        if (path.Split('/')[^1] is "docker.sock" or "podman.sock" or "docker.sock.raw" or "docker_engine")
+        {
+            needs.EngineSocket(mount.Place);
+            reader.Note(mount.Place, $"{service.Name} controls the container engine of its node. It sees only that node's containers, without their labels");
+            files.Bind("@engine", mount.Inside, mount.IsReadOnly);
+        }
+        else if (path is "/etc/localtime" or "/etc/timezone")
+        {
+            reader.Note(mount.Place, $"{path} is not mounted. For a time zone, set the variable TZ");
+        }
+        else if (offered is not null)
+        {
+            AddVolume(mount, offered.Name, path[offered.Path.TrimEnd('/').Length..].TrimStart('/'), seed: null);
+        }
+        else if (RunningMount.At(service, mount.Target) is { } running && !running.Volume.StartsWith(VolumeNames.Plain(target, ""), StringComparison.Ordinal))
+        {
+            var problem = $"{service.Name} has the host volume {running.Volume} at {mount.Target}, and no node that is ready offers {path}";
+            reader.Error(mount.Place, problem, $"start that node, or add to the configuration of one: {setting}", DiagnosticCodes.DanglingReference);
+        }
+        else if (storage.VolumeOf(path) is { } volume)
+        {
+            var advice = target.HasVolume(volume.Name) ? "" : $", which starts empty. For a node's own folder, configure that node: {setting}";
+            reader.Note(mount.Place, $"{mount.Written} is {Describe(volume)}{advice}");
+            AddVolume(mount, volume.Name, volume.Subpath, seed: null, isManaged: true);
+        }
+        else
+        {
+            reader.Note(mount.Place, $"{mount.Written} is not mounted. Put it into the project, or list its folder in actors.client.host-volumes of a node");
+        }
+    }
+
+    private void AddVolume(ComposeMount mount, string volume, string subpath, string? seed, bool isManaged = false)
+    {
+        var isCopied = seed is PathVolume.Once or PathVolume.Update;
+        if (isCopied || subpath.Length > 0)
+            needs.ThisRelease(mount.Place, "this mount");
+        if (seed is not null)
+            Meta = Meta.SetItem(TaskMeta.Seed(Volumes.Count), seed);
+        if (subpath.Length > 0)
+            Meta = Meta.SetItem(TaskMeta.Subpath(Volumes.Count), subpath);
+
+        var before = RunningMount.At(service, mount.Target)?.Volume;
+        if (before is not null && before != volume)
+            reader.Note(mount.Place, $"{service.Name} gets the volume {volume} at {mount.Target}. Its present data stays in {before}, and is not copied");
+        else if (before is null && service.Running is not null && target.Running!.Stop != true)
+            reader.Note(mount.Place, $"{service.Name} runs without a volume at {mount.Target}. This update deletes what it has written there: save that first");
+
+        var createsSubpath = subpath.Length > 0 && (isManaged || mount.Kind == MountKind.Project);
+        Volumes.Add(new HostMount(volume, mount.Inside, mount.IsReadOnly, !mount.IsReadOnly || isCopied || createsSubpath, mount.Place));
+    }
+
+    private static string Describe(PathVolume volume) => $"{(volume.Subpath.Length > 0 ? "in " : "")}the volume {volume.Name} on a node";
+}

@@ -1,0 +1,27 @@
+using System.Security.Cryptography;
+using System.Text;
+using Actors.Contracts;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>The names of the host volumes that are created for a job. They find the data again, so they must never change.</summary>
+internal static class VolumeNames
+{
+    private const int MaxReadable = 40;
+
+    /// <summary>A node has one volume of a name for all namespaces, and policies cannot name underscores.</summary>
+    public static string PrefixOf(string job, string place) => $"{(place == JobId.DefaultNamespace ? "" : App.NameOf(place) + "--")}{App.NameOf(job)}--";
+
+    public static string Plain(ComposeTarget target, string name) => PrefixOf(target.JobId, target.Namespace) + name;
+
+    /// <summary>A name that differs for <c>db/data</c> and <c>db-data</c>.</summary>
+    /// <param name="kind">Tells a file from a folder of the same path.</param>
+    public static string Unique(ComposeTarget target, string kind, string path)
+    {
+        var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{kind}:{path}")))[..6];
+        var readable = path.Length <= MaxReadable ? path : path[^MaxReadable..].Split('/', 2)[^1];
+        return Plain(target, $"{App.NameOf(readable)}-{hash}");
+    }
+
+    public static string OfUnnamed(ComposeTarget target, string service, string inside) => Unique(target, "unnamed", service + inside);
+}

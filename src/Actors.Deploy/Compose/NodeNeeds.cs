@@ -1,0 +1,60 @@
+using Actors.Contracts.Jobs;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>What a service needs the operator of its node to allow. Nodes enforce it; this finds a fitting one, or says at once that there is none.</summary>
+internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
+{
+    /// <summary>The attribute of nodes that understand <see cref="TaskMeta"/>.</summary>
+    public const string Release = "compose";
+
+    private List<IReadOnlyDictionary<string, string>>? _fitting = target.Nodes?.ToList();
+
+    public List<Constraint> Constraints { get; } = [];
+
+    public void Privileges(YamlValue place) =>
+        Require(place, "privileged.enabled", "true", $"{place.Key} needs a node that allows privileged containers", Advice("allow_privileged = true"));
+
+    public void EngineSocket(YamlValue place) => Require(
+        place, "engine_socket.enabled", "true", "the socket of the container engine needs a node that allows it", Advice("allow_engine_socket = true"));
+
+    public void ThisRelease(YamlValue place, string what) => Require(place, Release, "1", $"{what} needs a node of this release", "upgrade the nodes");
+
+    public void Runtime(YamlValue place, string name)
+    {
+        RequireListed(place, "allowed_runtimes", "allow_runtimes", [name]);
+        Constraints.Add(ConstraintOn("runtimes", Operands.SetContains, name));
+    }
+
+    public void Capabilities(YamlValue place, IReadOnlyList<string> names) => RequireListed(place, "allowed_caps", "allow_caps", names);
+
+    private void RequireListed(YamlValue place, string attribute, string setting, IReadOnlyList<string> names)
+    {
+        // Nodes of earlier releases do not say what they allow.
+        if (_fitting?.TrueForAll(node => node.ContainsKey(attribute)) == false)
+        {
+            reader.Note(place, $"nodes refuse {string.Join(", ", names)} unless actors.client.drivers.{target.Driver}.{setting} allows it");
+            return;
+        }
+
+        var allowed = _fitting?.FirstOrDefault()?[attribute].Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [];
+        var help = Advice($"{setting} = [{string.Join(", ", names.Union(allowed).Select(name => $"\"{name}\""))}]");
+        Require(place, attribute, string.Join(',', names), $"{place.Key} needs a node that allows {string.Join(", ", names)}", help, Operands.SetContains);
+    }
+
+    private void Require(YamlValue place, string attribute, string values, string need, string help, string operand = Operands.Equal)
+    {
+        Constraints.Add(ConstraintOn(attribute, operand, values));
+        var remaining = _fitting?.FindAll(node => !values.Split(',').Except(node.GetValueOrDefault(attribute, "").Split(',')).Any());
+        if (remaining is [])
+            reader.Error(place, $"{need}, and there is none for this service", help, DiagnosticCodes.NotSupported);
+        else
+            _fitting = remaining;
+    }
+
+    private Constraint ConstraintOn(string attribute, string operand, string values) =>
+        new() { LeftTarget = $"${{attr.driver.{target.Driver}.{attribute}}}", Operand = operand, RightTarget = values };
+
+    private string Advice(string setting) => $"remove it, or add to the configuration of a node: actors.client.drivers.{target.Driver}.{setting}";
+}

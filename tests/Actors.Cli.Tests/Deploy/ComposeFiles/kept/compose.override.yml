@@ -1,0 +1,4 @@
+services:
+  store:
+    environment: ["EDITION=${EDITION:-one}"]
+    ports: ["8080"]

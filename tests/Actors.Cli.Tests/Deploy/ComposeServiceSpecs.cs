@@ -1,0 +1,76 @@
+using Actors.Contracts.Jobs;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>How the services of a compose file are built, started, restarted and reached.</summary>
+public sealed class ComposeServiceSpecs : TestCompose
+{
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("restart: no", true)]
+    [InlineData("restart: on-failure", true)]
+    [InlineData("restart: always", false)]
+    [InlineData("ports: ['80:80']", false)]
+    public void A_service_may_end_unless_it_is_a_server_or_always_restarts(string setting, bool mayEnd) =>
+        Assert.Equal(mayEnd, TaskOf(setting).Meta.ContainsKey(TaskMeta.Completion));
+
+    [Fact]
+    public void A_crashing_service_never_pauses_longer_than_a_minute()
+    {
+        var group = Valid(Service("restart: unless-stopped")).Job.TaskGroups[0];
+        var (restart, minute) = (group.Tasks[0].RestartPolicy!, TimeSpan.FromMinutes(1));
+        Assert.Equal(("delay", minute, minute), (restart.Mode, restart.Interval, group.ReschedulePolicy!.MaxDelay));
+    }
+
+    [Fact]
+    public void One_off_services_can_wait_for_each_other()
+    {
+        var groups = Valid(Service("""
+            depends_on: { fill: &done { condition: service_completed_successfully } }
+              fill: { image: fill, depends_on: { migrate: *done } }
+              migrate: { image: migrate }
+            """)).Job.TaskGroups;
+        Assert.Equal(("migrate", "required"), (groups[0].Meta[GroupOrder.MetaKey], groups[1].Tasks[0].Meta[TaskMeta.Completion]));
+    }
+
+    [Fact]
+    public void An_image_that_another_service_builds_is_not_pulled()
+    {
+        var result = Valid(Service("build: https://example.com/web.git#main\n  worker: { image: 'web:latest' }"));
+        Assert.Equal((result.Builds["web"], 0), (result.Builds["worker"], result.Images.Count));
+    }
+
+    [Theory]
+    [InlineData("'127.0.0.1:514:514', '127.0.0.1:514:514/udp'", "10514 10514")]
+    [InlineData("'127.0.0.1:12201:12201'", "32201")]
+    [InlineData("'192.168.1.5:81:80'", "81")]
+    public void A_port_with_an_address_is_on_localhost(string ports, string expected) => Assert.Equal(
+        expected, string.Join(' ', Valid(Service($"ports: [{ports}]")).Job.TaskGroups[0].Services.Select(service => service.Meta["ingress_port"])));
+
+    [Fact]
+    public void All_rights_of_a_service_must_be_granted_by_one_node()
+    {
+        var text = Service("volumes: ['/var/run/docker.sock:/sock']\n    cap_add: [cap_sys_nice]");
+        static Dictionary<string, string> Node(string socket, string caps) => new() { ["engine_socket.enabled"] = socket, ["allowed_caps"] = caps };
+        AssertSays(Create(text, Target with { Nodes = [Node("true", "KILL"), Node("false", "SYS_NICE")] }), "needs a node that allows SYS_NICE");
+        Assert.Equal(2, Valid(text, Target with { Nodes = [Node("true", "KILL,SYS_NICE")] }).Job.TaskGroups[0].Constraints.Count);
+    }
+
+    [Fact]
+    public void Only_nodes_of_an_earlier_release_need_to_know_the_port()
+    {
+        var text = Service("environment: { SEARCH_HOST: search }\n  search: { image: search }");
+        Assert.Equal("search", Valid(text).Job.TaskGroups[1].Services.Single().Meta["hostnames"]);
+        AssertSays(Create(text, Target with { Nodes = [new Dictionary<string, string>()] }), "the port of search is unknown");
+    }
+
+    [Theory]
+    [InlineData("ps", "pbm status")]
+    [InlineData("compose down", "pbm stop <job>")]
+    [InlineData("run --rm web sh", "pbm exec -new")]
+    [InlineData("run web sh", "pbm exec -new")]
+    [InlineData("exec -it db psql", "pbm exec <job> <service>")]
+    [InlineData("--env-file live.env up", "pbm up [-f <file>] [-env-file <file>]")]
+    public async Task A_command_of_Docker_Compose_names_its_equivalent(string line, string equivalent) =>
+        Assert.Contains(equivalent, (await PbmRun.InProcessAsync(line.Split(' '))).Error, StringComparison.Ordinal);
+}
