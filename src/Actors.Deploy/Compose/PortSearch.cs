@@ -56,11 +56,16 @@ internal static partial class PortSearch
         foreach (var service in services.Where(service => service is { Host: null, NetworkMode: null, MustComplete: false }))
         {
             var own = service.Hostnames.SelectMany(name => uses[name]).Where(use => use.User != service).ToList();
-            foreach (var port in own.Select(use => use.Port).OfType<int>().Order())
-                ServicePorts.Add(service, port, isUsed: true);
             service.IsServer |= own.Count > 0;
-            var isNeeded = own.Count > 0 || services.Exists(other => other.After.Contains(service));
+            var isAwaited = services.Exists(other => other.After.Contains(service));
+            var isNeeded = own.Count > 0 || isAwaited;
             IReadOnlyList<int> ofImage = [.. target.ImagePorts.GetValueOrDefault(service.Name) ?? [], .. OfImage(images.GetValueOrDefault(service.Name, ""))];
+
+            // A text may name a port on which nothing listens. That alone must not fail a deployment.
+            var running = target.Running?.TaskGroups.FirstOrDefault(group => group.Name == service.TaskName)?.Services ?? [];
+            var isChecked = isAwaited || service["healthcheck"] is not null || running.Any(registered => registered.Checks.Count > 0);
+            foreach (var port in own.Select(use => use.Port).OfType<int>().Order())
+                ServicePorts.Add(service, port, isUsed: isChecked || ofImage.Contains(port));
 
             // Others wait until the port is open, if there is no doubt which one it is.
             var isOnly = isNeeded && service.Ports.Count == 0 && ofImage.Distinct().Count() == 1;

@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.Deploy.Compose;
 using Actors.JobSpec;

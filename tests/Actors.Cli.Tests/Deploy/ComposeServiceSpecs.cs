@@ -56,6 +56,15 @@ public sealed class ComposeServiceSpecs : TestCompose
         Assert.Equal(2, Valid(text, Target with { Nodes = [Node("true", "KILL,SYS_NICE")] }).Job.TaskGroups[0].Constraints.Count);
     }
 
+    [Theory]
+    [InlineData("", 0)]
+    [InlineData("db", 1)]
+    public void A_port_that_is_only_named_is_checked_if_a_service_waits_for_it(string dependency, int checks)
+    {
+        var job = Valid(Service($"command: use db:7000\n    depends_on: [{dependency}]\n  db: {{ image: db }}")).Job;
+        Assert.Equal(checks, job.TaskGroups[1].Services[0].Checks.Count);
+    }
+
     [Fact]
     public void Only_nodes_of_an_earlier_release_need_to_know_the_port()
     {

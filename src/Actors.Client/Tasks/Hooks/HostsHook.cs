@@ -11,6 +11,7 @@ namespace Actors.Client.Tasks.Hooks;
 internal sealed class HostsHook : ITaskHook
 {
     private const string ExtraHosts = "extra_hosts";
+    private const int ShortId = 12;
     private const string OfMachine = "/etc/hosts";
 
     public string Name => "hosts";
@@ -29,6 +30,9 @@ internal sealed class HostsHook : ITaskHook
                 var gateway = isBridge ? BridgeDns.Address(start.Client.Options).Address : null;
                 var first = isContainer ? HostsFile.OfContainers : await File.ReadAllTextAsync(OfMachine, cancellationToken).ConfigureAwait(false) + "\n";
                 var host = JobNames.HostnameOf(start.Origin.Group, start.Origin.Allocation.NameIndex);
+
+                // Docker's default. Java and Erlang do not start if their own name does not resolve.
+                if (host.Length == 0 && network.Holder.Length > ShortId) host = network.Holder[..ShortId];
                 var own = JobNames.IsHostName(host) && network.Status is { Address.Length: > 0 } status ? $"{status.Address}\t{host}\n" : "";
                 start.HostsFile = GroupNames.HostsFileOf(start.Scope, start.Origin.Task.Name);
                 await CreateAsync(start, first + own + string.Concat(extra.Select(item => HostsFile.Line(start.Replace(item), gateway))), cancellationToken).ConfigureAwait(false);
