@@ -1,5 +1,6 @@
 using Actors.Client.Volumes.Seeding;
 using Actors.Testing;
+using Xunit;
 
 namespace Actors.Client.Tests;
 
