@@ -71,6 +71,8 @@ internal sealed record ClientContext
     /// <summary>The node's host volumes.</summary>
     public required NodeVolumes Volumes { get; init; }
 
+    public required Freezer Freezer { get; init; }
+
     public required NodeMetadata Metadata { get; init; }
 
     /// <summary>The clock.</summary>

@@ -38,7 +38,18 @@ public static class HostVolumeValidator
 
         PlacementRules.Constraints(volume.Constraints, "", allowDistinct: false, found);
         if (!MkdirParameters.TryRead(volume.Parameters, out _, out var problem)) found.Error(DiagnosticCodes.NotAllowed, "Parameters", problem);
+        foreach (var (member, text) in volume.Backup is { } backup ? ProblemsOf(backup) : [])
+            found.Error(DiagnosticCodes.OutOfRange, $"Backup.{member}", $"backup: {text}");
         return found.Items;
+    }
+
+    /// <summary>What is wrong with the settings of backups, and in which of their members.</summary>
+    public static IEnumerable<(string Member, string Text)> ProblemsOf(BackupSettings backup)
+    {
+        if (backup.Interval is { TotalMinutes: < 1 } or { TotalDays: > 366 }) yield return ("Interval", "interval must be between 1m and 8784h");
+        if (backup.MaxPause is { TotalMilliseconds: < 1 } or { TotalMinutes: > 10 }) yield return ("MaxPause", "max_pause must be between 1ms and 10m");
+        if (backup.KeepDaily is < 0 or > 100) yield return ("KeepDaily", "keep_daily must be between 0 and 100");
+        if (backup.KeepWeekly is < 0 or > 100) yield return ("KeepWeekly", "keep_weekly must be between 0 and 100");
     }
 
     private static void Uuid(string text, string path, string what, Findings found)

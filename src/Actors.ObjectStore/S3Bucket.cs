@@ -57,14 +57,15 @@ public sealed class S3Bucket
     public Uri Address { get; }
 
     /// <summary>The objects whose names begin with a text, and their sizes.</summary>
-    public async Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(string beginning, CancellationToken cancellationToken)
+    /// <param name="withFolders">Also those with a slash after the text.</param>
+    public async Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(string beginning, CancellationToken cancellationToken, bool withFolders = true)
     {
         var found = new List<(string, long)>();
         string? next = null;
         do
         {
             var query = $"list-type=2&prefix={Uri.EscapeDataString(_prefix + beginning)}{(next is null ? "" : $"&continuation-token={Uri.EscapeDataString(next)}")}";
-            using var request = Signed(HttpMethod.Get, new Uri(Address, "?" + query));
+            using var request = Signed(HttpMethod.Get, new Uri(Address, (withFolders ? "?" : "?delimiter=%2F&") + query));
             using var response = await CheckAsync(await Http.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
             var page = await ReadXmlAsync(response, cancellationToken).ConfigureAwait(false);
             found.AddRange(page.Elements().Where(e => e.Name.LocalName == "Contents").Select(e => (Value(e, "Key")![_prefix.Length..], long.Parse(Value(e, "Size") ?? "0", CultureInfo.InvariantCulture))));
@@ -82,7 +83,8 @@ public sealed class S3Bucket
     }
 
     /// <summary>The answer with the bytes of an object, which are not read yet; null: there is none.</summary>
-    public Task<HttpResponseMessage?> GetAsync(string name, CancellationToken cancellationToken) => AskAsync(HttpMethod.Get, name, cancellationToken);
+    public Task<HttpResponseMessage?> GetAsync(string name, CancellationToken cancellationToken, RangeHeaderValue? range = null) =>
+        AskAsync(HttpMethod.Get, name, cancellationToken, range);
 
     /// <param name="sha256">The hash of the content, in hexadecimal digits. The store checks it.</param>
     public async Task PutAsync(string name, Stream content, string sha256, CancellationToken cancellationToken)
@@ -125,9 +127,10 @@ public sealed class S3Bucket
         }
     }
 
-    private async Task<HttpResponseMessage?> AskAsync(HttpMethod method, string name, CancellationToken cancellationToken)
+    private async Task<HttpResponseMessage?> AskAsync(HttpMethod method, string name, CancellationToken cancellationToken, RangeHeaderValue? range = null)
     {
         using var request = Signed(method, AddressOf(name));
+        request.Headers.Range = range;
         var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.NotFound)
             return await CheckAsync(response, cancellationToken).ConfigureAwait(false);

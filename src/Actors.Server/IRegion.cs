@@ -47,6 +47,9 @@ public interface IRegion
     /// <summary>Whether all servers of the region have a feature. Commands that need one that is missing are refused.</summary>
     bool Supports(string feature) => true;
 
+    /// <summary>Whether this server knows where to store backups.</summary>
+    bool HasBackupTarget => false;
+
     /// <summary>All servers of the region that this one knows, itself included.</summary>
     IReadOnlyList<ServerMember> Members { get; }
 

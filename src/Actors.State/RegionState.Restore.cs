@@ -48,7 +48,7 @@ public sealed partial class RegionState
             Term = Term,
             RestoredIndex = index,
             SkippedEvents = SkippedEvents,
-            Operator = saved.Operator.WithRequest(restored.RequestId, index, restored.At),
+            Operator = saved.Operator.WithVolumeDataOf(Operator).WithRequest(restored.RequestId, index, restored.At),
             JobTable = saved.JobTable,
             VisibleJobs = saved.VisibleJobs,
             NodeTable = saved.NodeTable,

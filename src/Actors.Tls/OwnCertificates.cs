@@ -49,6 +49,9 @@ public sealed class OwnCertificates
     /// <summary>This agent can sign certificates for others.</summary>
     public bool CanSign => File.Exists(AuthorityKeyFile);
 
+    /// <summary>What a server needs to continue the region's CA.</summary>
+    public IReadOnlyList<string> AuthorityFiles => [Options.CaFile!, AuthorityKeyFile];
+
     private string AuthorityKeyFile => PathOf("ca-key.pem");
 
     private string AddressFile => PathOf("address");

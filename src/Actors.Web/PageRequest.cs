@@ -57,7 +57,12 @@ internal sealed class PageRequest
     public string Base { get; }
 
     /// <summary>The problems that the menu counts.</summary>
-    public IReadOnlyList<Need> Needs => field ??= [.. Overview.Needs.VisibleTo(May, Found.Needs), .. GitModel.NeedsOf(Records, State, May)];
+    public IReadOnlyList<Need> Needs => field ??=
+    [
+        .. Overview.Needs.VisibleTo(May, Found.Needs),
+        .. GitModel.NeedsOf(Records, State, May),
+        .. Volumes.VolumesModel.NeedsOf(State, May, Api.Region.HasBackupTarget, Now),
+    ];
 
     public RegionRecords Records => Api.Http.RequestServices.GetRequiredService<RegionRecords>();
 

@@ -67,7 +67,8 @@ internal static class Routes
         ["services"] => Page.Of<ServicesPage>("Services", Sections.Services, ServicesModel.Of(visit.State, visit.May, visit.Query("q"), visit.Query("after"), visit.Api.Options.IngressTags), WatchTarget.Services),
         ["variables"] => Page.Of<VariablesPage>("Variables", Sections.Variables, VariablesModel.Of(visit.State, visit.May, visit.Query("q"), visit.Query("after"), visit.Now)),
         ["variables", "var", .. var path] => Page.Of<VariablePage>("Variable", Sections.Variables, VariableModel.Of(visit, path)),
-        ["storage", "volumes"] => Page.Of<VolumesPage>("Volumes", Sections.Volumes, VolumesModel.Of(visit.State, visit.May), WatchTarget.Nodes),
+        ["storage", "volumes"] => Page.Of<VolumesPage>(
+            "Volumes", Sections.Volumes, VolumesModel.Of(visit.State, visit.May, visit.Api.Region.HasBackupTarget, visit.Now), WatchTarget.Nodes),
         ["servers"] => Page.Of<ServersPage>("Servers", Sections.Servers, new ServersModel(visit.Api.Region.Members, visit.Api.Region.WriteProblem, visit.Api.Region.Warning, visit.State.Index), WatchTarget.Jobs),
         ["settings"] => Page.Of<SettingsPage>("Settings", Sections.Settings, new SettingsModel(Site.ThemeOf(visit) ?? "", visit.Api.Region.Name, visit.Api.Options.Name, visit.Api.Options.Version, visit.May.SeesConfiguration ? visit.State.SchedulerConfiguration : null)),
         _ => throw NoPage(visit),

@@ -218,6 +218,21 @@ public sealed class AccessTests : IAsyncLifetime
             (await SendAsync(secret, "PUT", "/v1/jobs", Job(home, "db").Replace("\"Tasks\"", $$$""" "Volumes": {"v": {"Name": "v", "Type": "host", "Source": "{{{source}}}"}}, "Tasks" """, StringComparison.Ordinal))).Status;
     }
 
+    [Theory]
+    [InlineData("PUT", "create", """{"Volume": {"Name": "v", "Backup": {"Before": ["id"]}}}""", "alloc-exec")]
+    [InlineData("PUT", "v/restore", "{}", "host-volume-write")]
+    [InlineData("GET", "v/files", null, "host-volume-write")]
+    [InlineData("GET", "v/repository", null, "management")]
+    public async Task Creating_volumes_gives_no_access_to_their_data(string method, string path, string? body, string missing)
+    {
+        var (_, secret) = await TokenAsync("""namespace "default" { capabilities = ["host-volume-create"] }""");
+
+        var answer = await SendAsync(secret, method, $"/v1/volume/host/{path}", body);
+
+        Assert.Equal(HttpStatusCode.Forbidden, answer.Status);
+        Assert.Contains(missing, answer.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task Metrics_need_a_right_or_an_allowed_address()
     {

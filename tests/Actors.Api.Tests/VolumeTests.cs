@@ -40,6 +40,22 @@ public sealed class VolumeTests : IAsyncLifetime
         Assert.Equal(id, (await _api.GetJsonAsync($"/v1/node/{Samples.NodeId(1)}")).GetProperty("HostVolumes").GetProperty("database").GetProperty("ID").GetString());
     }
 
+    [Theory]
+    [InlineData("backup", "{}", 400, "Set server.backups.target")]
+    [InlineData("move?node_id=x", "{}", 400, "there is no node")]
+    [InlineData("move?max_pause=soon", "{}", 400, "expected a duration")]
+    [InlineData("move", "{}", 409, "Upgrade it")]
+    [InlineData("backup-settings", """{"KeepDaily": -1}""", 400, "keep_daily must be between")]
+    public async Task An_operation_that_cannot_work_is_refused_with_its_reason(string action, string body, int status, string reason)
+    {
+        var id = (await CreateAsync("database")).GetProperty("Volume").GetProperty("ID").GetString();
+
+        using var answer = await _api.Http.PutAsync($"/v1/volume/host/{id}/{action}", new StringContent(body));
+
+        Assert.Contains(reason, await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(status, (int)answer.StatusCode);
+    }
+
     [Fact]
     public async Task A_request_that_is_repeated_makes_no_second_volume()
     {

@@ -2,6 +2,7 @@ using Actors.Agent.Runtime;
 using Actors.Benchmarks;
 using Actors.Benchmarks.Clusters;
 using Actors.Benchmarks.Drivers;
+using Actors.Benchmarks.Volumes;
 using Actors.Benchmarks.Web;
 using Actors.Server.Hosting;
 
@@ -12,6 +13,8 @@ if (args is [FaultsCommand.Name, ..])
     return await FaultsCommand.RunAsync(args[1..]);
 if (args is [CommandsCommand.Name, ..])
     return await CommandsCommand.RunAsync(args[1..]);
+if (args is [VolumesCommand.Name, ..])
+    return await VolumesCommand.RunAsync(args[1..]);
 if (args is [FuzzCommand.Name, ..])
     return await FuzzCommand.RunAsync(args[1..]);
 if (args is [UpgradeCommand.Name, ..])
@@ -45,6 +48,7 @@ if (unknown.Length > 0 || chosen.Length == 0)
     Console.Error.WriteLine($"  {SoakCommand.Name,-16} {SoakCommand.What}");
     Console.Error.WriteLine($"  {FaultsCommand.Name,-16} {FaultsCommand.What}");
     Console.Error.WriteLine($"  {CommandsCommand.Name,-16} {CommandsCommand.What}");
+    Console.Error.WriteLine($"  {VolumesCommand.Name,-16} {VolumesCommand.What}");
     Console.Error.WriteLine($"  {FuzzCommand.Name,-16} {FuzzCommand.What}");
     Console.Error.WriteLine($"  {RegionsCommand.Name,-16} {RegionsCommand.What}");
     Console.Error.WriteLine($"  {AkkaClusterCommand.Name,-16} {AkkaClusterCommand.What}");

@@ -314,6 +314,19 @@ internal static class Samples
 
     private static readonly EncryptionKey Key = new("7d3a1f2e-6f0c-4a7e-9d0a-3b7d4c1f5e22", "d3JhcHBlZA==", At) { IsActive = true, CreateIndex = 3, ModifyIndex = 4 };
 
+    private static HostVolume BackedUpVolume => Volume with
+    {
+        Backup = new BackupSettings { Interval = TimeSpan.FromHours(6), Before = ["redis-cli", "save"] },
+        Generation = 7,
+        Data = new VolumeData
+        {
+            Owners = ["shop.db[0]"],
+            Backups = [new VolumeBackup("5f2e91ab", At, 4096, TimeSpan.FromMilliseconds(200), IsDump: false)],
+            Operation = new VolumeOperation("operation-2", VolumeOperationKind.Move, At) { Generation = 8, Term = 3, IsExclusive = true },
+            Ended = [new VolumeOperation("operation-1", VolumeOperationKind.Verify, At) { EndedAt = At, Problem = "A file is damaged", Failures = 1 }],
+        },
+    };
+
     private static readonly HostVolume Volume = new()
     {
         Id = "0d3a1f2e-6f0c-4a7e-9d0a-3b7d4c1f5e22",
@@ -380,6 +393,8 @@ internal static class Samples
         new RestoreRegion(Context, [new SavedChunk("state-header/1", [1, 2, 3])]),
         new ApplyHostVolume(Context, Volume),
         new DeleteHostVolume(Context, Volume.Id),
+        new ChangeVolumeData(Context, [BackedUpVolume]),
+        new VolumeDataChanged([BackedUpVolume], "request-1", At),
         new AccessPolicyApplied(Policy, "request-1", At),
         new AccessRoleApplied(Role, "request-1", At),
         new AccessTokenApplied(Token, "request-1", At) { IsBootstrap = true },

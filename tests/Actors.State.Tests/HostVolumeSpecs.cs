@@ -112,6 +112,22 @@ public sealed class HostVolumeSpecs
         Assert.Contains("can't become", Refused(new ApplyHostVolume(region.Context(), Wanted() with { Name = "other" }), RefusalKind.Invalid), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Neither_a_late_step_nor_an_update_nor_a_restored_state_lowers_a_generation()
+    {
+        region.Send(new ApplyHostVolume(region.Context(), Wanted()));
+        var (read, saved) = (region.State.Operator.HostVolumes.Values.Single(), region.State.ToChunks());
+        region.Send(new ChangeVolumeData(region.Context(), [read.WithOwners(["shop.db[0]"]).SwitchTo(node, 5)]));
+
+        Refused(new ChangeVolumeData(region.Context(), [read]), RefusalKind.Conflict);
+        region.Send(new ApplyHostVolume(region.Context(), Wanted()));
+        Assert.Equal(region.State.Operator, RegionState.FromChunks(region.State.ToChunks()).Operator);
+        region.Send(new Contracts.Operators.RestoreRegion(
+            region.Context(), [.. saved.Select(c => new Contracts.Operators.SavedChunk(c.Manifest, c.Payload))]));
+
+        Assert.Equal(5, region.State.Operator.HostVolumes.Values.Single().Generation);
+    }
+
     private HostVolume Wanted() => new() { Id = "0d3a1f2e-6f0c-4a7e-9d0a-3b7d4c1f5e22", Name = "database", Namespace = "default", NodeId = node.Id.ToString() };
 
     private string Status() => region.State.StatusOf(region.State.Operator.HostVolumes.Values.Single());

@@ -1,5 +1,6 @@
 using System.Text;
 using Actors.Contracts.Images;
+using Actors.Server.Backups.Repositories;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Http;
@@ -15,7 +16,11 @@ internal static class CallerCertificates
     private const string Basic = "Basic ";
 
     public static void RequireCallerCertificates(this IApplicationBuilder app) => app.Use((context, next) =>
-        context.Features.Get<ITlsHandshakeFeature>() is null || context.Connection.ClientCertificate is not null || IsNodeFetchingImage(context.Request) ? next(context) : RefuseAsync(context));
+        context.Features.Get<ITlsHandshakeFeature>() is null || context.Connection.ClientCertificate is not null
+        || IsNodeFetchingImage(context.Request) || IsForBackups(context.Request) ? next(context) : RefuseAsync(context));
+
+    // Restic has no certificate either. These routes accept only the credentials of a running operation.
+    private static bool IsForBackups(HttpRequest request) => request.Path.Value?.StartsWith(BackupRepositories.Route, StringComparison.Ordinal) == true;
 
     private static bool IsNodeFetchingImage(HttpRequest request) =>
         request.Path.StartsWithSegments("/v2", StringComparison.Ordinal) && (HttpMethods.IsGet(request.Method) || HttpMethods.IsHead(request.Method)) && ImagePass.Read(request.Headers.Authorization.ToString()) is { } pass && pass.TryReadNode(out _);

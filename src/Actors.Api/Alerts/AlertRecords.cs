@@ -46,6 +46,8 @@ internal sealed record AlertKind(string Name, string Several)
 
     public static AlertKind DiskFull { get; } = new("disk-full", "disks are filling up");
 
+    public static AlertKind BackupFailed { get; } = new("backup-failed", "backups failed or are overdue");
+
     public static AlertKind FollowFailed { get; } = new("follow-failed", "followed folders are not applied");
 
     public static AlertKind Certificate { get; } = new("certificate-expires", "certificates expire");

@@ -27,6 +27,11 @@ internal sealed record AlertFacts(RegionState State, DateTimeOffset Now)
     public string? Warning { get; init; }
 
     public IReadOnlyList<Followed> Followed { get; init; } = [];
+
+    public bool HasBackupTarget { get; init; }
+
+    /// <summary>Why the last backup of the region's state, CA and images failed, or null.</summary>
+    public string? RegionBackupProblem { get; init; }
 }
 
 /// <summary>An event that each receiver is told about once.</summary>
@@ -77,6 +82,7 @@ internal static class AlertRules
         .. PeriodicAlerts.Find(facts),
         .. StuckFolders(facts.Followed),
         .. FullDisks(facts),
+        .. BackupAlerts.Find(facts),
         .. Certificates(facts, settings),
     ];
 

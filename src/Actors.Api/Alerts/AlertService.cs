@@ -1,5 +1,6 @@
 using Actors.Api.Hosting;
 using Actors.Server;
+using Actors.Server.Backups;
 using Actors.Server.Certificates;
 using Actors.Server.Following;
 using Actors.Server.Variables;
@@ -71,7 +72,15 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
             _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(ingress?.List(state) ?? [], settings.CertificateWarning)], _time.GetTimestamp());
         }
 
-        var facts = new AlertFacts(state, now) { Servers = _region.Members, Warning = _region.Warning, Certificates = read.All, Followed = Followed.All(records, state) };
+        var facts = new AlertFacts(state, now)
+        {
+            Servers = _region.Members,
+            Warning = _region.Warning,
+            Certificates = read.All,
+            Followed = Followed.All(records, state),
+            HasBackupTarget = _region.HasBackupTarget,
+            RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,
+        };
         var findings = AlertRules.Find(facts, settings).ToList();
         _firstSeen = findings.Select(finding => finding.Key).Distinct().ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, _time.GetTimestamp()));
         return AlertQueue.Record(ledger, findings, AlertRules.Ended(facts), finding => _time.GetElapsedTime(_firstSeen[finding.Key]), now);

@@ -6,6 +6,7 @@ using Actors.Contracts.Operators;
 using Actors.Server;
 using Actors.Server.Backups;
 using Actors.Server.Storage;
+using Actors.Server.Variables;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -122,7 +123,26 @@ internal static class ServerHealthEndpoints
     {
         var schedule = request.Http.RequestServices.GetService<IBackupSchedule>() ?? throw new ApiException(501, "This agent makes no backups.");
         var status = await schedule.ReadStatusAsync(request.Aborted);
-        await request.WriteJsonAsync(new BackupsModel(status.Target, GoDuration.Format(status.Interval), status.Keep, status.Problem, [.. status.Backups.Select(b => new BackupModel(b.Name, b.At, b.Index, b.Bytes))]));
+        List<BackupModel> backups = [.. status.Backups.Select(b => new BackupModel(b.Name, b.At, b.Index, b.Bytes))];
+        var whole = FindRegionBackup(request);
+        await request.WriteJsonAsync(new BackupsModel(status.Target, GoDuration.Format(status.Interval), status.Keep, status.Problem, backups)
+        {
+            RecoveryPoint = whole?.At,
+            HasLatestVolumes = whole?.HasVolumesOf(request.Region.State) == true,
+            RecoveryProblem = whole?.Problem,
+        });
+    }
+
+    private static RegionBackupStatus? FindRegionBackup(ApiRequest request)
+    {
+        try
+        {
+            return request.Http.RequestServices.GetRequiredService<RegionRecords>().Find(request.Region.State, RegionBackupStatus.Key);
+        }
+        catch (KeyringException e)
+        {
+            return new RegionBackupStatus(null, "", e.Message);
+        }
     }
 
     private static async Task ReadConfigurationAsync(ApiRequest request)

@@ -68,7 +68,9 @@ internal static class VolumeEndpoints
         var volume = request.Region.State.Operator.HostVolumes.GetValueOrDefault(id) ?? throw ApiException.NotFound($"volume {id} was deleted while it was being created");
         try
         {
-            await AskNodeAsync(request, volume, registers ? StreamMethods.RegisterVolume : StreamMethods.CreateVolume);
+            // In use, only the settings of its backups can change. The node would reset permissions that a database has set.
+            if (isNew || (!state.ClaimsOf(volume).Any() && volume.Data?.Operation is null))
+                await AskNodeAsync(request, volume, registers ? StreamMethods.RegisterVolume : StreamMethods.CreateVolume);
         }
         catch (Exception e) when (isNew && e is ClientCallException or ClientUnreachableException)
         {
@@ -90,6 +92,7 @@ internal static class VolumeEndpoints
         var volume = Find(request, state);
         if (state.ClaimsOf(volume).FirstOrDefault() is { } claim)
             throw new ApiException(409, $"cannot delete volume {volume.Id}: allocation {claim.Id} uses it");
+        if (volume.Data?.Operation is { } operation) throw new ApiException(409, VolumeOperations.Busy(volume, operation));
         var isLeft = state.NodeOf(volume) is not null && !await IsLetGoAsync(request, volume);
         request.SetIndex((await request.SendAsync<CommandAccepted>(new DeleteHostVolume(request.NewCommand(), volume.Id, isLeft))).Index);
     }
@@ -109,12 +112,13 @@ internal static class VolumeEndpoints
 
     private static async Task AskNodeAsync(ApiRequest request, HostVolume volume, string method)
     {
-        var arguments = JsonSerializer.SerializeToUtf8Bytes(new VolumeArguments { Volume = volume }, StreamJson.Default.VolumeArguments);
+        var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null } };
+        var arguments = JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeArguments);
         await using var call = await request.Region.CallClientAsync(NodeId.Parse(volume.NodeId), method, arguments, request.Aborted);
         await ClientReply.ReadWholeAsync(request, call);
     }
 
-    private static HostVolume Find(ApiRequest request, RegionState state) =>
+    public static HostVolume Find(ApiRequest request, RegionState state) =>
         state.Operator.HostVolumes.GetValueOrDefault(request.Id) is { } found && (request.Query.AllNamespaces || found.Namespace == request.Query.Namespace)
             ? found
             : throw ApiException.NotFound("volume not found");

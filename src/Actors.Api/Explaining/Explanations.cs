@@ -79,6 +79,7 @@ internal static class Explanations
         }
 
         List<string> problems = [.. Problems(state, id)];
+        List<string> overview = [.. Lines(state, job, id, now)];
         return new JobExplanation
         {
             JobId = job.Id,
@@ -88,7 +89,9 @@ internal static class Explanations
             Failed = failed,
             DeploymentWaits = waits,
             DestructiveUpdates = destructive,
-            Text = [.. Lines(state, job, id, now), .. problems, .. Placements.Lines(failed), .. waits.Select(w => $"Deployment {deployment!.Id.Short} is waiting: {w}."), .. Failure(job, deployment, isExplained: problems.Count > 0), .. Rollback(state, job, id), .. Updates(state, job, id, before, destructive)],
+            Text = [.. overview, .. problems, .. Unplaced(state, job, failed, overview, now),
+                .. waits.Select(w => $"Deployment {deployment!.Id.Short} is waiting: {w}."), .. Failure(job, deployment, isExplained: problems.Count > 0),
+                .. Rollback(state, job, id), .. Updates(state, job, id, before, destructive)],
         };
     }
 
@@ -170,6 +173,23 @@ internal static class Explanations
         foreach (var (name, task) in allocation.TaskStates.OrderBy(t => t.Key, StringComparer.Ordinal))
             yield return $"  Task {name} is {Wire.Word(task.State)}{(task.Failed ? " (failed)" : "")}{(task.Restarts > 0 ? $" after {task.Restarts} restart{(task.Restarts == 1 ? "" : "s")}" : "")}{(task.Events is [.., var last] ? $". Last event: {last.DisplayMessage.TrimEnd('.')}" : "")}.";
         if (allocation.Health is { Healthy: false }) yield return "Its deployment counts it as unhealthy.";
+    }
+
+    // The advice for nodes would mislead where a group waits for its volume: no other node has the data.
+    private static IEnumerable<string> Unplaced(
+        RegionState state, Job job, IReadOnlyDictionary<string, FailedExplanation> failed, List<string> shown, DateTimeOffset now)
+    {
+        var others = failed.ToDictionary();
+        foreach (var group in job.TaskGroups.Where(group => failed.ContainsKey(group.Name)))
+        {
+            foreach (var cause in VolumeHealth.Obstacles(state, job, group, now))
+            {
+                others.Remove(group.Name);
+                if (!shown.Exists(line => line.Contains(cause.Text, StringComparison.Ordinal))) yield return $"Group {group.Name} waits. {cause.Text}.";
+            }
+        }
+
+        foreach (var line in Placements.Lines(others)) yield return line;
     }
 
     // The servers decide that an allocation is unknown or lost: its client cannot be asked, and its last report may be outdated.

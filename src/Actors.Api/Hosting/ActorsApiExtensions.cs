@@ -11,6 +11,7 @@ using Actors.Api.Regions;
 using Actors.Api.Telemetry;
 using Actors.Server;
 using Actors.Server.Access;
+using Actors.Server.Backups.Repositories;
 using Actors.Server.Images;
 using Actors.Server.Variables;
 using Actors.Tls;
@@ -90,6 +91,8 @@ public static class ActorsApiExtensions
         NamespaceEndpoints.Map(routes);
         QuotaEndpoints.Map(routes);
         VolumeEndpoints.Map(routes);
+        Volumes.VolumeDataEndpoints.Map(routes);
+        Volumes.NodeLossEndpoints.Map(routes);
         ImageEndpoints.Map(routes);
         StatusEndpoints.Map(routes);
         MonitorEndpoints.Map(routes);
@@ -113,6 +116,8 @@ public static class ActorsApiExtensions
         endpoints.MapOpenApi("/v1/openapi.json").WithMetadata(new ExcludeFromDescriptionAttribute());
         if (endpoints.ServiceProvider.GetService<ImageStore>() is not null)
             endpoints.ServiceProvider.GetRequiredService<RegistryEndpoints>().Map(endpoints);
+        if (endpoints.ServiceProvider.GetService<RepositoryProtocol>() is { } backups)
+            endpoints.Map(BackupRepositories.Route + "{**rest}", backups.AnswerAsync).WithMetadata(new ExcludeFromDescriptionAttribute());
         routes.Finish();
         return endpoints;
     }

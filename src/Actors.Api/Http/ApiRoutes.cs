@@ -7,6 +7,7 @@ using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Variables;
+using Actors.Server.Volumes;
 using Actors.State.Access;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -237,6 +238,7 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         ClientUnreachableException e => (404, $"No path to node: {e.Message}"),
         ClientCallException e => (e.Status is >= 400 and < 600 ? e.Status : 500, e.Message),
         BadHttpRequestException e => (e.StatusCode, e.Message),
+        VolumeException e => (409, e.Message),
         KeyringException e => (500, e.Message),
         TimeoutException e => (504, e.Message),
         OperationCanceledException => (504, "the request took too long"),
@@ -246,7 +248,8 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
     private async Task AnswerErrorAsync(ApiRequest request, Exception error)
     {
         var (status, message) = Describe(error, request.Http.TraceIdentifier);
-        if (error is not (ApiException or RegionUnavailableException or RegionBusyException or ClientUnreachableException or ClientCallException or BadHttpRequestException or KeyringException))
+        if (error is not (ApiException or RegionUnavailableException or RegionBusyException or ClientUnreachableException or ClientCallException
+            or BadHttpRequestException or KeyringException or VolumeException))
         {
             ApiMetrics.Failures.Add(1);
             LogFailed(request.Http.Request.Method, request.Http.Request.Path, request.Http.TraceIdentifier, error);

@@ -53,7 +53,16 @@ internal sealed record AutopilotConfigurationRequest
 internal sealed record RestoredModel(ulong SavedIndex, ulong Index, int Jobs, int Nodes, int Allocations);
 
 /// <summary>The scheduled backups that a server sees.</summary>
-internal sealed record BackupsModel(string? Target, string Interval, int Keep, string? Problem, IReadOnlyList<BackupModel> Backups);
+internal sealed record BackupsModel(string? Target, string Interval, int Keep, string? Problem, IReadOnlyList<BackupModel> Backups)
+{
+    /// <summary>When the state, the CA and the images were last saved together; null: never.</summary>
+    public DateTimeOffset? RecoveryPoint { get; init; }
+
+    /// <summary>A recovery would restore the newest backup of each volume.</summary>
+    public bool HasLatestVolumes { get; init; }
+
+    public string? RecoveryProblem { get; init; }
+}
 
 internal sealed record BackupModel(string Name, DateTimeOffset? Time, ulong Index, long Bytes);
 

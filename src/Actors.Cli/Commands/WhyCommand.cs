@@ -16,6 +16,7 @@ internal static class WhyCommand
         "Explain the state of a job, allocation, evaluation or deployment: why a node was chosen, why an allocation could not be placed and how to fix it, what an update replaced, and what a deployment is waiting for. An ID prefix is enough.",
         [
             Flag.Switch("nodes", "Also show all nodes with their current score, or the first check that they fail."),
+            Flag.Switch("if-lost", "The ID is that of a node: show what would stop and which data would be lost without it."),
             Output.Verbose,
             Output.Json,
             Output.Template,
@@ -37,6 +38,12 @@ internal static class WhyCommand
 
     private static async Task<JsonElement> FindAsync(Invocation invocation, ApiClient api, string prefix)
     {
+        if (invocation.Flags.IsOn("if-lost"))
+        {
+            var node = await Lookup.IdAsync(api, ThingKind.Node, prefix, invocation.Cancellation).ConfigureAwait(false);
+            return await GetAsync(api, $"/v1/node/{node}/if-lost", invocation.Cancellation).ConfigureAwait(false);
+        }
+
         (string, string?) nodes = ("nodes", invocation.Flags.IsOn("nodes") ? "true" : null);
         if (await Lookup.FindJobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false) is var (job, home))
             return await GetAsync(api, $"/v1/job/{Uri.EscapeDataString(job)}/explain", invocation.Cancellation, ("namespace", home), nodes).ConfigureAwait(false);

@@ -143,11 +143,11 @@ internal sealed class ApiClient : IDisposable
 
     /// <summary>Sends a request, and gives its answer as it is.</summary>
     /// <exception cref="CommandFailedException">No agent answered in time.</exception>
-    public async Task<HttpResponseMessage> SendRawAsync(HttpRequestMessage request, CancellationToken cancellation)
+    public async Task<HttpResponseMessage> SendRawAsync(HttpRequestMessage request, CancellationToken cancellation, TimeSpan? within = null)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(Deadline);
-        return await TrySendAsync(request, deadline, Deadline, cancellation).ConfigureAwait(false);
+        deadline.CancelAfter(within ?? Deadline);
+        return await TrySendAsync(request, deadline, within ?? Deadline, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>Opens a stream; the deadline is for its beginning only.</summary>

@@ -56,6 +56,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     private readonly HashSet<AllocationId> _leftoversGoing = [];
     private HashSet<AllocationId> _listed = [];
     private IReadOnlyList<string> _deletedVolumes = [];
+    private Task _volumeLook = Task.CompletedTask;
 
     public AgentActor(ClientContext context, ClientStatus status, string secret, StreamService streams, HostStatistics host, IReadOnlyList<AllocationRecord> remembered)
     {
@@ -84,7 +85,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<ClockCompared>(compared => { _facts.Take(compared.Offset); Compose(); });
         Receive<DriverFound>(OnDriver);
         Receive<FingerprintDeadline>(_ => Compose(waitForDrivers: false));
-        Receive<FingerprintDue>(_ => { LookAtHost(); AskVault(); });
+        Receive<FingerprintDue>(_ => { LookAtHost(); LookAtVolumes(); AskVault(); });
         Receive<VolumesChanged>(_ => Compose());
         Receive<MetadataChanged>(_ => Compose());
         Receive<LinkUp>(_ => SayHello());
@@ -131,6 +132,20 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     }
 
     private void AskVault() => _context.Vault?.FindVersionAsync(_life.Token).PipeTo(Self, success: version => new VaultFound(version));
+
+    private void LookAtVolumes()
+    {
+        if (!_volumeLook.IsCompleted) return;
+
+        // A node that was off for long may have a stage that the servers are about to activate.
+        var (volumes, mayRemove) = (_context.Volumes, _connected);
+        _volumeLook = Task.Run(() =>
+        {
+            volumes.FindMissing();
+            if (mayRemove) volumes.Directories.RemoveExpired();
+        });
+        _volumeLook.PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
+    }
 
     private void LookAtHost()
     {

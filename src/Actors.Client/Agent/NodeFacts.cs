@@ -6,6 +6,7 @@ using Actors.Client.Volumes;
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
+using Actors.Contracts.Volumes;
 using Actors.Drivers;
 
 namespace Actors.Client.Agent;
@@ -71,8 +72,11 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     {
         if (_host is null || (waitForDrivers && Node is null && _drivers.Count < expectedDrivers)) return false;
         var attributes = _host.Attributes.Concat(_cloud).Concat(_vault).Concat(_clock).Concat(_network).Concat(_ingress).Concat(_identity);
+        var missing = volumes.Missing;
+        if (missing.Count > 0) attributes = attributes.Append(KeyValuePair.Create(VolumeData.MissingAttribute, string.Join(',', missing)));
+        var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
-        var node = NodeComposer.Compose(id, secret, options, host, _drivers) with { HostVolumes = volumes.Shown, Meta = metadata.Current };
+        var node = NodeComposer.Compose(id, secret, options, host, _drivers) with { HostVolumes = offered, Meta = metadata.Current };
         if (Node is not null && Json(Node).AsSpan().SequenceEqual(Json(node))) return false;
         Node = node;
         return true;

@@ -39,6 +39,7 @@ internal sealed class CheckMonitor : IDisposable
     private readonly Action<ResolvedCheck, ProbeAnswer> _probed;
     private readonly TimeProvider _time;
     private bool _allPassed;
+    private volatile Task _thawed = Task.CompletedTask;
 
     /// <summary>Begins to check.</summary>
     /// <param name="running">The allocation's running tasks, as they are at each moment.</param>
@@ -109,6 +110,9 @@ internal sealed class CheckMonitor : IDisposable
         return (() => address, number);
     }
 
+    /// <summary>The tasks are about to be frozen. A check that fails meanwhile is repeated afterwards.</summary>
+    public void SuspendUntil(Task thawed) => _thawed = thawed;
+
     /// <summary>Ends the checks. How they last went stays known.</summary>
     public void Dispose()
     {
@@ -174,5 +178,14 @@ internal sealed class CheckMonitor : IDisposable
         }
     }
 
-    private Task<ProbeAnswer> ProbeAsync(ResolvedCheck check, CancellationToken stop) => CheckProbe.RunAsync(check, _running.GetValueOrDefault(check.TaskName), stop);
+    private async Task<ProbeAnswer> ProbeAsync(ResolvedCheck check, CancellationToken stop)
+    {
+        while (true)
+        {
+            var thawed = _thawed;
+            await thawed.ConfigureAwait(false);
+            var answer = await CheckProbe.RunAsync(check, _running.GetValueOrDefault(check.TaskName), stop).ConfigureAwait(false);
+            if (answer.Passes || thawed == _thawed) return answer;
+        }
+    }
 }

@@ -44,6 +44,7 @@ internal static class HostFingerprint
         attributes["nomad.service_discovery"] = "true";
         // The one plugin of host volumes, with the version that Nomad gives its own.
         attributes[HostVolume.MkdirAttribute] = "0.0.1";
+        attributes[VolumeData.NodeAttribute] = "1";
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }
 

@@ -65,8 +65,12 @@ internal sealed class ClientService(
         foreach (var (setting, advice) in IneffectiveDriverOptions.Find(options, drivers, _plugins))
             logger.LogWarning("{Setting} has no effect. {Advice}", setting, advice);
         var registry = new AllocationRegistry();
-        var volumes = new NodeVolumes(options, options.HostVolumesDir.Length > 0 ? Path.GetFullPath(options.HostVolumesDir) : Path.Combine(data, "host_volumes"), _store, registry);
+        var volumesRoot = options.HostVolumesDir.Length > 0 ? Path.GetFullPath(options.HostVolumesDir) : Path.Combine(data, "host_volumes");
+        var volumes = new NodeVolumes(options, new VolumeDirectories(volumesRoot, time), _store, registry);
         volumes.RemoveUnremembered();
+        volumes.FindMissing();
+        var freezer = new Freezer(Path.Combine(data, "client", "frozen"));
+        freezer.Thaw();
         var services = new ServiceTable(Path.Combine(data, "client", "services"));
         if (services.Load() is { } problem) logger.LogWarning("Cannot read the service table in {DataDir}, so it is fetched again: {Problem}", data, problem);
         status.Services = services;
@@ -97,6 +101,7 @@ internal sealed class ClientService(
             TaskSockets = sockets,
             Vault = _vault = options.Vault.Address is null ? null : new VaultClient(options.Vault),
             Volumes = volumes,
+            Freezer = freezer,
             Metadata = new NodeMetadata(options.Meta, _store),
             Time = time,
             HostEnvironment = HostEnvironment(),

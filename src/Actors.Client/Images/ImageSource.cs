@@ -22,7 +22,8 @@ internal sealed class ImageSource(ClientOptions options, NodeId node, string sec
     /// <summary>With an operator's own certificates, an agent takes no plain HTTP, and its certificate names another host.</summary>
     private readonly bool _usesTls = options.Tls is { Options: { Http: true, AllowsLocalHttp: false } };
 
-    private string Root => $"{(_usesTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp)}://{_address}/";
+    /// <summary>The agent's HTTP API, for programs of this machine.</summary>
+    public string Root => $"{(_usesTls ? Uri.UriSchemeHttps : Uri.UriSchemeHttp)}://{_address}/";
 
     /// <summary>Which of the region's images a task may run, whatever name its engine knows them by.</summary>
     public RegionImageAccess AccessOf(TaskOrigin origin) => new(Root, NamespacesOf(origin));

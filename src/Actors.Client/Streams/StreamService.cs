@@ -1,3 +1,4 @@
+using Actors.Client.Volumes;
 using Actors.Machine;
 using System.Buffers;
 using System.Text.Json;
@@ -22,6 +23,8 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan UsageWithin = TimeSpan.FromSeconds(5);
     private static readonly byte[] Nothing = "{}"u8.ToArray();
+
+    private readonly VolumeService _volumes = new(context);
 
     public DateTimeOffset Now => context.Time.GetUtcNow();
 
@@ -57,6 +60,8 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         StreamMethods.CopyFound => CopyFoundAsync(Read(arguments, StreamJson.Default.CopyArguments), write, cancellationToken),
         StreamMethods.ProbePorts => ProbeAsync(Read(arguments, StreamJson.Default.ProbeArguments), write, cancellationToken),
         StreamMethods.HostStats => write(host.Measure(Now), cancellationToken),
+        _ when method.StartsWith(VolumeMethods.Prefix, StringComparison.Ordinal) =>
+            VolumeDataAsync(method, Read(arguments, StreamJson.Default.VolumeWork), input, write, cancellationToken),
         _ => throw new StreamException(400, $"this client has no method \"{method}\""),
     };
 
@@ -236,6 +241,18 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         if (allocation is { } id && !Find(id).Ended) throw new StreamException(400, $"allocation {id} has not ended");
         await Agent.Ask<Done>(new Agent.CollectNow(allocation), AskWithin, cancellationToken).ConfigureAwait(false);
         await write(Nothing, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task VolumeDataAsync(string method, VolumeWork work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await _volumes.AnswerAsync(method, work, input, write, cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Agent.Tell(new Agent.VolumesChanged());
+        }
     }
 
     private async Task VolumeAsync(Func<HostVolume, CancellationToken, Task> change, HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)

@@ -12,13 +12,11 @@ namespace Actors.Client.Volumes;
 
 /// <summary>The host volumes of this node: those of its configuration, and those that were made or registered while it runs, which it remembers.</summary>
 /// <param name="options">How the client is set up.</param>
-/// <param name="root">Where volumes are made, a directory each.</param>
+/// <param name="directories">Where volumes are made, a directory each.</param>
 /// <param name="store">Where they are remembered.</param>
 /// <param name="allocations">The allocations, some of which use them.</param>
-internal sealed class NodeVolumes(ClientOptions options, string root, ClientStore store, AllocationRegistry allocations)
+internal sealed class NodeVolumes(ClientOptions options, VolumeDirectories directories, ClientStore store, AllocationRegistry allocations)
 {
-    private const UnixFileMode Passable = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
-
     private readonly SemaphoreSlim _oneByOne = new(1, 1);
     private ImmutableDictionary<string, HostVolume> _made = store.ReadVolumes().ToImmutableDictionary(v => v.Id);
 
@@ -29,14 +27,81 @@ internal sealed class NodeVolumes(ClientOptions options, string root, ClientStor
         {
             var shown = options.HostVolumes.ToDictionary(v => v.Key, v => new HostVolumeInfo(v.Value.Path, v.Value.ReadOnly), StringComparer.Ordinal);
             foreach (var volume in Volatile.Read(ref _made).Values)
-                shown[volume.Name] = new HostVolumeInfo(PathOf(volume), ReadOnly: false) { Id = volume.Id, Namespace = volume.Namespace, Capabilities = volume.RequestedCapabilities };
+            {
+                shown[volume.Name] = new HostVolumeInfo(directories.PathOf(volume), ReadOnly: false)
+                {
+                    Id = volume.Id,
+                    Namespace = volume.Namespace,
+                    Capabilities = volume.RequestedCapabilities,
+                    Generation = volume.Generation,
+                    IsSealed = volume.Data?.Operation is not null,
+                };
+            }
+
             return shown;
         }
     }
 
+    public VolumeDirectories Directories => directories;
+
+    /// <summary>The IDs of the volumes that had no directory at the last look, as when a disk is not mounted.</summary>
+    public IReadOnlyList<string> Missing { get; private set; } = [];
+
+    /// <summary>Renews <see cref="Missing"/>. Blocks.</summary>
+    public void FindMissing() =>
+        Missing = [.. Volatile.Read(ref _made).Values.Where(v => !Directory.Exists(directories.PathOf(v))).Select(v => v.Id).Order(StringComparer.Ordinal)];
+
+    /// <summary>The directory of the generation that the servers mean.</summary>
+    /// <exception cref="StreamException">This node has another generation, or none.</exception>
+    public string CurrentPathOf(HostVolume volume) => Volatile.Read(ref _made).GetValueOrDefault(volume.Id) is { } own && own.Generation == volume.Generation
+        ? directories.PathOf(own)
+        : throw new StreamException(409, $"This node does not have the current data of volume {volume.Name}");
+
+    /// <summary>Lets no task start on a volume until it is activated, also after a restart of the agent.</summary>
+    /// <exception cref="StreamException">An allocation still uses it: 409.</exception>
+    public async Task SealAsync(HostVolume volume, CancellationToken cancellationToken)
+    {
+        using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
+        if (!_made.TryGetValue(volume.Id, out var own)) return;
+        await RememberAsync(own with { Data = volume.Data }).ConfigureAwait(false);
+        ThrowIfUsed(own);
+    }
+
+    /// <summary>Offers a generation to tasks: the present one again, or a staged one in its place. It can be repeated after a crash.</summary>
+    public Task ActivateAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeAsync(
+        volume with { Data = null, Backup = null },
+        () =>
+        {
+            var own = _made.GetValueOrDefault(volume.Id);
+            if (own?.Generation == volume.Generation) return;
+            if (own?.Generation > volume.Generation) throw new StreamException(409, $"This node has later data of volume {volume.Name}");
+            if (own is not null) ThrowIfUsed(own);
+            directories.Install(volume);
+            if (own is not null) directories.SetAside(own);
+        },
+        cancellationToken);
+
+    /// <summary>Gives up a volume that has a later generation on another node, and keeps its files for some days.</summary>
+    public async Task RetireAsync(HostVolume volume, CancellationToken cancellationToken)
+    {
+        using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
+        if (!_made.TryGetValue(volume.Id, out var own) || own.Generation >= volume.Generation) return;
+        ThrowIfUsed(own);
+        await OnDiskAsync(() => directories.SetAside(own), cancellationToken).ConfigureAwait(false);
+        await ForgetAsync(own.Id).ConfigureAwait(false);
+    }
+
     /// <summary>Makes a volume, or gives one that is there the permissions and owner that it now says.</summary>
     /// <exception cref="StreamException">It can't be made.</exception>
-    public Task CreateAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeAsync(volume, () => Make(PathOf(volume), volume), cancellationToken);
+    public Task CreateAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeAsync(
+        volume,
+        () =>
+        {
+            if (volume.Generation != (_made.GetValueOrDefault(volume.Id)?.Generation ?? 0))
+                throw new StreamException(409, $"Volume {volume.Name} is just arriving on this node. Try again");
+            Make(directories.PathOf(volume), volume);
+        },
+        cancellationToken);
 
     /// <summary>Whether the agent has created the directory of a volume.</summary>
     public bool IsManaged(string name) => Volatile.Read(ref _made).Values.Any(volume => volume.Name == name && volume.HostPath.Length == 0);
@@ -57,18 +122,18 @@ internal sealed class NodeVolumes(ClientOptions options, string root, ClientStor
     {
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
         if (!_made.TryGetValue(id, out var volume)) return;
-        if (allocations.All.FirstOrDefault(a => !a.Value.Ended && a.Value.HostVolumes.Contains(volume.Name)) is { Value: not null } user)
-            throw new StreamException(409, $"volume {id} (\"{volume.Name}\") is in use by allocation {user.Key}");
-        if (volume.HostPath.Length == 0) await OnDiskAsync(() => Remove(PathOf(volume)), cancellationToken).ConfigureAwait(false);
-        await store.DeleteVolumeAsync(id).ConfigureAwait(false);
-        Volatile.Write(ref _made, _made.Remove(id));
+        ThrowIfUsed(volume);
+        if (volume.HostPath.Length == 0)
+            await OnDiskAsync(() => VolumeDirectories.Remove(directories.PathOf(volume)), cancellationToken).ConfigureAwait(false);
+        await ForgetAsync(id).ConfigureAwait(false);
     }
 
     /// <summary>Removes the directories that an agent made and did not live to remember: nobody was shown them, so they are empty.</summary>
     public void RemoveUnremembered()
     {
-        if (!Directory.Exists(root)) return;
-        foreach (var path in Directory.EnumerateDirectories(root).Where(p => Guid.TryParseExact(Path.GetFileName(p), "D", out var id) && !_made.ContainsKey(id.ToString("D"))))
+        if (!Directory.Exists(directories.Root)) return;
+        foreach (var path in Directory.EnumerateDirectories(directories.Root)
+            .Where(p => Guid.TryParseExact(Path.GetFileName(p), "D", out var id) && !_made.ContainsKey(id.ToString("D"))))
         {
             try
             {
@@ -90,33 +155,38 @@ internal sealed class NodeVolumes(ClientOptions options, string root, ClientStor
         if (_made.Values.FirstOrDefault(v => v.Name == volume.Name && v.Id != volume.Id) is { } twin)
             throw new StreamException(409, $"this node has a volume \"{volume.Name}\" already: {twin.Id}");
         await OnDiskAsync(change, cancellationToken).ConfigureAwait(false);
-        await store.SaveVolumeAsync(volume).ConfigureAwait(false);
-        Volatile.Write(ref _made, _made.SetItem(volume.Id, volume));
+        await RememberAsync(volume).ConfigureAwait(false);
     }
 
-    private string PathOf(HostVolume volume) => volume.HostPath.Length > 0 ? volume.HostPath : Path.Combine(root, volume.Id);
+    private async Task RememberAsync(HostVolume volume)
+    {
+        await store.SaveVolumeAsync(volume).ConfigureAwait(false);
+        Volatile.Write(ref _made, _made.SetItem(volume.Id, volume));
+        FindMissing();
+    }
 
-    private void Make(string path, HostVolume volume)
+    private async Task ForgetAsync(string id)
+    {
+        await store.DeleteVolumeAsync(id).ConfigureAwait(false);
+        Volatile.Write(ref _made, _made.Remove(id));
+        FindMissing();
+    }
+
+    private void ThrowIfUsed(HostVolume volume)
+    {
+        if (allocations.All.FirstOrDefault(a => !a.Value.Ended && a.Value.HostVolumes.Contains(volume.Name)) is { Value: not null } user)
+            throw new StreamException(409, $"volume {volume.Id} (\"{volume.Name}\") is in use by allocation {user.Key}");
+    }
+
+    /// <summary>Creates a directory with the owner and the permissions that a volume asks for.</summary>
+    public void Make(string path, HostVolume volume)
     {
         if (!MkdirParameters.TryRead(volume.Parameters, out var parameters, out var problem)) throw new StreamException(400, problem);
-        if (!Directory.Exists(root))
-        {
-            Directory.CreateDirectory(root);
-            // Tasks of other users pass through it to volumes of theirs, whatever the agent's umask is.
-            File.SetUnixFileMode(root, Passable);
-        }
-
+        directories.CreateRoot();
         Directory.CreateDirectory(path);
         if ((parameters.Uid ?? parameters.Gid) is not null && Libc.Chown(path, parameters.Uid ?? -1, parameters.Gid ?? -1) is var error and not 0)
             throw new StreamException(400, $"parameters: the volume can't be given to user {parameters.Uid} and group {parameters.Gid}: {Marshal.GetPInvokeErrorMessage(error)}");
         File.SetUnixFileMode(path, parameters.Mode);
-    }
-
-    // What a task mounted in it is let go of, so that nothing of that is removed.
-    private static void Remove(string path)
-    {
-        Mounts.UnmountAll(path);
-        if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
     }
 
     private static async Task OnDiskAsync(Action change, CancellationToken cancellationToken)

@@ -280,6 +280,8 @@ public sealed record ExecArguments
 [JsonSerializable(typeof(AllocationArguments))]
 [JsonSerializable(typeof(ExecArguments))]
 [JsonSerializable(typeof(VolumeArguments))]
+[JsonSerializable(typeof(VolumeWork))]
+[JsonSerializable(typeof(VolumeBackup[]))]
 [JsonSerializable(typeof(MonitorArguments))]
 [JsonSerializable(typeof(NodeMetadataArguments))]
 [JsonSerializable(typeof(CopyArguments))]

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
 
@@ -183,6 +184,14 @@ public sealed record HostVolumeInfo(string Path, bool ReadOnly)
 
     /// <summary>The ways in which jobs may use it; null: any.</summary>
     public EquatableList<HostVolumeCapability>? Capabilities { get; init; }
+
+    /// <summary>The <see cref="HostVolume.Generation"/> that the node has.</summary>
+    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long Generation { get; init; }
+
+    /// <summary>The node starts no task on it, because its data is about to be moved or replaced.</summary>
+    [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSealed { get; init; }
 }
 
 /// <summary>Something that happened to a node, for people.</summary>

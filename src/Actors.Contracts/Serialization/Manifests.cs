@@ -56,6 +56,8 @@ public static class Manifests
         ("restore-region/1", typeof(RestoreRegion)),
         ("apply-host-volume/1", typeof(ApplyHostVolume)),
         ("delete-host-volume/1", typeof(DeleteHostVolume)),
+        ("change-volume-data/1", typeof(ChangeVolumeData)),
+        ("volume-data-changed/1", typeof(VolumeDataChanged)),
         ("access-policy-applied/1", typeof(AccessPolicyApplied)),
         ("access-role-applied/1", typeof(AccessRoleApplied)),
         ("access-token-applied/1", typeof(AccessTokenApplied)),

@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -19,3 +21,9 @@ public sealed record ApplyHostVolume(CommandContext Context, HostVolume Volume) 
 /// <param name="IsLeft">Its node did not let go of it first: what is there is removed when the node says that it still has it.</param>
 public sealed record DeleteHostVolume(
     CommandContext Context, string Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsLeft = false) : IOperatorCommand;
+
+/// <summary>A step of the servers' work on volumes: all of them change, or none. Answered with <see cref="CommandAccepted"/>.</summary>
+/// <param name="Context">Request id, deadline, trace.</param>
+/// <param name="Volumes">As they are to be, each with the <see cref="HostVolume.ModifyIndex"/> at which it was read.</param>
+[Feature(VolumeData.Feature)]
+public sealed record ChangeVolumeData(CommandContext Context, EquatableList<HostVolume> Volumes) : IOperatorCommand;

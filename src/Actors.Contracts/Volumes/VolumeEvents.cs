@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -19,3 +21,10 @@ public sealed record HostVolumeDeleted(string Id, string RequestId, DateTimeOffs
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsLeft { get; init; }
 }
+
+/// <summary>Volumes have other backups, owners, operations or generations.</summary>
+/// <param name="Volumes">As they are from now on.</param>
+/// <param name="RequestId">The request that made it.</param>
+/// <param name="At">When.</param>
+[Feature(VolumeData.Feature)]
+public sealed record VolumeDataChanged(EquatableList<HostVolume> Volumes, string RequestId, DateTimeOffset At) : IOperatorEvent;

@@ -36,8 +36,22 @@ internal static class HostVolumeDecoder
             RequestedCapabilities = b.Many("capability", "RequestedCapabilities", c => new HostVolumeCapability(c.Text("attachment_mode"), c.Text("access_mode"))),
             Parameters = b.TextMap("parameters"),
             HostPath = b.Text("host_path"),
+            Backup = b.One("backup", "Backup", Backup),
         };
     }
+
+    public static BackupSettings Backup(BlockReader b) => new()
+    {
+        Disabled = b.Flag("enabled") == false,
+        Interval = b.Duration("interval"),
+        KeepDaily = b.Integer("keep_daily"),
+        KeepWeekly = b.Integer("keep_weekly"),
+        MaxPause = b.Duration("max_pause"),
+        Task = b.Text("task") is { Length: > 0 } task ? task : null,
+        Before = b.Texts("before"),
+        After = b.Texts("after"),
+        Dump = b.Texts("dump"),
+    };
 
     private static long Size(BlockReader b, string name, string json)
     {

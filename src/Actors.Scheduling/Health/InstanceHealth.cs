@@ -4,6 +4,7 @@ using Actors.Contracts.Nodes;
 using Actors.Ingress;
 using Actors.State;
 using Actors.State.Nodes;
+using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Health;
 
@@ -21,7 +22,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     public static InstanceHealth Of(RegionState state, Allocation allocation, DateTimeOffset? now)
     {
         var group = GroupOf(state, allocation);
-        if (NodeFault(state, allocation, group) is { } away) return new(allocation, false, away);
+        if (NodeFault(state, allocation, group, now) is { } away) return new(allocation, false, away);
 
         // Containers can outlive their engine. Only a check proves that they do.
         var (runs, passes) = (Runs(allocation, group), PassesChecks(allocation, group));
@@ -42,7 +43,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     public static HealthCause WhyEnded(RegionState state, Allocation allocation)
     {
         var group = GroupOf(state, allocation);
-        var outside = NodeFault(state, allocation, group) ?? DriverFault(state, allocation, group);
+        var outside = NodeFault(state, allocation, group, now: null) ?? DriverFault(state, allocation, group);
         return outside ?? (allocation.ClientStatus == AllocationClientStatus.Lost
             ? new HealthCause(CauseKind.Node, $"Node {allocation.NodeName} was down")
             : new HealthCause(CauseKind.Task, RootCause.Of(allocation) ?? "Its tasks have ended") { Allocation = allocation });
@@ -52,30 +53,27 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     public static bool HasVolume(RegionState state, Node node, string jobNamespace, string name) =>
         node.HostVolumes.TryGetValue(name, out var volume)
         && (volume.Namespace ?? jobNamespace) == jobNamespace
-        && (volume.Id is null || !state.Operator.LeftVolumes.Contains(volume.Id));
+        && state.IsCurrent(node, volume);
 
     /// <param name="volume">The volume that the group needs there, or null.</param>
     public static HealthCause NodeIsAway(Node node, string? volume)
     {
-        var status = node.Status switch
-        {
-            NodeStatus.Down => "is down",
-            NodeStatus.Disconnected => "is disconnected",
-            _ => "has not been heard from",
-        };
         var data = volume is null ? "" : $", and the data of volume {volume} is on that node. A volume on another node would be empty";
-        return new HealthCause(CauseKind.Node, $"Node {node.Name} {status}{data}");
+        return new HealthCause(CauseKind.Node, $"Node {node.Name} {VolumeTexts.Absence(node)}{data}");
     }
 
     private static TaskGroup GroupOf(RegionState state, Allocation allocation) =>
         state.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(group => group.Name == allocation.TaskGroup) ?? new TaskGroup();
 
-    private static HealthCause? NodeFault(RegionState state, Allocation allocation, TaskGroup group)
+    private static HealthCause? NodeFault(RegionState state, Allocation allocation, TaskGroup group, DateTimeOffset? now)
     {
         if (state.FindNode(allocation.NodeId) is not { } node) return new HealthCause(CauseKind.Node, $"Node {allocation.NodeName} was removed");
         if (node.Status == NodeStatus.Ready) return null;
         var volumes = group.Volumes.Values.Where(volume => volume.IsHost() && !volume.ReadOnly).Select(volume => volume.SourceFor(allocation.NameIndex));
-        return NodeIsAway(node, volumes.FirstOrDefault(name => HasVolume(state, node, allocation.JobId.Namespace, name)));
+        var needed = volumes.FirstOrDefault(name => HasVolume(state, node, allocation.JobId.Namespace, name));
+        return needed is not null && state.VolumesOn(node.Id).FirstOrDefault(volume => volume.Name == needed) is { } recorded
+            ? new HealthCause(CauseKind.Node, VolumeTexts.WhyUnusable(state, recorded, now)!)
+            : NodeIsAway(node, needed);
     }
 
     private static HealthCause? DriverFault(RegionState state, Allocation allocation, TaskGroup group)

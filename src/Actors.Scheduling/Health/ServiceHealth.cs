@@ -1,7 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Scheduling.Explaining;
 using Actors.State;
@@ -33,7 +32,7 @@ public static class ServiceHealth
         // A working instance has a cause if it is unreliable.
         var causes = healthy.Select(instance => instance.Cause).ToList();
         if (healthy.Count < wanted) causes.AddRange(instances.Where(instance => !instance.Works).Select(instance => instance.Cause));
-        if (instances.Count < wanted) causes.AddRange(WhyMissing(state, job, group, allocations, wanted - instances.Count));
+        if (instances.Count < wanted) causes.AddRange(WhyMissing(state, job, group, allocations, wanted - instances.Count, now));
 
         var isUnreachable = false;
         if (now is not null && healthy.Count > 0) causes.AddRange(IngressHealth.CausesOf(state, healthy[0].Allocation, out isUnreachable));
@@ -54,11 +53,11 @@ public static class ServiceHealth
         return nodes.Count() + queued;
     }
 
-    private static List<HealthCause> WhyMissing(RegionState state, Job job, TaskGroup group, List<Allocation> allocations, int missing)
+    private static List<HealthCause> WhyMissing(RegionState state, Job job, TaskGroup group, List<Allocation> allocations, int missing, DateTimeOffset? now)
     {
         var id = IdOf(job);
         var blocked = BlockedPlacements.Of(state, id).GetValueOrDefault(group.Name);
-        if (blocked is not null && UnavailableVolumes(state, job, group).ToList() is { Count: > 0 } volumes) return volumes;
+        if (blocked is not null && VolumeHealth.Obstacles(state, job, group, now).ToList() is { Count: > 0 } volumes) return volumes;
 
         var ended = allocations.Where(allocation => allocation.ClientTerminal && allocation.CreateIndex >= job.CreateIndex && IsUnplanned(allocation, job));
         var newest = ended.OrderByDescending(allocation => allocation.CreateIndex).Take(missing);
@@ -75,16 +74,6 @@ public static class ServiceHealth
     // The failures of an earlier version are history once the servers have stopped its allocations.
     private static bool IsUnplanned(Allocation allocation, Job job) =>
         !allocation.ServerTerminal || (allocation.ClientStatus != AllocationClientStatus.Complete && allocation.JobVersion == job.Version);
-
-    private static IEnumerable<HealthCause> UnavailableVolumes(RegionState state, Job job, TaskGroup group)
-    {
-        var indexes = Enumerable.Range(0, group.Count ?? 1);
-        foreach (var name in group.Volumes.Values.Where(volume => volume.IsHost()).SelectMany(volume => indexes.Select(volume.SourceFor)).Distinct())
-        {
-            var holders = state.Nodes.Where(node => InstanceHealth.HasVolume(state, node, job.Namespace, name)).ToList();
-            if (holders.Count > 0 && holders.TrueForAll(node => node.Status != NodeStatus.Ready)) yield return InstanceHealth.NodeIsAway(holders[0], name);
-        }
-    }
 
     private static JobId IdOf(Job job) => new(job.Namespace, job.Id);
 }

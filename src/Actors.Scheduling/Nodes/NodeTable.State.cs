@@ -4,6 +4,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Scheduling;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Nodes;
 
@@ -15,7 +16,7 @@ public sealed partial class NodeTable
     public static NodeTable Build(RegionState state)
     {
         var table = new NodeTable();
-        foreach (var node in state.Nodes) table.Upsert(node);
+        foreach (var node in state.Nodes) table.Upsert(state.WithUsableVolumes(node));
         table._allocations.Reserve(state.Allocations.Count);
         foreach (var allocation in state.Allocations)
         {
@@ -37,7 +38,7 @@ public sealed partial class NodeTable
 
         foreach (var id in changes.Nodes)
         {
-            if (state.FindNode(id) is { } node) Upsert(node);
+            if (state.FindNode(id) is { } node) Upsert(state.WithUsableVolumes(node));
             else Remove(id);
         }
 

@@ -3,6 +3,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Scheduling;
+using Actors.Contracts.Volumes;
 using Actors.State;
 
 namespace Actors.Scheduling.Queues;
@@ -33,6 +34,9 @@ public sealed partial class BlockedEvaluations
 
         woken.AddRange(Reconfigure(state.SchedulerConfiguration, changes.To));
         if (changes.Entries.Any(entry => entry.Event is QuotaApplied or QuotaDeleted or NamespaceApplied)) woken.AddRange(WakeAll("a quota or namespace changed", changes.To));
+
+        // Its owners may now start on another volume of that name.
+        if (changes.Entries.Any(entry => entry.Event is HostVolumeDeleted)) woken.AddRange(WakeAll("a volume was deleted", changes.To));
         foreach (var id in changes.Nodes)
         {
             if (state.FindNode(id) is { AcceptsAllocations: true } node) Wake(node, changes.To, $"node {node.Name} came or changed", woken);

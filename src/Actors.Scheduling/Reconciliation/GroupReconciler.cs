@@ -5,6 +5,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Scheduling;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -316,13 +317,13 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
         foreach (var (gone, _) in lost)
         {
-            Place(new PlacementSlot(gone.NameIndex, gone.Id, PreferredNode: Preferred(gone), RequiredNode: Required(gone)), VersionFor(gone));
+            Place(new PlacementSlot(gone.NameIndex, gone.Id, PreferredNode: Preferred(gone)), VersionFor(gone));
             _placed++;
         }
 
         foreach (var moving in sets.Migrate.OrderBy(a => a.NameIndex))
         {
-            Place(new PlacementSlot(moving.NameIndex, moving.Id, RequiredNode: Required(moving)), VersionFor(moving));
+            Place(new PlacementSlot(moving.NameIndex, moving.Id), VersionFor(moving));
             _migrated++;
             StopMoving(moving);
         }
@@ -395,7 +396,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
 
             changing--;
             held.Add(name);
-            _slots.Add(new PlacementSlot(name, old.Id, PreferredNode: Preferred(old), RequiredNode: Required(old), InDeployment: _deployment));
+            _slots.Add(new PlacementSlot(name, old.Id, PreferredNode: Preferred(old), InDeployment: _deployment));
             draft.StopIfReplaced(old, StopReasons.Updated);
             _updated++;
 
@@ -441,7 +442,6 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             ended.Id,
             failed ? [.. ended.Reschedules.Select(r => r.PreviousNode).Append(ended.NodeId).Distinct()] : null,
             PreferredNode: Preferred(ended),
-            RequiredNode: Required(ended),
             Canary: canary,
             Reschedule: new RescheduleEvent(input.Now, ended.Id, ended.NodeId, delay));
         Place(slot, version);
@@ -460,14 +460,20 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     // A sticky disk's data is on its node.
     private NodeId? Preferred(Allocation old) => group.EphemeralDisk is { Sticky: true } or { Migrate: true } ? old.NodeId : null;
 
-    // A sticky volume is there and nowhere else, unless its node is gone for good.
-    private NodeId? Required(Allocation old) =>
-        group.Volumes.Values.Any(v => v.Sticky && v.IsHost()) && input.FindNode(old.NodeId) is not null ? old.NodeId : null;
+    // An instance waits for the node with its data, whether or not it replaces an allocation.
+    private List<PlacementSlot> AtHome(List<PlacementSlot> slots, TaskGroup placed) => placed.Volumes.Count == 0
+        ? slots
+        : slots.ConvertAll(slot => slot with { RequiredNode = input.FindHome(new VolumeUser(job, placed, slot.NameIndex)) });
 
     private void Finish(AllocationSets sets)
     {
-        if (_slots.Count > 0) draft.Groups.Add(new GroupPlacement(group.Name, _slots));
-        foreach (var (version, slots) in _olderSlots) draft.Groups.Add(new GroupPlacement(group.Name, slots, version));
+        if (_slots.Count > 0) draft.Groups.Add(new GroupPlacement(group.Name, AtHome(_slots, group)));
+        foreach (var (version, slots) in _olderSlots)
+        {
+            var older = input.FindVersion(version)?.TaskGroups.FirstOrDefault(known => known.Name == group.Name) ?? group;
+            draft.Groups.Add(new GroupPlacement(group.Name, AtHome(slots, older), version));
+        }
+
         draft.Desired[group.Name] = new DesiredUpdates(
             Ignore: _ignored + (_destructive.Count - _updated),
             Place: _placed,

@@ -4,6 +4,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -35,6 +36,9 @@ public sealed record ReconcileInput
 
     /// <summary>The index since which a service of the job's namespace has a ready instance; null: it has none.</summary>
     public Func<string, ulong?> ReadySince { get; init; } = _ => null;
+
+    /// <summary>The only node that has the data of an instance; null: it is bound to none.</summary>
+    public Func<VolumeUser, NodeId?> FindHome { get; init; } = _ => null;
 
     /// <summary>The job's latest deployment, or null.</summary>
     public Deployment? Deployment { get; init; }

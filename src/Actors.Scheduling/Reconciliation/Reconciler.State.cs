@@ -6,6 +6,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Scheduling.Deployments;
 using Actors.State;
+using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -31,6 +32,7 @@ public static partial class Reconciler
             IsQuiet = quiet,
             FindNode = Remembering(state),
             FindVersion = version => state.FindJobVersion(evaluation.JobId, version),
+            FindHome = state.HomeOf,
             FindDeployment = state.FindDeployment,
             ReadySince = service => OrderGate.ReadySince(state, evaluation.JobId, service),
             Deployment = state.LatestDeployment(evaluation.JobId),

@@ -65,7 +65,8 @@ internal sealed class S3Target(S3Bucket bucket) : BackupTarget
 {
     internal Uri Bucket => bucket.Address;
 
-    public override Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(CancellationToken cancellationToken) => bucket.ListAsync("", cancellationToken);
+    public override Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(CancellationToken cancellationToken) =>
+        bucket.ListAsync("", cancellationToken, withFolders: false);
 
     public override Task SaveAsync(string name, StateBackup backup, CancellationToken cancellationToken) => bucket.PutAsync(name, backup.Content, backup.Sha256, cancellationToken);
 

@@ -49,6 +49,8 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     public IReadOnlyList<ServerMember> Members =>
         [.. server.Directory.Members.Select(m => m with { ClockOffset = server.Directory.Clocks.OffsetOf(m.ClusterAddress) })];
 
+    public bool HasBackupTarget => server.Options.Backups.Target is not null;
+
     public bool Supports(string feature) => !server.Directory.MissingFeatures.ContainsKey(feature);
 
     public async Task<ICommandReply> SendAsync(IRegionCommand command, CancellationToken cancellationToken)

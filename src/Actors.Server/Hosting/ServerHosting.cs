@@ -1,5 +1,6 @@
 using Actors.Server.Access;
 using Actors.Server.Backups;
+using Actors.Server.Backups.Repositories;
 using Actors.Server.Admission;
 using Actors.Server.Certificates;
 using Actors.Server.Hosting;
@@ -8,6 +9,7 @@ using Actors.Server.Images;
 using Actors.Server.Link;
 using Actors.Server.Regions;
 using Actors.Server.Variables;
+using Actors.Server.Volumes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Routing;
 using Microsoft.Extensions.DependencyInjection;
@@ -58,6 +60,13 @@ public static class ServerHosting
             .AddSingleton<BackupSchedule>()
             .AddSingleton<IBackupSchedule>(provider => provider.GetRequiredService<BackupSchedule>())
             .AddHostedService(provider => provider.GetRequiredService<BackupSchedule>())
+            .AddSingleton<BackupRepositories>()
+            .AddSingleton<RepositoryProtocol>()
+            .AddSingleton<RegionBackup>()
+            .AddSingleton<VolumeRecords>()
+            .AddSingleton<VolumeServices>()
+            .AddSingleton(provider => new Lazy<VolumeServices>(provider.GetRequiredService<VolumeServices>))
+            .AddHostedService<RecoveryStart>()
             .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton<CertificateStore>()
             .AddSingleton<CertificateKeeper>()

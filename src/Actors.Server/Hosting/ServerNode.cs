@@ -17,7 +17,9 @@ namespace Actors.Server.Hosting;
 /// it (it was cut off, paused, or downed by an operator), it ends its actor system and joins again with a new one. When an operator had it leave,
 /// the process ends.
 /// </summary>
-internal sealed class ServerNode(ServerOptions options, JobAdmission admission, AccessControl access, AuditLog audit, TimeProvider time, ILoggerFactory loggers, IHostApplicationLifetime host) : IHostedService, IDirectoryOwner, IAsyncDisposable
+internal sealed class ServerNode(
+    ServerOptions options, JobAdmission admission, AccessControl access, AuditLog audit, TimeProvider time, ILoggerFactory loggers,
+    IHostApplicationLifetime host, Lazy<Volumes.VolumeServices> volumes) : IHostedService, IDirectoryOwner, IAsyncDisposable
 {
     /// <summary>How often the log is told what a start waits for.</summary>
     private static readonly TimeSpan RemindInterval = TimeSpan.FromSeconds(15);
@@ -119,7 +121,7 @@ internal sealed class ServerNode(ServerOptions options, JobAdmission admission, 
 
     private ServerSystem NewSystem(ServerOptions with)
     {
-        var system = _latest = new ServerSystem(with, admission, time, loggers, Directory, Replica, _raft, Regions);
+        var system = _latest = new ServerSystem(with, admission, time, loggers, Directory, Replica, _raft, Regions) { Volumes = volumes.Value };
         system.System.ActorOf(Props.Create(() => new GreetingActor(Regions, Replica)), GreetingActor.ActorName);
         return system;
     }

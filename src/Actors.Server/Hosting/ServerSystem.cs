@@ -90,6 +90,8 @@ internal sealed class ServerSystem
             TaskScheduler.Default);
     }
 
+    public required Volumes.VolumeServices Volumes { get; init; }
+
     private void JoinAgain() => _shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
 
     /// <summary>Leaves the cluster, so that other servers host this one's entities. It joins again, and hosts entities once it can store the log.</summary>
@@ -207,7 +209,7 @@ internal sealed class ServerSystem
         var submissions = new SubmissionControl(_options.Admission, () => Log.Replica.State, Log.Replica.Subscribe, _time);
         Ended.Register(submissions.Dispose);
         var commands = new CommandRouter(jobs, nodes, evaluations, leader, replica, submissions, _time);
-        Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions });
+        Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions, Volumes = Volumes });
         var link = new LinkContext(_options, replica, commands, () => _directory.RpcAddresses, new LostHistory(_options.Region, replica, _witness, _time), _time)
         {
             Services = System.ActorOf(Props.Create(() => new ServiceFeedActor(Log.Replica)), ServiceFeedActor.ActorName),

@@ -35,6 +35,8 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     /// <summary>The digests of parts that neither a server that answers nor the bucket had when they were last looked for.</summary>
     internal IReadOnlySet<string> Missing { get; set; } = new HashSet<string>();
 
+    internal string BlobsFolder => Path.Combine(_root, "blobs");
+
     private string Uploads => Path.Combine(_root, "uploads");
 
     private string Recent => Path.Combine(_root, "recent");
@@ -46,7 +48,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     public bool IsIncomplete(StoredImage image) => image.Blobs.Any(blob => Missing.Contains(blob.Digest) && Find(blob.Digest) is null);
 
     /// <summary>All parts that this server has.</summary>
-    public IEnumerable<(string Digest, FileInfo File)> Blobs() => FilesIn(Path.Combine(_root, "blobs")).Select(file => (DigestOf(file), file));
+    public IEnumerable<(string Digest, FileInfo File)> Blobs() => FilesIn(BlobsFolder).Select(file => (DigestOf(file), file));
 
     /// <summary>Notes that a part is needed now, so that a cache keeps it.</summary>
     /// <returns>False: this server does not have it.</returns>
@@ -294,7 +296,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     private string PathOf(Upload upload) =>
         Guid.TryParseExact(upload.Id, "N", out var uuid) ? Path.Combine(Uploads, upload.Namespace, uuid.ToString("N")) : throw Unknown(upload);
 
-    private string PathOf(string digest) => Path.Combine(_root, "blobs", HexOf(digest)[..2], HexOf(digest));
+    private string PathOf(string digest) => Path.Combine(BlobsFolder, HexOf(digest)[..2], HexOf(digest));
 
     private string RecentPath(string ofNamespace, string digest) => Path.Combine(Recent, ofNamespace, HexOf(digest));
 

@@ -203,10 +203,13 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
         }
     }
 
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, ServerMember server, string path, CancellationToken cancellationToken)
+    /// <summary>Sends a request to another server, with the pass of this one.</summary>
+    internal async Task<HttpResponseMessage> SendAsync(
+        HttpMethod method, ServerMember server, string path, CancellationToken cancellationToken, HttpContent? content = null)
     {
         var scheme = options.Tls is { Options.Rpc: true } ? Uri.UriSchemeHttps : Uri.UriSchemeHttp;
         using var request = new HttpRequestMessage(method, $"{scheme}://{server.RpcAddress}{path}") { Version = HttpVersion.Version20, VersionPolicy = HttpVersionPolicy.RequestVersionExact };
+        request.Content = content;
         var pass = ImagePass.OfServer(region.ServerName, await GetKeyAsync(cancellationToken).ConfigureAwait(false), time.GetUtcNow() + SpreadWithin);
         request.Headers.TryAddWithoutValidation("Authorization", pass.ToHeader());
         return await _http.SendAsync(request, cancellationToken).ConfigureAwait(false);

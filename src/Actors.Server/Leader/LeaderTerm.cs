@@ -16,4 +16,6 @@ internal sealed record LeaderTerm(long Number, ServerOptions Options, RegionLogE
 
     /// <summary>The servers of all regions; null where there can be no others.</summary>
     public RegionDirectory? Regions { get; init; }
+
+    public required Volumes.VolumeServices Volumes { get; init; }
 }

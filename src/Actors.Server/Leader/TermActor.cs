@@ -23,6 +23,7 @@ internal sealed class TermActor : UntypedActor
         Context.ActorOf(Akka.Actor.Props.Create(() => new DrainWatcher(term)), "drains");
         Context.ActorOf(Akka.Actor.Props.Create(() => new DeploymentWatcher(term)), "deployments");
         Context.ActorOf(Akka.Actor.Props.Create(() => new PeriodicLauncher(term)), "periodic");
+        Context.ActorOf(Akka.Actor.Props.Create(() => new Volumes.VolumeKeeper(term, term.Volumes)), "volumes");
         if (term.Regions is not { } regions)
             return;
         Context.ActorOf(Akka.Actor.Props.Create(() => new RolloutWatcher(term, regions)), "rollouts");

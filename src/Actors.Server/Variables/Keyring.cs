@@ -102,6 +102,11 @@ public sealed partial class Keyring(KeyringOptions options, TimeProvider time, I
     /// <exception cref="KeyringException">The master key cannot be read.</exception>
     public byte[] Derive(string purpose) => HMACSHA256.HashData(Master(mayCreate: false), Encoding.UTF8.GetBytes(purpose));
 
+    /// <summary>Makes sure that this server has the region's master key, so that the others derive the same values.</summary>
+    /// <inheritdoc cref="GetCurrentAsync" path="/exception"/>
+    public async Task CheckMasterAsync(IRegion region, CancellationToken cancellationToken) =>
+        Unwrap(await GetCurrentAsync(region, cancellationToken).ConfigureAwait(false));
+
     /// <summary>Signs with a key's private part (RS256).</summary>
     /// <exception cref="KeyringException">The master key cannot be read.</exception>
     public byte[] Sign(EncryptionKey key, ReadOnlySpan<byte> data)

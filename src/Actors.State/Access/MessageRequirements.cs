@@ -32,6 +32,11 @@ public static class MessageRequirements
         ApplyNodePool c => [new Requirement(AccessKinds.NodePool, c.Pool.Name, [Capabilities.Write])],
         DeleteNodePool c => [new Requirement(AccessKinds.NodePool, c.Name, [Capabilities.Delete])],
         ConfigureScheduler or ConfigureAutopilot => [Requirement.Of(AccessKinds.Operator, Capabilities.Write)],
+        ApplyHostVolume { Volume.Backup: { } backup } c when backup.HasCommands() =>
+        [
+            InNamespaceOfVolume(c.Volume.Id, c.Volume.Namespace, state, c.IsRegistration ? Capabilities.HostVolumeRegister : Capabilities.HostVolumeCreate),
+            InNamespaceOfVolume(c.Volume.Id, c.Volume.Namespace, state, Capabilities.AllocExec),
+        ],
         ApplyHostVolume c => [InNamespaceOfVolume(c.Volume.Id, c.Volume.Namespace, state, c.IsRegistration ? Capabilities.HostVolumeRegister : Capabilities.HostVolumeCreate)],
         DeleteHostVolume c => [InNamespaceOfVolume(c.Id, JobId.DefaultNamespace, state, Capabilities.HostVolumeDelete)],
 

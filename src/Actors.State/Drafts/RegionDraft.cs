@@ -141,18 +141,22 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
 
     private void Apply(IOperatorEvent happened)
     {
-        var volume = happened switch
+        HostVolume?[] volumes = happened switch
         {
-            HostVolumeApplied { Volume: var applied } => applied,
-            HostVolumeDeleted { Id: var id } => operators.HostVolumes.GetValueOrDefault(id),
-            _ => null,
+            HostVolumeApplied { Volume: var applied } => [applied],
+            HostVolumeDeleted { Id: var id } => [operators.HostVolumes.GetValueOrDefault(id)],
+            VolumeDataChanged { Volumes: var changed } => [.. changed, .. changed.Select(volume => operators.HostVolumes.GetValueOrDefault(volume.Id))],
+            _ => [],
         };
         operators = operators.Apply(happened, index);
-        if (!NodeId.TryParse(volume?.NodeId, out var node)) return;
 
         // Who waits for a change of a node waits for one of its volumes, too.
-        nodesIndex = index;
-        changes.ChangedNodes.Add(node);
+        foreach (var volume in volumes)
+        {
+            if (!NodeId.TryParse(volume?.NodeId, out var node)) continue;
+            nodesIndex = index;
+            changes.ChangedNodes.Add(node);
+        }
     }
 
     private void Apply(TermStarted started)

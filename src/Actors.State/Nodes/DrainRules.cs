@@ -2,6 +2,8 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+using Actors.State.Volumes;
 
 namespace Actors.State.Nodes;
 
@@ -20,7 +22,12 @@ public static class DrainRules
     {
         var remaining = region.AllocationsOfNode(node).Where(a => !a.ClientTerminal).Select(a => (Allocation: a, Job: region.FindJobVersion(a.JobId, a.JobVersion))).ToList();
         if (drain.IgnoreSystemJobs) remaining.RemoveAll(r => IsSystem(r.Job));
-        if (remaining.Count == 0) return new DrainStep([], Complete: true);
+
+        // The move of a volume stops its groups by itself, and the machine is needed until it is over. Only -force does not wait for that.
+        var leaving = region.VolumesOn(node).Where(v => v.Data?.Operation?.Kind == VolumeOperationKind.Move && drain.Deadline != TimeSpan.Zero).ToList();
+        if (remaining.Count == 0) return new DrainStep([], Complete: leaving.Count == 0);
+        var waiting = leaving.SelectMany(region.ClaimsOf).Select(a => a.Id).ToHashSet();
+        if (Deadline(drain) <= now) remaining.RemoveAll(r => waiting.Contains(r.Allocation.Id));
 
         var movable = remaining.Where(r => r.Allocation is { Terminal: false, Migrate: false }).ToList();
         if (Deadline(drain) <= now) return new DrainStep([.. remaining.Select(r => r.Allocation).Where(a => !a.Terminal && !IsAboutToStop(region, a))], Complete: false);

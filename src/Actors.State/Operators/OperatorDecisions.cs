@@ -57,6 +57,7 @@ public static partial class OperatorDecisions
                 ?? Delete(region, new NodePoolDeleted(name, request, now)),
             CopySharedObjects copy => SharedObjectDecisions.Copy(region, copy, now),
             ApplyHostVolume apply => HostVolumeDecisions.Apply(region, apply, now),
+            ChangeVolumeData change => HostVolumeDecisions.Change(region, change, now),
             DeleteHostVolume delete => HostVolumeDecisions.Delete(region, delete, now),
             _ => AccessDecisions.Decide(state.Access, command, now) ?? VariableDecisions.Decide(state, command, now) ?? ImageDecisions.Decide(region, command, now) ?? throw new ArgumentException($"{command.GetType().Name} is no command of operators", nameof(command)),
         };

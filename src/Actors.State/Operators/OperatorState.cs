@@ -112,6 +112,10 @@ public sealed record OperatorState
                 HostVolumes = With(HostVolumes, applied.Id, applied with { CreateIndex = HostVolumes.GetValueOrDefault(applied.Id)?.CreateIndex ?? index, ModifyIndex = index }),
                 LeftVolumes = LeftVolumes.Where(id => id != applied.Id).ToEquatableList(),
             },
+            VolumeDataChanged { Volumes: var volumes } => this with
+            {
+                HostVolumes = volumes.Aggregate(HostVolumes, (all, volume) => all.SetItem(volume.Id, volume with { ModifyIndex = index })),
+            },
             HostVolumeDeleted deleted => this with
             {
                 HostVolumes = Without(HostVolumes, deleted.Id),
@@ -124,6 +128,13 @@ public sealed record OperatorState
         };
         return changed.WithRequest(happened.RequestId, index, happened.At);
     }
+
+    /// <summary>A saved state with the present records of volumes. Restoring it changes neither the nodes' disks nor the backups.</summary>
+    internal OperatorState WithVolumeDataOf(OperatorState present) => this with
+    {
+        HostVolumes = present.HostVolumes.Values.Where(volume => volume.Data is not null && FindNamespace(volume.Namespace) is not null)
+            .Aggregate(HostVolumes, (all, volume) => all.SetItem(volume.Id, volume)),
+    };
 
     /// <summary>The state after a request was carried out.</summary>
     internal OperatorState WithRequest(string id, ulong index, DateTimeOffset at) => this with

@@ -24,6 +24,7 @@ namespace Actors.State.Snapshots;
 [JsonSerializable(typeof(Contracts.Operators.NodePool))]
 [JsonSerializable(typeof(Contracts.Volumes.HostVolume))]
 [JsonSerializable(typeof(Contracts.Volumes.HostVolumeCapability))]
+[JsonSerializable(typeof(Contracts.Volumes.VolumeBackup))]
 [JsonSerializable(typeof(EvaluationId))]
 [JsonSerializable(typeof(EvaluationRow))]
 [JsonSerializable(typeof(Deployment))]

@@ -23,7 +23,30 @@ internal static class HostVolumeDecisions
     public static Decision Delete(RegionState region, DeleteHostVolume command, DateTimeOffset now) =>
         region.Operator.HostVolumes.GetValueOrDefault(command.Id) is not { } volume
             ? Decision.Refuse(RefusalKind.NotFound, $"no such volume: {command.Id}")
-            : InUse(region, volume, "delete") ?? Decision.Of(new HostVolumeDeleted(command.Id, command.Context.RequestId, now) { IsLeft = command.IsLeft }, index => new CommandAccepted(index));
+            : InUse(region, volume, "delete") ?? Decision.Of(
+                // A node that is away may still have an earlier generation.
+                new HostVolumeDeleted(command.Id, command.Context.RequestId, now) { IsLeft = command.IsLeft || volume.Generation > 0 },
+                index => new CommandAccepted(index));
+
+    /// <summary>Stores a step of an operation, unless one of its volumes has changed since it was read.</summary>
+    public static Decision Change(RegionState region, ChangeVolumeData command, DateTimeOffset now)
+    {
+        var known = region.Operator.HostVolumes;
+        foreach (var volume in command.Volumes)
+        {
+            if (known.GetValueOrDefault(volume.Id)?.ModifyIndex != volume.ModifyIndex)
+                return Decision.Refuse(RefusalKind.Conflict, $"Volume {volume.Name} has changed meanwhile. Try again");
+            if (!NodeId.TryParse(volume.NodeId, out _) || volume.Generation < known[volume.Id].Generation)
+                return Invalid($"Volume {volume.Name} needs a node, and its generation cannot be lowered");
+            if (known.Values.Any(other => other.Id != volume.Id && other.NodeId == volume.NodeId && other.Name == volume.Name))
+                return Invalid($"Node {region.NodeNameOf(volume)} has another volume named {volume.Name}");
+        }
+
+        return Decision.Of(new VolumeDataChanged(command.Volumes, command.Context.RequestId, now), index => new CommandAccepted(index));
+    }
+
+    private static bool ChangesOnlyBackups(HostVolume known, HostVolume volume) => known.Backup != volume.Backup
+        && volume == known with { Backup = volume.Backup, ModifyTime = volume.ModifyTime, CreateIndex = 0, ModifyIndex = 0 };
 
     private static HostVolume Completed(RegionState region, HostVolume said, HostVolume? known, DateTimeOffset now)
     {
@@ -34,6 +57,9 @@ internal static class HostVolumeDecisions
             NodePool = said.NodePool.Length > 0 ? said.NodePool : region.NodeOf(said)?.NodePool ?? "",
             Constraints = known?.Constraints ?? said.Constraints,
             RequestedCapabilities = said.RequestedCapabilities.IsEmpty ? known?.RequestedCapabilities ?? [Usual] : said.RequestedCapabilities,
+            Backup = said.Backup ?? known?.Backup,
+            Generation = known?.Generation ?? 0,
+            Data = known?.Data,
             CreateTime = known?.CreateTime ?? at,
             ModifyTime = at,
             CreateIndex = 0,
@@ -48,6 +74,7 @@ internal static class HostVolumeDecisions
             return Invalid($"no such namespace \"{volume.Namespace}\". Create it with: pbm namespace apply {volume.Namespace}");
         if (known is not null)
         {
+            if (ChangesOnlyBackups(known, volume)) return null;
             if (InUse(region, known, "update") is { } inUse) return inUse;
             if (volume.NodeId != known.NodeId) return Invalid($"the node of volume {known.Id} can't be changed: it is on {known.NodeId}, found {volume.NodeId}");
             if ((volume.Name, volume.Namespace) != (known.Name, known.Namespace))
@@ -67,6 +94,7 @@ internal static class HostVolumeDecisions
 
     private static Decision? InUse(RegionState region, HostVolume volume, string verb)
     {
+        if (volume.Data?.Operation is { } operation) return Decision.Refuse(RefusalKind.Conflict, VolumeOperations.Busy(volume, operation));
         var claims = region.ClaimsOf(volume).Select(a => a.Id.ToString()).Take(4).ToList();
         return claims.Count == 0
             ? null

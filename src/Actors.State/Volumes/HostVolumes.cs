@@ -13,16 +13,52 @@ public static class HostVolumes
     /// <summary>Its node shows it.</summary>
     public const string Ready = "ready";
 
-    /// <summary>Its node is down, or gone.</summary>
+    /// <summary>Its node is down or gone, or does not find its directory.</summary>
     public const string Unavailable = "unavailable";
 
     /// <summary>How a volume is: one of Nomad's words.</summary>
     public static string StatusOf(this RegionState region, HostVolume volume) => NodeOf(region, volume) switch
     {
         null or { Status: NodeStatus.Down or NodeStatus.Disconnected } => Unavailable,
-        var node when node.HostVolumes.TryGetValue(volume.Name, out var shown) && shown.Id == volume.Id => Ready,
+        var node when ShownBy(node, volume) is { IsSealed: false } shown && shown.Generation == volume.Generation => Ready,
+        var node when LacksDirectory(node, volume) => Unavailable,
         _ => Pending,
     };
+
+    /// <summary>What a node has of a volume, in whatever generation; null: nothing.</summary>
+    public static HostVolumeInfo? ShownBy(Node node, HostVolume volume) =>
+        node.HostVolumes.TryGetValue(volume.Name, out var shown) && shown.Id == volume.Id ? shown : null;
+
+    public static bool LacksDirectory(Node node, HostVolume volume) =>
+        node.Attributes.TryGetValue(VolumeData.MissingAttribute, out var ids) && ids.Contains(volume.Id, StringComparison.Ordinal);
+
+    /// <summary>Whether a node has the present data of a volume. One that was away shows what was deleted or restored elsewhere meanwhile.</summary>
+    public static bool IsCurrent(this RegionState region, Node node, HostVolumeInfo shown)
+    {
+        if (shown.Id is null) return true;
+        return region.Operator.HostVolumes.TryGetValue(shown.Id, out var volume)
+            ? volume.Generation == shown.Generation && volume.NodeId == node.Id.ToString()
+            : !region.Operator.LeftVolumes.Contains(shown.Id);
+    }
+
+    /// <summary>A node as the scheduler sees it: without the volumes on which no allocation may start.</summary>
+    public static Node WithUsableVolumes(this RegionState region, Node node)
+    {
+        if (node.HostVolumes.Count == 0 || node.HostVolumes.Values.All(IsUsable)) return node;
+        return node with { HostVolumes = node.HostVolumes.Where(volume => IsUsable(volume.Value)).ToDictionary() };
+
+        bool IsUsable(HostVolumeInfo shown) => !shown.IsSealed && region.IsCurrent(node, shown)
+            && region.Operator.HostVolumes.GetValueOrDefault(shown.Id ?? "") is not { Data.Operation.IsExclusive: true };
+    }
+
+    public static IEnumerable<HostVolume> VolumesOn(this RegionState region, NodeId node)
+    {
+        var id = node.ToString();
+        return region.Operator.HostVolumes.Values.Where(volume => volume.NodeId == id);
+    }
+
+    /// <summary>The name of a volume's node, or the beginning of its ID if it was removed.</summary>
+    public static string NodeNameOf(this RegionState region, HostVolume volume) => region.NodeOf(volume)?.Name ?? NodeId.Parse(volume.NodeId).Short;
 
     /// <summary>The allocations that use a volume, or may still.</summary>
     public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume) => NodeId.TryParse(volume.NodeId, out var node)

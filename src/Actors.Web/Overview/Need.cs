@@ -19,6 +19,7 @@ public sealed record Need(NeedKind Kind, string State, Tone Tone, string Subject
         NeedKind.NoLeader => Frame.Sections.Servers,
         NeedKind.Promotion => Frame.Sections.Deployments,
         NeedKind.NotApplied => Frame.Sections.Git,
+        NeedKind.NoBackup => Frame.Sections.Volumes,
         NeedKind.NodeDown => Frame.Sections.Nodes,
         _ => Frame.Sections.Jobs,
     };
@@ -47,6 +48,9 @@ public enum NeedKind
 
     /// <summary>The newest commit of a followed folder is not applied.</summary>
     NotApplied,
+
+    /// <summary>The data of a volume might not survive its node.</summary>
+    NoBackup,
 }
 
 /// <summary>A button that opens a page or submits a change.</summary>

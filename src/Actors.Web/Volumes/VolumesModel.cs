@@ -1,7 +1,9 @@
 using Actors.Contracts;
+using Actors.Contracts.Volumes;
 using Actors.State;
 using Actors.State.Volumes;
 using Actors.Web.Access;
+using Actors.Web.Overview;
 using Actors.Web.Parts;
 
 namespace Actors.Web.Volumes;
@@ -9,17 +11,41 @@ namespace Actors.Web.Volumes;
 /// <summary>The host volumes of the region.</summary>
 public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
 {
-    public static VolumesModel Of(RegionState state, PageAccess may) => new(
+    public static VolumesModel Of(RegionState state, PageAccess may, bool hasTarget, DateTimeOffset now) => new(
     [
         // Dynamic volumes, and volumes from the configuration of nodes.
-        .. state.Operator.HostVolumes.Values.Where(v => may.SeesVolumes(v.Namespace)).Select(v => new VolumeRow(v.Id, v.Name, v.Namespace, state.StatusOf(v), NodeId.TryParse(v.NodeId, out var node) ? node : null, state.NodeOf(v)?.Name ?? "", v.HostPath, state.ClaimsOf(v).Count())),
+        .. state.Operator.HostVolumes.Values.Where(v => may.SeesVolumes(v.Namespace)).Select(v => RowOf(state, v, hasTarget, now)),
         .. (may.SeesNodes ? state.Nodes.ToArray() : []).SelectMany(n => n.HostVolumes.Where(v => v.Value.Id is null && (v.Value.Namespace is not { Length: > 0 } home || may.SeesVolumes(home))).Select(v => new VolumeRow($"{n.Id}-{v.Key}", v.Key, v.Value.Namespace ?? "", HostVolumes.Ready, n.Id, n.Name, v.Value.Path, null))),
     ]);
+
+    /// <summary>The volumes whose data might not survive their node. Those with the same problem are combined.</summary>
+    public static IEnumerable<Need> NeedsOf(RegionState state, PageAccess may, bool hasTarget, DateTimeOffset now) =>
+        from volume in state.Operator.HostVolumes.Values
+        where may.SeesVolumes(volume.Namespace)
+        group volume.Name by BackupRules.Problem(volume, hasTarget, now) into alike
+        where alike.Key is not null
+        let what = alike.Count() == 1 ? "has no current backup" : "have no current backup"
+        select new Need(NeedKind.NoBackup, "No backup", Tone.Wait, Format.Names([.. alike]), "storage/volumes", what, $"{alike.Key}.", []);
+
+    private static VolumeRow RowOf(RegionState state, HostVolume volume, bool hasTarget, DateTimeOffset now)
+    {
+        var (node, users) = (state.NodeOf(volume), state.ClaimsOf(volume).Count());
+        return new VolumeRow(volume.Id, volume.Name, volume.Namespace, state.StatusOf(volume), node?.Id, node?.Name ?? "", volume.HostPath, users)
+        {
+            Backup = volume.LastBackup() is { } last ? VolumeTexts.Time(last.At, now: null) : volume.WantsBackups() ? "None" : "Off",
+            Remark = VolumeTexts.Progress(state, volume) ?? VolumeTexts.WhyUnusable(state, volume, now) ?? BackupRules.Problem(volume, hasTarget, now) ?? "",
+        };
+    }
 }
 
 /// <param name="Users">The number of allocations that use the volume; null if unknown.</param>
 public sealed record VolumeRow(string Id, string Name, string Namespace, string Status, NodeId? Node, string NodeName, string Path, int? Users)
 {
+    public string Backup { get; init; } = "Off";
+
+    /// <summary>What is being done with it or is wrong with it, or "".</summary>
+    public string Remark { get; init; } = "";
+
     public Tone Tone => Status switch
     {
         HostVolumes.Ready => Tone.Ok,

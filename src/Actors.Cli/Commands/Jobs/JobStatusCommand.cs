@@ -1,3 +1,4 @@
+using Actors.Cli.Commands.Volumes;
 using Actors.Contracts.Jobs;
 using System.Net;
 using System.Text.Json;
@@ -125,6 +126,7 @@ internal static class JobStatusCommand
             ? "No running jobs"
             : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
+        VolumeDataView.WarnOfBackups(invocation.Cli, await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false));
         await OtherNamespaces.MentionAsync(invocation, api, "/v1/jobs", "jobs").ConfigureAwait(false);
         return 0;
     }

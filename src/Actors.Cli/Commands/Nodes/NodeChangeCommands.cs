@@ -49,7 +49,8 @@ internal static class NodeDrainCommand
     public static Command Make() => new(
         "node drain",
         "[node]",
-        "Drain a node: move its allocations to other nodes, and accept no new ones. The migrate block of each group sets how many move at a time. The command waits until the node is empty.",
+        "Drain a node: move its allocations and their volumes to other nodes, and accept no new ones. "
+        + "The migrate block of each group sets how many move at a time. The command waits until the node is empty.",
         [
             Flag.Switch("enable", "Start the drain."),
             Flag.Switch("disable", "Stop the drain and make the node eligible again."),
@@ -77,6 +78,13 @@ internal static class NodeDrainCommand
             throw new UsageException("-deadline, -force and -no-deadline cannot be combined");
         using var api = new ApiClient(invocation);
         var id = await NodeArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
+        var volumes = new DrainedVolumes(invocation, api, id);
+        if (flags.IsOn("enable"))
+        {
+            var limit = flags.IsOn("no-deadline") ? TimeSpan.Zero : flags.Duration("deadline") ?? DefaultDeadline;
+            await volumes.AnnounceAsync(flags.IsOn("force") ? TimeSpan.Zero : limit == TimeSpan.Zero ? null : limit).ConfigureAwait(false);
+        }
+
         if (!flags.IsOn("monitor"))
         {
             _ = await api.PutAsync($"/v1/node/{id}/drain", writer => Body(writer, flags, id), invocation.Cancellation).ConfigureAwait(false);
@@ -85,7 +93,7 @@ internal static class NodeDrainCommand
                 return 0;
         }
 
-        return await FollowAsync(invocation, api, id).ConfigureAwait(false);
+        return await FollowAsync(invocation, api, id, volumes).ConfigureAwait(false);
     }
 
     private static void Body(Utf8JsonWriter writer, ParsedFlags flags, string id)
@@ -117,7 +125,7 @@ internal static class NodeDrainCommand
         writer.WriteEndObject();
     }
 
-    private static async Task<int> FollowAsync(Invocation invocation, ApiClient api, string id)
+    private static async Task<int> FollowAsync(Invocation invocation, ApiClient api, string id, DrainedVolumes volumes)
     {
         var cli = invocation.Cli;
         var known = new Dictionary<string, string>();
@@ -137,6 +145,7 @@ internal static class NodeDrainCommand
             }
 
             var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).Body;
+            await volumes.ShowProgressAsync().ConfigureAwait(false);
             if (node.Child("DrainStrategy") is not null)
                 continue;
             Output.Say(cli, node.Child("LastDrain")?.Text("Status") switch
@@ -145,6 +154,8 @@ internal static class NodeDrainCommand
                 "complete" => $"Drain complete: node \"{node.Text("Name")}\" is empty and ineligible. To accept new allocations: pbm node eligibility -enable {Output.Id(id, false)}",
                 _ => $"Node \"{node.Text("Name")}\" is not being drained",
             });
+            if (node.Text("SchedulingEligibility") == "ineligible" && node.Child("LastDrain")?.Text("Status") == "complete")
+                volumes.ShowWhatStays();
             return 0;
         }
     }

@@ -124,6 +124,11 @@ internal static class SnapshotCommands
         await cli.Out.WriteLineAsync("\n" + (answer.Items("Backups").Any()
             ? Columns.Table([["Name", "Time", "Index", "Size"], .. answer.Items("Backups").Select(b => Output.Row(b.Text("Name"), Times.Show(b.Time("Time"), cli.Time), b.Text("Index"), b.Text("Bytes")))])
             : "No backups yet.")).ConfigureAwait(false);
+        var lag = answer.Flag("HasLatestVolumes") ? "" : ", without the newest backups of volumes";
+        if (answer.Time("RecoveryPoint") is { Year: > 1 } point)
+            await cli.Out.WriteLineAsync($"\nThe whole region can be recovered as of {Times.Show(point, cli.Time)}{lag}.").ConfigureAwait(false);
+        if (answer.Text("RecoveryProblem") is { Length: > 0 } failure)
+            await cli.Error.WriteLineAsync($"\nWarning: the last backup of the whole region failed. {failure}").ConfigureAwait(false);
         if (answer.Text("Problem") is not { Length: > 0 } problem)
             return 0;
         await cli.Error.WriteLineAsync($"\nThe last attempt failed: {problem}").ConfigureAwait(false);

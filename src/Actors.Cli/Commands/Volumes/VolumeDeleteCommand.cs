@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -11,7 +12,11 @@ internal static class VolumeDeleteCommand
         "volume delete",
         "<volume>",
         "Delete a host volume and its files. It must not be in use. The directory of a registered volume is kept.",
-        [VolumeTypes.Flag, Flag.Switch("force", "Delete the volume even if its node is unreachable. The files are deleted when the node returns.")],
+        [
+            VolumeTypes.Flag,
+            Flag.Switch("force", "Delete the volume even if its node is unreachable. The files are deleted when the node returns."),
+            Flag.Switch("yes", "Skip the confirmation on a terminal."),
+        ],
         1,
         1,
         RunAsync);
@@ -21,10 +26,32 @@ internal static class VolumeDeleteCommand
         VolumeTypes.Check(invocation);
         using var api = new ApiClient(invocation);
         var volume = await VolumeLookup.OneAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        await api.DeleteAsync(
-            VolumeLookup.Path(volume) + "/delete", invocation.Cancellation,
-            ("namespace", volume.Text("Namespace")), ("force", invocation.Flags.IsOn("force") ? "true" : null)).ConfigureAwait(false);
+        if (invocation.Cli.IsInteractive) await ConfirmAsync(invocation, api, volume).ConfigureAwait(false);
+        try
+        {
+            await api.DeleteAsync(
+                VolumeLookup.Path(volume) + "/delete", invocation.Cancellation,
+                ("namespace", volume.Text("Namespace")), ("force", invocation.Flags.IsOn("force") ? "true" : null)).ConfigureAwait(false);
+        }
+        catch (ApiException e) when (e.Body.StartsWith("No path to node", StringComparison.Ordinal))
+        {
+            throw new CommandFailedException(
+                $"{e.Body}. To delete the volume without its node, use -force. Its files are then erased if the node returns.", 1, e);
+        }
+
         await invocation.Cli.Out.WriteLineAsync($"Successfully deleted volume \"{volume.Text("ID")}\"!").ConfigureAwait(false);
         return 0;
+    }
+
+    private static async Task ConfirmAsync(Invocation invocation, ApiClient api, JsonElement volume)
+    {
+        foreach (var data in await VolumeDataView.ReadAsync(api, invocation.Cancellation, VolumeDataView.Selecting(volume)).ConfigureAwait(false))
+        {
+            var backup = VolumeDataView.LastBackup(data, invocation.Cli.Time);
+            invocation.Cli.Out.WriteLine(
+                Columns.Pairs([("Node", data.Text("NodeName")), ("Used by jobs", VolumeDataView.Jobs(data)), ("Last backup", backup)]));
+        }
+
+        Confirmation.Demand(invocation, $"Delete volume {volume.Text("Name")}{(volume.Text("PluginID").Length > 0 ? " and its files" : "")}?");
     }
 }

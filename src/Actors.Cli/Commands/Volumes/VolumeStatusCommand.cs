@@ -10,7 +10,7 @@ internal static class VolumeStatusCommand
     public static Command Make() => new(
         "volume status",
         "[volume]",
-        "List volumes, or show the status and the allocations of one.",
+        "List volumes, or show the status, allocations and backups of one.",
         [
             VolumeTypes.Flag,
             Flag.Text("node", "id", "Filter by node."),
@@ -32,8 +32,12 @@ internal static class VolumeStatusCommand
 
         var found = await VolumeLookup.OneAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var volume = (await api.GetAsync(VolumeLookup.Path(found), invocation.Cancellation, ("namespace", found.Text("Namespace"))).ConfigureAwait(false)).Body;
-        if (!Output.TryRaw(invocation, volume))
-            await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, volume)).ConfigureAwait(false);
+        if (Output.TryRaw(invocation, volume))
+            return 0;
+        await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, volume)).ConfigureAwait(false);
+        var data = await VolumeDataView.ReadAsync(api, invocation.Cancellation, VolumeDataView.Selecting(volume)).ConfigureAwait(false);
+        data.ForEach(one => invocation.Cli.Out.WriteLine(VolumeDataView.Whole(invocation, one)));
+        VolumeDataView.Warn(invocation.Cli, data);
         return 0;
     }
 
@@ -45,6 +49,8 @@ internal static class VolumeStatusCommand
             return 0;
         var volumes = answer.Body.EnumerateArray().ToList();
         await invocation.Cli.Out.WriteLineAsync(volumes.Count == 0 ? "No dynamic host volumes" : VolumeView.Table(volumes, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
+        var data = await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false);
+        VolumeDataView.Warn(invocation.Cli, [.. data.IntersectBy(volumes.Select(volume => volume.Text("ID")), volume => volume.Text("ID"))]);
         return 0;
     }
 }

@@ -24,6 +24,8 @@ internal sealed class VolumeHook : ITaskHook
             if (!start.Client.Volumes.Shown.TryGetValue(source, out var host))
                 throw new InvalidTaskException($"volume \"{mount.Volume}\": this node has no host volume \"{source}\"");
 
+            if (host.IsSealed) throw new InvalidTaskException($"volume \"{mount.Volume}\": the data of \"{source}\" is being moved or replaced");
+
             var readOnly = host.ReadOnly || volume.ReadOnly || mount.ReadOnly == true;
             if (readOnly && start.Driver.Capabilities.Isolation == FileSystemIsolation.None)
                 throw new InvalidTaskException($"volume \"{mount.Volume}\": the driver \"{origin.Task.Driver}\" runs in the host's own file system, and can't keep a task from writing to it");

@@ -1,0 +1,49 @@
+using System.Net;
+using Actors.Agent.Configuration;
+using Actors.Agent.Security;
+using Actors.Machine;
+using Actors.Server.Backups;
+using Actors.Server.Hosting;
+using Actors.Server.Storage;
+using Actors.Server.Variables;
+using Actors.Tls;
+
+namespace Actors.Agent;
+
+/// <summary>Prepares a new machine as the first server of a region whose machines are all gone.</summary>
+internal static class ServerRecovery
+{
+    /// <param name="keyFile">A copy of the region's master key.</param>
+    /// <exception cref="AgentException">The machine has a region already, or the backup cannot be read.</exception>
+    public static async Task<BackupSummary> RunAsync(AgentSettings settings, string keyFile, TimeProvider time, CancellationToken cancellationToken)
+    {
+        if (settings is not { DataDir: { } dataDir, Server.Backups.Target: not null })
+            throw new AgentException("The configuration needs data-dir, and the server.backups.target of the lost region.");
+        if (settings.Server.Storage.Kind is not (StorageKind.Sqlite or StorageKind.Raft))
+            throw new AgentException("A recovered region keeps its log on its servers. Remove server.storage from the configuration.");
+        if (Directory.Exists(Path.Combine(dataDir, "server")) || Directory.Exists(Path.Combine(dataDir, "client")))
+            throw new AgentException($"An agent has used {dataDir} before. Stop it, and move that directory away.");
+
+        try
+        {
+            var (key, master) = (File.ReadAllText(keyFile).Trim(), AgentParts.MasterKeyFile(settings));
+            if (File.Exists(master) && File.ReadAllText(master).Trim() != key) throw new AgentException($"{master} has another key. Move that file away.");
+            using var folder = DataFolder.Hold(Path.GetFullPath(dataDir));
+            var restored = await RegionRecovery.RestoreAsync(settings.Server.Backups, settings.Region, keyFile, folder.Path, time, cancellationToken)
+                .ConfigureAwait(false);
+            Directory.CreateDirectory(Path.GetDirectoryName(master)!);
+            PemFiles.Replace(master, key, isSecret: true);
+
+            // With a certificate, the agent continues this CA instead of creating one. It issues one for its real address at each start.
+            if (new OwnCertificates(folder.Path, settings.Region, time) is { CanSign: true } certificates)
+                certificates.IssueOwn(settings.Name, IPAddress.Loopback);
+            if (restored.HasTokens) new AccessDefault(folder.Path, settings.Region, time).Enable(always: true);
+            Inodes.FlushFileSystem(folder.Path);
+            return restored;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or KeyringException or StorageException)
+        {
+            throw new AgentException(e.Message, e);
+        }
+    }
+}

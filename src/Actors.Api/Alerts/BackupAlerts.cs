@@ -1,0 +1,24 @@
+using Actors.State.Volumes;
+
+namespace Actors.Api.Alerts;
+
+/// <summary>Backups that failed, are overdue, or cannot be restored. A region without a target is shown by its status, and raises no alert.</summary>
+internal static class BackupAlerts
+{
+    public static IEnumerable<Finding> Find(AlertFacts facts)
+    {
+        if (!facts.HasBackupTarget) yield break;
+        if (facts.RegionBackupProblem is { } failure)
+            yield return Of("backup region", new Alert(AlertKind.BackupFailed, "region", "", "The backup of the region failed", failure));
+
+        foreach (var volume in facts.State.Operator.HostVolumes.Values)
+        {
+            if (BackupRules.Problem(volume, hasTarget: true, facts.Now) is not { } problem) continue;
+            var title = $"The backups of volume {volume.Name}{AlertRules.In(volume.Namespace)} need attention";
+            var reason = $"{problem}.\nIt is on node {facts.State.NodeNameOf(volume)}. Details: pbm volume status {VolumeTexts.Argument(volume)}";
+            yield return Of($"backup {volume.Id}", new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, reason));
+        }
+    }
+
+    private static Finding Of(string key, Alert alert) => new(key, () => alert) { Incident = key };
+}

@@ -1,0 +1,66 @@
+using Actors.Api.Http;
+using Actors.Contracts;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+using Actors.Scheduling.Volumes;
+using Actors.Server;
+using Actors.State.Volumes;
+
+namespace Actors.Api.Volumes;
+
+/// <summary><c>pbm why -if-lost</c>. It tells only of the namespaces whose jobs the caller may read.</summary>
+internal static class NodeLossEndpoints
+{
+    public static void Map(ApiRoutes routes)
+    {
+        routes.Group = "Nodes";
+        routes.Get("/v1/node/{id}/if-lost", "Explains what the loss of a node would mean", ExplainAsync).Answers<NodeLossModel>();
+    }
+
+    private static async Task ExplainAsync(ApiRequest request)
+    {
+        var (state, now) = (await request.ReadOnceAsync(), request.Time.GetUtcNow());
+        var node = state.FindNode(request.IdAs<NodeId>()) ?? throw ApiException.NotFound("node not found");
+        var allocations = NodeLoss.Of(state, node, now).Where(lost => request.Sees(lost.Allocation.JobId.Namespace)).ToList();
+        List<string> data =
+        [
+            .. state.VolumesOn(node.Id).Where(volume => request.Sees(volume.Namespace)).Select(volume => Describe(volume, now)),
+            .. node.HostVolumes.Where(volume => volume.Value is { Id: null, ReadOnly: false })
+                .Select(volume => $"Volume {volume.Key} is in the node's configuration, so the region has no backup of it."),
+        ];
+        var (hasMajority, servers) = JudgeServers(request.Region.Members, node);
+        List<string> lines =
+        [
+            .. allocations.Select(Describe).DefaultIfEmpty("No service or batch job would stop."),
+            .. data.DefaultIfEmpty("No volume would be lost."),
+            servers,
+        ];
+        var survives = hasMajority && data.Count == 0 && allocations.TrueForAll(lost => lost.Obstacle is null);
+        await request.WriteJsonAsync(new NodeLossModel(survives, [$"If node {node.Name} were lost:", .. lines.Select(line => $"  {line}")]), state.Index);
+    }
+
+    private static string Describe(LostAllocation lost)
+    {
+        var others = lost.Others == 0 ? "It has no instance on another node" : $"Instances on other nodes: {lost.Others}";
+        var fate = lost.Obstacle is null ? "start on another node" : $"not be replaced. {lost.Obstacle}";
+        return $"{lost.Allocation.Name}{Alerts.AlertRules.In(lost.Allocation.JobId.Namespace)} would stop, and {fate}. {others}.";
+    }
+
+    private static string Describe(HostVolume volume, DateTimeOffset now) => volume.LastBackup() is { } last
+        ? $"Volume {volume.Name} would lose the changes since its backup of {VolumeTexts.Time(last.At, now)}."
+        : $"Volume {volume.Name} would lose all its data, because it has no backup.";
+
+    private static (bool HasMajority, string Text) JudgeServers(IReadOnlyList<ServerMember> members, Node node)
+    {
+        var lost = members.Where(server => server.Name == node.Name || HostOf(server.HttpAddress) == HostOf(node.HttpAddress)).ToList();
+        if (lost.Count == 0) return (true, "Its machine has no server.");
+        var size = members.FirstOrDefault(server => server.IsLeader)?.Log?.Voters.Count ?? members.Count(server => server.Status != "left");
+        var left = members.Except(lost).Count(server => server is { Status: "alive", Log: null or { IsVoter: true } });
+        return left > size / 2
+            ? (true, $"The servers would keep their majority: {left} of {size} would be left.")
+            : (false, $"The servers would lose their majority: {left} of {size} would be left. Nothing would be replaced until they are recovered."
+                + (left == 0 ? " Backups on this machine's disk would be lost too." : ""));
+
+        static string HostOf(string address) => address[..Math.Max(address.LastIndexOf(':'), 0)];
+    }
+}

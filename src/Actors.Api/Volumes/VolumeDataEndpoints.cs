@@ -1,0 +1,175 @@
+using Actors.Api.Endpoints;
+using Actors.Api.Explaining;
+using Actors.Api.Http;
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+using Actors.JobSpec;
+using Actors.Scheduling.Volumes;
+using Actors.Server.Backups.Repositories;
+using Actors.Server.Volumes;
+using Actors.State;
+using Actors.State.Access;
+using Actors.State.Volumes;
+using Microsoft.AspNetCore.Http.Features;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Api.Volumes;
+
+/// <summary>The content of host volumes. Operations are stored and answered at once. The leader carries them out.</summary>
+internal static class VolumeDataEndpoints
+{
+    private const string One = "/v1/volume/host/{id}";
+
+    /// <summary>The node refuses an import much earlier if its disk is too small.</summary>
+    private const long MaxImportBytes = 1L << 40;
+
+    public static void Map(ApiRoutes routes)
+    {
+        routes.Group = "Volumes";
+        routes.Get("/v1/volumes/data", "Lists the backups, operations and problems of host volumes", ListAsync).Answers<List<VolumeDataModel>>();
+        routes.Put($"{One}/backup", "Backs up a volume", request => BeginAsync(request, VolumeOperationKind.Backup)).Answers<OperationResponse>();
+        routes.Put($"{One}/verify", "Verifies a backup", request => BeginAsync(request, VolumeOperationKind.Verify)).Answers<OperationResponse>();
+        routes.Put($"{One}/restore", "Restores a backup", request => BeginAsync(request, VolumeOperationKind.Restore)).Answers<OperationResponse>();
+        routes.Put($"{One}/move", "Moves a volume to another node", request => BeginAsync(request, VolumeOperationKind.Move)).Answers<OperationResponse>();
+        routes.Delete($"{One}/operation", "Cancels the operation of a volume", CancelAsync);
+        routes.Put($"{One}/backup-settings", "Sets how a volume is backed up", ConfigureAsync).Takes<BackupSettings>().Answers<BackupSettings>();
+        routes.Get($"{One}/files", "Exports the files of a volume as a tar archive", ExportAsync);
+        routes.Put($"{One}/files", "Replaces the files of a volume by a tar archive", ImportAsync).Answers<OperationResponse>();
+        routes.Get($"{One}/repository", "Reads the address and the password of a volume's backups", RepositoryAsync).Answers<RepositoryModel>();
+    }
+
+    private static async Task ListAsync(ApiRequest request)
+    {
+        var (state, index) = await request.ReadAsync(WatchTarget.Nodes);
+        var (query, id) = (request.Query, request.Parameter("id"));
+        var models = from volume in state.Operator.HostVolumes.Values
+                     where (query.AllNamespaces ? request.Sees(volume.Namespace) : volume.Namespace == query.Namespace) && (id.Length == 0 || id == volume.Id)
+                     select VolumeDataModel.Of(state, volume, request.Region.HasBackupTarget, request.Time.GetUtcNow());
+        await request.WriteExplanationAsync(state, models.ToList(), index);
+    }
+
+    private static async Task BeginAsync(ApiRequest request, VolumeOperationKind kind)
+    {
+        var state = await request.ReadOnceAsync();
+        VolumeEndpoints.Find(request, state);
+        if (kind != VolumeOperationKind.Move && !request.Region.HasBackupTarget) throw ApiException.BadRequest(BackupRepositories.NoTarget);
+        var order = ReadOrder(request, state, kind);
+        var volumes = request.Flag("dry_run") ? Plan(request, state, order) : await ChangeAsync(request, current => Plan(request, current, order));
+        await AnswerAsync(request, state, volumes);
+    }
+
+    private static VolumeOrder ReadOrder(ApiRequest request, RegionState state, VolumeOperationKind kind)
+    {
+        var order = new VolumeOrder(kind) { At = request.Parameter("at"), IsAlone = request.Flag("only"), IsMachineOff = request.Flag("machine_is_off") };
+        if (request.Parameter("node_id") is { Length: > 0 } node)
+        {
+            var isKnown = NodeId.TryParse(node, out var id) && state.FindNode(id) is not null;
+            order = order with { NodeId = isKnown ? id.ToString() : throw ApiException.BadRequest($"node_id: there is no node \"{node}\"") };
+        }
+
+        if (request.Parameter("max_pause") is { Length: > 0 } pause)
+            order = order with { MaxPause = GoDuration.TryParse(pause, out var max) ? max : throw ApiException.BadRequest("max_pause: expected a duration") };
+        if (kind != VolumeOperationKind.Restore || request.Parameter("source_id") is not { Length: > 0 } sourceId) return order;
+
+        // A copy shows the files of its source, as an export does.
+        var source = state.Operator.HostVolumes.GetValueOrDefault(sourceId);
+        if (source is null || !request.Sees(source.Namespace)) throw ApiException.NotFound("source_id: volume not found");
+        DemandFiles(request, source, Capabilities.MountReadOnly);
+        return order with { Source = source };
+    }
+
+    private static IReadOnlyList<HostVolume> Plan(ApiRequest request, RegionState state, VolumeOrder order)
+    {
+        var volume = VolumeEndpoints.Find(request, state);
+        if (order.Source is not null || order.Kind == VolumeOperationKind.Import) DemandFiles(request, volume, Capabilities.MountReadWrite);
+        var (volumes, problem) = order.Plan(state, volume, Guid.NewGuid(), request.Time.GetUtcNow());
+        return volumes.Count > 0 ? volumes : throw new VolumeException(problem);
+    }
+
+    private static Task AnswerAsync(ApiRequest request, RegionState state, IReadOnlyList<HostVolume> volumes)
+    {
+        var (operation, now) = (volumes[0].Data!.Operation!, request.Time.GetUtcNow());
+        List<string> text = [$"Volumes: {string.Join(", ", volumes.Select(volume => volume.Name))}"];
+        if (operation.Backup is { } backup) text.Add($"Backup:  {backup.Id} from {VolumeTexts.Time(backup.At, now)}");
+        var users = string.Join(", ", volumes.SelectMany(state.ClaimsOf).Select(claim => claim.Name).Distinct());
+        if (users.Length > 0 && operation.Kind is not (VolumeOperationKind.Backup or VolumeOperationKind.Verify)) text.Add($"Stops:   {users}");
+        if (operation.IsMachineOff)
+            text.Add($"Node {state.NodeNameOf(volumes[0])} does not answer. Its machine must be off, or its tasks may go on writing to the old data.");
+        return request.WriteJsonAsync(new OperationResponse(operation.Id, operation.Backup?.Id, operation.IsMachineOff, text), request.Region.State.Index);
+    }
+
+    private static Task CancelAsync(ApiRequest request) => ChangeAsync(request, state =>
+    {
+        var volume = VolumeEndpoints.Find(request, state);
+        var operation = volume.Data?.Operation ?? throw new VolumeException($"Nothing is being done with volume {volume.Name}");
+        return VolumeRecords.Of(state, operation.Id).Select(member => member.End("It was cancelled", request.Time.GetUtcNow()));
+    });
+
+    private static async Task ConfigureAsync(ApiRequest request)
+    {
+        var settings = await request.ReadJsonAsync<BackupSettings>(64 * 1024, "the settings of backups");
+        if (HostVolumeValidator.ProblemsOf(settings).FirstOrDefault().Text is { } problem) throw ApiException.BadRequest(problem);
+        await ChangeAsync(request, state =>
+        {
+            var volume = VolumeEndpoints.Find(request, state);
+            if (volume.Backup == settings) return [];
+            if (settings.HasCommands()) request.Demand(Requirement.InNamespace(volume.Namespace, Capabilities.AllocExec));
+            return [volume with { Backup = settings }];
+        });
+        await request.WriteJsonAsync(settings, request.Region.State.Index);
+    }
+
+    private static async Task ExportAsync(ApiRequest request)
+    {
+        var volume = VolumeEndpoints.Find(request, await request.ReadOnceAsync());
+        DemandFiles(request, volume, Capabilities.MountReadOnly);
+        var work = new VolumeWork([volume with { Backup = volume.Backup is { } settings ? settings with { Dump = [] } : null }]);
+        await using var call = await request.Region.OpenAsync(NodeId.Parse(volume.NodeId), VolumeMethods.Export, work, request.Aborted);
+
+        // An error after the first bytes breaks the connection, so that nobody takes a part for the whole.
+        request.Http.Response.ContentType = "application/x-tar";
+        await foreach (var piece in call.ReadAllAsync(request.Aborted)) await request.Http.Response.Body.WriteAsync(piece, request.Aborted);
+    }
+
+    private static async Task ImportAsync(ApiRequest request)
+    {
+        if (request.Http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit) limit.MaxRequestBodySize = MaxImportBytes;
+        var state = await request.ReadOnceAsync();
+        var staged = Plan(request, state, new VolumeOrder(VolumeOperationKind.Import))[0];
+        var (operation, node) = (staged.Data!.Operation!, NodeId.Parse(staged.NodeId));
+        await using (var call = await request.Region.OpenAsync(node, VolumeMethods.Import, new VolumeWork([staged]), request.Aborted))
+        {
+            // After a refusal the rest is still read: most callers see no answer before they have sent everything.
+            var (buffer, isWanted) = (new byte[1 << 16], true);
+            while (await request.Http.Request.Body.ReadAsync(buffer, request.Aborted) is > 0 and var read)
+                isWanted = isWanted && await call.TryWriteAsync(buffer.AsMemory(0, read), request.Aborted);
+            await call.FinishAsync(request.Aborted);
+        }
+
+        await AnswerAsync(request, state, await ChangeAsync(request, current =>
+        {
+            var volume = VolumeEndpoints.Find(request, current);
+            var obstacle = volume.Generation == staged.Generation
+                ? VolumeOperations.Obstacle(current, volume, operation)
+                : $"Volume {volume.Name} was moved or restored during the upload. Try again";
+            return obstacle is null ? [volume.With(operation)] : throw new VolumeException(obstacle);
+        }));
+    }
+
+    // Also for a volume that was deleted: its backups stay in the target.
+    private static Task RepositoryAsync(ApiRequest request)
+    {
+        if (!Guid.TryParseExact(request.Id, "D", out _)) throw ApiException.NotFound("volume not found");
+        if (!request.Region.HasBackupTarget) throw ApiException.BadRequest(BackupRepositories.NoTarget);
+        var (address, password) = request.Http.RequestServices.GetRequiredService<BackupRepositories>().Describe(request.Id);
+        return request.WriteJsonAsync(new RepositoryModel(address, password));
+    }
+
+    private static void DemandFiles(ApiRequest request, HostVolume volume, string capability) =>
+        request.Demand(new Requirement(AccessKinds.HostVolume, volume.Name, [.. new[] { capability, Capabilities.MountReadWrite }.Distinct()]));
+
+    private static Task<IReadOnlyList<HostVolume>> ChangeAsync(ApiRequest request, Func<RegionState, IEnumerable<HostVolume>> change) =>
+        new VolumeRecords(request.Region, request.Time).ChangeAsync(change, request.Aborted);
+}

@@ -1,0 +1,74 @@
+using System.Text.Json.Serialization;
+using Actors.Contracts.Volumes;
+using Actors.State;
+using Actors.State.Volumes;
+
+namespace Actors.Api.Volumes;
+
+/// <summary>The users, backups and operations of a volume.</summary>
+internal sealed record VolumeDataModel
+{
+    [JsonPropertyName("ID")]
+    public required string Id { get; init; }
+
+    public required string Name { get; init; }
+
+    public required string Namespace { get; init; }
+
+    [JsonPropertyName("NodeID")]
+    public required string NodeId { get; init; }
+
+    public required string NodeName { get; init; }
+
+    public required string State { get; init; }
+
+    /// <summary>The jobs that use it, also stopped ones.</summary>
+    public required IReadOnlyList<string> Jobs { get; init; }
+
+    public required BackupSettings? Settings { get; init; }
+
+    public required bool WantsBackups { get; init; }
+
+    public required VolumeData Data { get; init; }
+
+    /// <summary>What is being done with it, or "".</summary>
+    public required string Progress { get; init; }
+
+    /// <summary>Why no allocation can start on it, or "".</summary>
+    public required string Obstacle { get; init; }
+
+    /// <summary>Why its data might not survive its node, or "".</summary>
+    public required string BackupProblem { get; init; }
+
+    public static VolumeDataModel Of(RegionState state, HostVolume volume, bool hasTarget, DateTimeOffset now) => new()
+    {
+        Id = volume.Id,
+        Name = volume.Name,
+        Namespace = volume.Namespace,
+        NodeId = volume.NodeId,
+        NodeName = state.NodeNameOf(volume),
+        State = state.StatusOf(volume),
+        Jobs = [.. state.UsersOf(volume).Select(user => user.Job.Id).Distinct()],
+        Settings = volume.Backup,
+        WantsBackups = volume.WantsBackups(),
+        Data = volume.Data ?? new VolumeData(),
+        Progress = VolumeTexts.Progress(state, volume) ?? "",
+        Obstacle = VolumeTexts.WhyUnusable(state, volume, now) ?? "",
+        BackupProblem = BackupRules.Problem(volume, hasTarget, now) ?? "",
+    };
+}
+
+/// <summary>An operation that has begun, or would.</summary>
+/// <param name="Text">What it does, for people.</param>
+internal sealed record OperationResponse(
+    [property: JsonPropertyName("OperationID")] string OperationId,
+    [property: JsonPropertyName("BackupID")] string? BackupId,
+    bool IsMachineOff,
+    IReadOnlyList<string> Text);
+
+/// <summary>What restic needs to read the backups of a volume by itself.</summary>
+internal sealed record RepositoryModel(string Repository, string Password);
+
+/// <summary>What the loss of a node would mean.</summary>
+/// <param name="Survives">Everything would run again by itself, no data would be lost, and the servers would keep their majority.</param>
+internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text);

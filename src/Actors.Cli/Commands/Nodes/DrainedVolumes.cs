@@ -1,0 +1,73 @@
+using System.Text.Json;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Volumes;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Commands.Nodes;
+
+/// <summary>Tells what a drain does with the volumes of its node, and what that means for their jobs.</summary>
+internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, string nodeId)
+{
+    private readonly Dictionary<string, string> _shown = [];
+    private List<JsonElement> _staying = [];
+
+    /// <summary>Says at once which volumes will move, and when the groups of the others will be stopped.</summary>
+    /// <param name="deadline">Null: there is none.</param>
+    public async Task AnnounceAsync(TimeSpan? deadline)
+    {
+        var stop = deadline is { } left
+            ? $"will be stopped at {Times.Show(invocation.Cli.Time.GetUtcNow() + left, invocation.Cli.Time)}" : "holds up the drain";
+        foreach (var volume in (await ReadAsync().ConfigureAwait(false)).Where(volume => IsHere(volume) && volume.Items("Jobs").Any()))
+        {
+            var subject = $"Volume {volume.Text("Name")} of job {VolumeDataView.Jobs(volume)}";
+            var obstacle = deadline == TimeSpan.Zero ? "A forced drain moves no volumes" : await FindObstacleAsync(volume).ConfigureAwait(false);
+            invocation.Cli.Out.WriteLine(obstacle is null
+                ? $"{subject} is on this node. The volumes of running services move with them."
+                : $"{subject} cannot move, so its group {stop}. {obstacle}.");
+        }
+    }
+
+    /// <summary>Prints what has changed since the last call.</summary>
+    public async Task ShowProgressAsync()
+    {
+        var volumes = await ReadAsync().ConfigureAwait(false);
+        _staying = volumes.FindAll(IsHere);
+        foreach (var volume in volumes.Where(volume => IsHere(volume) || _shown.ContainsKey(volume.Text("ID"))))
+        {
+            var hasFailed = VolumeDataView.Ended(volume).Any(ended => ended.Text("Kind") == "Move" && ended.Text("Problem") != "");
+            var text = !IsHere(volume) ? $"Volume {volume.Text("Name")} has moved to node {volume.Text("NodeName")}"
+                : volume.Text(hasFailed ? "Obstacle" : "Progress");
+            if (text.Length > 0 && text != _shown.GetValueOrDefault(volume.Text("ID"))) Output.Say(invocation.Cli, text);
+            _shown[volume.Text("ID")] = text;
+        }
+    }
+
+    public void ShowWhatStays()
+    {
+        foreach (var volume in _staying)
+        {
+            var jobs = volume.Items("Jobs").Any() ? $", so its group of job {VolumeDataView.Jobs(volume)} runs nowhere" : "";
+            Output.Say(invocation.Cli, $"Volume {volume.Text("Name")} is still on the node{jobs}");
+        }
+    }
+
+    private bool IsHere(JsonElement volume) => volume.Text("NodeID") == nodeId;
+
+    private Task<List<JsonElement>> ReadAsync() => VolumeDataView.ReadAsync(api, invocation.Cancellation, ("namespace", "*"));
+
+    private async Task<string?> FindObstacleAsync(JsonElement volume)
+    {
+        try
+        {
+            if (volume.Text("Progress") == "")
+                await new VolumeSession(invocation, api, volume).RequestAsync("move", ("dry_run", "true")).ConfigureAwait(false);
+            return null;
+        }
+        catch (ApiException e)
+        {
+            // Whoever may drain nodes need not be allowed to move volumes.
+            return e.Status == System.Net.HttpStatusCode.Conflict ? e.Body : null;
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Volumes;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Commands.Nodes;
+
+/// <summary><c>pbm node purge</c>.</summary>
+internal static class NodePurgeCommand
+{
+    public static Command Make() => new(
+        "node purge",
+        "<node>",
+        "Remove a node whose machine is gone. Its allocations are replaced. Groups with a volume there wait until that is restored or deleted.",
+        [Confirmation.Yes],
+        1,
+        1,
+        RunAsync);
+
+    private static async Task<int> RunAsync(Invocation invocation)
+    {
+        var (cli, cancellation) = (invocation.Cli, invocation.Cancellation);
+        using var api = new ApiClient(invocation);
+        var id = await Lookup.IdAsync(api, ThingKind.Node, invocation.Arguments[0], cancellation).ConfigureAwait(false);
+        var node = (await api.GetAsync($"/v1/node/{id}", cancellation).ConfigureAwait(false)).Body;
+        var name = node.Text("Name");
+        if (node.Text("Status") == "ready")
+            throw new CommandFailedException($"Node {name} is ready, and would register again. Drain it and stop its agent first.");
+
+        var volumes = await VolumeDataView.ReadAsync(api, cancellation, ("namespace", "*")).ConfigureAwait(false);
+        foreach (var volume in volumes.Where(volume => volume.Text("NodeID") == id))
+            cli.Out.WriteLine(
+                $"It has volume {volume.Text("Name")}. Jobs: {VolumeDataView.Jobs(volume)}. Last backup: {VolumeDataView.LastBackup(volume, cli.Time)}.");
+        Confirmation.Demand(invocation, $"Remove node {name}?");
+        await api.PutAsync($"/v1/node/{id}/purge", "{}"u8.ToArray(), cancellation).ConfigureAwait(false);
+        cli.Out.WriteLine($"Removed node {name}");
+        return 0;
+    }
+}

@@ -1,0 +1,174 @@
+using System.Diagnostics;
+using System.IO.Hashing;
+using Actors.Machine;
+using Microsoft.Win32.SafeHandles;
+
+namespace Actors.Client.Volumes.Copying;
+
+/// <summary>
+/// Copies a directory in passes, each of which sends only the blocks that differ from the pass before. Tasks control the content, so no link is
+/// followed. Sockets, pipes and devices are left out. All methods block.
+/// </summary>
+internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, CancellationToken cancellationToken)
+{
+    public const int BlockSize = 128 * 1024;
+
+    private const int MaxDepth = 256;
+
+    /// <summary>A file that changed so recently may change again without a new time stamp.</summary>
+    private static readonly TimeSpan ClockTick = TimeSpan.FromSeconds(2);
+
+    private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0, IgnoreInaccessible = false };
+
+    /// <summary>There, a write through a memory map never changes a time stamp.</summary>
+    private readonly bool _isInMemory = Directory.Exists(root) && new DriveInfo(root).DriveFormat is "tmpfs" or "udev" or "ramfs";
+
+    private readonly byte[] _block = new byte[BlockSize];
+    private readonly Entry _top = new();
+    private bool _isLast;
+    private TimeSpan _flushing;
+
+    /// <summary>Copies while tasks write.</summary>
+    /// <returns>How long it would have taken as the last pass.</returns>
+    public TimeSpan Pass()
+    {
+        var began = Stopwatch.GetTimestamp();
+        _flushing = TimeSpan.Zero;
+        using var top = Open(root, root) ?? throw new IOException($"The directory {root} does not exist");
+        CopyDirectory(top, "", _top);
+        return Stopwatch.GetElapsedTime(began) - _flushing;
+    }
+
+    /// <summary>Completes the copy while nothing writes.</summary>
+    /// <exception cref="IOException">Something wrote all the same, so the copy may mix two states.</exception>
+    public void LastPass()
+    {
+        _isLast = true;
+        Pass();
+        using var top = Open(root, root) ?? throw Changed(root);
+        Compare(top, "", _top);
+    }
+
+    private void CopyDirectory(HeldDirectory directory, string path, Entry known)
+    {
+        if (path.AsSpan().Count('/') > MaxDepth) throw new IOException($"The volume has directories that are nested more than {MaxDepth} deep");
+        known.Inode = Inodes.Read(directory.At(".")) ?? throw Changed(path);
+        if (known.Children is null) sink.Create(path, known.Inode, "");
+        var before = known.Children ?? [];
+        known.Children = [];
+        foreach (var name in Directory.EnumerateFileSystemEntries(directory.Path, "*", Everything).Select(entry => Path.GetFileName(entry)).Distinct())
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var childPath = Path.Join(path, name);
+            var found = Inodes.Read(directory.At(name));
+            if (found is null && name.Contains('\uFFFD', StringComparison.Ordinal)) throw new IOException($"The name of {childPath} is not UTF-8. Rename it");
+            if (found is not { Type: Inode.File or Inode.Directory or Inode.Link } inode) continue;
+            if (before.Remove(name, out var child) && child.Inode.Type != inode.Type)
+            {
+                sink.Remove(childPath);
+                child = null;
+            }
+
+            child ??= new Entry();
+            if (TryCopy(directory, name, childPath, inode, child)) known.Children[name] = child;
+            else if (_isLast) throw new IOException($"Cannot read {childPath}");
+            else sink.Remove(childPath);
+        }
+
+        foreach (var name in before.Keys) sink.Remove(Path.Join(path, name));
+        if (_isLast) sink.Finish(path, known.Inode, Inodes.ReadAttributes(directory.At(".")));
+    }
+
+    private bool TryCopy(HeldDirectory parent, string name, string path, Inode inode, Entry known)
+    {
+        var source = parent.At(name);
+        if (inode.Type == Inode.Directory)
+        {
+            using var directory = Open(parent.Path, source);
+            if (directory is not null) CopyDirectory(directory, path, known);
+            return directory is not null;
+        }
+
+        if (known.IsSettled && known.Inode == inode) return true;
+        known.IsSettled = !_isInMemory && DateTimeOffset.UnixEpoch.AddTicks(inode.Changed / 100) < time.GetUtcNow() - ClockTick;
+        known.Inode = inode;
+        if (inode.Type == Inode.Link)
+        {
+            if (new FileInfo(source).LinkTarget is not { } target) return false;
+            sink.Create(path, inode, target);
+        }
+        else
+        {
+            using var file = PlainFiles.OpenToRead(source);
+            if (file is null) return false;
+            CopyFile(file, path, known);
+        }
+
+        sink.Finish(path, inode, Inodes.ReadAttributes(source));
+        return true;
+    }
+
+    private void CopyFile(SafeFileHandle file, string path, Entry known)
+    {
+        // Otherwise a write through a memory map to a page that is already dirty would change no time stamp.
+        var began = Stopwatch.GetTimestamp();
+        if (!_isLast && known.IsSettled) Inodes.Flush(file, path);
+        _flushing += Stopwatch.GetElapsedTime(began);
+
+        var size = known.Inode.Size;
+        sink.Create(path, known.Inode, "");
+        if (known.Hashes is null && sink.TryClone(file)) return;
+
+        // Zeros have the hash 0, as have blocks that were never sent. So holes stay holes.
+        var hashes = known.Hashes ?? [];
+        Array.Resize(ref hashes, checked((int)((size + BlockSize - 1) / BlockSize)));
+        known.Hashes = hashes;
+        for (var i = 0; i < hashes.Length; i++)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            var offset = (long)i * BlockSize;
+            var block = _block.AsSpan(0, (int)Math.Min(BlockSize, size - offset));
+            var filled = 0;
+            while (filled < block.Length && RandomAccess.Read(file, block[filled..], offset + filled) is > 0 and var read) filled += read;
+            block[filled..].Clear();
+            var hash = block.ContainsAnyExcept((byte)0) ? XxHash128.HashToUInt128(block) : 0;
+            if (hash != hashes[i]) sink.Write(offset, block);
+            hashes[i] = hash;
+        }
+    }
+
+    private static void Compare(HeldDirectory directory, string path, Entry known)
+    {
+        if (Inodes.Read(directory.At(".")) != known.Inode) throw Changed(path + "/");
+        foreach (var (name, child) in known.Children!)
+        {
+            if (child.Children is not null)
+            {
+                using var inner = Open(directory.Path, directory.At(name)) ?? throw Changed(Path.Join(path, name));
+                Compare(inner, Path.Join(path, name), child);
+            }
+            else if (Inodes.Read(directory.At(name)) != child.Inode)
+            {
+                throw Changed(Path.Join(path, name));
+            }
+        }
+    }
+
+    private static HeldDirectory? Open(string parent, string path) => HeldDirectory.Open(parent, path, out _);
+
+    private static IOException Changed(string path) =>
+        new($"The file {path} changed during the last pass. A task has just started, or a program of the machine writes to the volume");
+
+    /// <summary>What the sink has of a file, link or directory.</summary>
+    private sealed class Entry
+    {
+        public Inode Inode { get; set; }
+
+        /// <summary>Every later change shows in its inode.</summary>
+        public bool IsSettled { get; set; }
+
+        public UInt128[]? Hashes { get; set; }
+
+        public Dictionary<string, Entry>? Children { get; set; }
+    }
+}

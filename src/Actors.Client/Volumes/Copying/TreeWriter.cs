@@ -1,0 +1,120 @@
+using Actors.Machine;
+using Microsoft.Win32.SafeHandles;
+
+namespace Actors.Client.Volumes.Copying;
+
+/// <summary>Builds a tree in a directory that only the agent can reach. Its paths may come from other machines, and never lead out of it.</summary>
+internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
+{
+    private const long CheckSpaceEvery = 8 << 20;
+    private const int MostFlushedSingly = 500;
+
+    private readonly List<string> _finished = [];
+    private SafeFileHandle? _file;
+    private long _unchecked = CheckSpaceEvery;
+    private bool _hasClones;
+
+    private SafeFileHandle Current => _file ?? throw new InvalidDataException("A block belongs to no file");
+
+    public void Create(string path, Inode inode, string target)
+    {
+        Dispose();
+        Count(Environment.SystemPageSize);
+        using var parent = OpenParent(path, out var place);
+        if (path.Length == 0 && inode.Type != Inode.Directory) throw new InvalidDataException("The top of a volume must be a directory");
+        if (inode.Type == Inode.Link || Inodes.Read(place)?.Type != inode.Type) Delete(place);
+        switch (inode.Type)
+        {
+            case Inode.Directory:
+                Directory.CreateDirectory(place);
+                break;
+            case Inode.Link:
+                File.CreateSymbolicLink(place, target);
+                break;
+            default:
+                _file = PlainFiles.OpenToWrite(place);
+                RandomAccess.SetLength(_file, inode.Size);
+                break;
+        }
+    }
+
+    public bool TryClone(SafeFileHandle source)
+    {
+        if (Inodes.TryClone(source, Current)) return _hasClones = true;
+        if (!_hasClones) return false;
+
+        // The caller counts on a file of zeros, but an earlier pass may have cloned it.
+        var size = RandomAccess.GetLength(Current);
+        RandomAccess.SetLength(Current, 0);
+        RandomAccess.SetLength(Current, size);
+        return false;
+    }
+
+    public void Write(long offset, ReadOnlySpan<byte> block)
+    {
+        Count(block.Length);
+        RandomAccess.Write(Current, block, offset);
+    }
+
+    public void Finish(string path, Inode inode, IReadOnlyDictionary<string, byte[]> attributes)
+    {
+        using var parent = OpenParent(path, out var place);
+        if (Inodes.Read(place)?.Type != inode.Type) throw new InvalidDataException($"The path {path} has two different types");
+        Inodes.Apply(place, inode, attributes);
+        if (inode.Type != Inode.Link && _finished.Count <= MostFlushedSingly) _finished.Add(path);
+    }
+
+    public void Remove(string path)
+    {
+        using var parent = OpenParent(path, out var place);
+        Delete(place);
+    }
+
+    /// <summary>Makes the finished entries durable. A flush of the file system also waits for what other programs wrote, which can take seconds.</summary>
+    public void Flush()
+    {
+        if (_finished.Count > MostFlushedSingly)
+        {
+            Inodes.FlushFileSystem(root);
+            return;
+        }
+
+        foreach (var path in _finished)
+        {
+            using var parent = OpenParent(path, out var place);
+            using var entry = Libc.OpenPlain(place, FileAccess.Read, default, out _) ?? throw new IOException($"Cannot open {path} to flush it");
+            Inodes.Flush(entry, path);
+        }
+    }
+
+    public void Dispose()
+    {
+        _file?.Dispose();
+        _file = null;
+    }
+
+    private static void Delete(string place)
+    {
+        if (Inodes.Read(place)?.Type == Inode.Directory) Directory.Delete(place, recursive: true);
+        else File.Delete(place);
+    }
+
+    private void Count(int bytes)
+    {
+        _unchecked += bytes;
+        if (_unchecked < CheckSpaceEvery) return;
+        DiskReserve.Demand(Path.GetDirectoryName(root)!, CheckSpaceEvery);
+        _unchecked = 0;
+    }
+
+    private HeldDirectory OpenParent(string path, out string place)
+    {
+        if (path.Length > 0 && path.Split('/').Any(part => part is "" or "." or ".." || part.Contains('\0', StringComparison.Ordinal)))
+            throw new InvalidDataException($"The path {path} leads out of the volume");
+        var full = Path.Join(root, path);
+        var parent = HeldDirectory.Open(Path.GetDirectoryName(root)!, Path.GetDirectoryName(full)!, out _, create: true)
+            ?? throw new InvalidDataException($"The path {path} leads through a link or a file");
+        place = parent.At(Path.GetFileName(full));
+        return parent;
+    }
+}

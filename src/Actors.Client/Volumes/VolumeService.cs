@@ -1,0 +1,147 @@
+using System.Text.Json;
+using Actors.Client.Streams;
+using Actors.Client.Volumes.Copying;
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+using Actors.Machine;
+
+namespace Actors.Client.Volumes;
+
+/// <summary>Answers <see cref="VolumeMethods"/>.</summary>
+internal sealed class VolumeService(ClientContext context)
+{
+    private readonly VolumeCapture _capture = new(context, context.Freezer);
+    private readonly VolumeDirectories _directories = context.Volumes.Directories;
+
+    public Task AnswerAsync(string method, VolumeWork work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var volumes = work.Volumes;
+        if (volumes.Count == 0 || volumes.Any(volume => !Guid.TryParseExact(volume.Id, "D", out _)))
+            throw new StreamException(400, "Volumes: expected at least one, each with a UUID");
+        return method switch
+        {
+            VolumeMethods.Backup => _capture.RunAsync(volumes, pause => UploadAsync(work, pause, write, cancellationToken), cancellationToken),
+            VolumeMethods.Export =>
+                _capture.RunAsync(volumes, _ => StreamAsync((_, to) => TreeArchive.Pack(_capture.ContentOf(volumes[0]), to)), cancellationToken),
+            VolumeMethods.Restore => StageAsync(volumes, () => DownloadAsync(work, cancellationToken)),
+            VolumeMethods.Import => StageAsync(volumes, () => StreamAsync((from, _) => Import(volumes[0], from))),
+            VolumeMethods.Receive => StageAsync(volumes, () => StreamAsync((from, to) => Receive(volumes, from, to))),
+            VolumeMethods.Send => StreamAsync((from, to) => Send(volumes, from, to, cancellationToken)),
+            VolumeMethods.Seal => Task.WhenAll(volumes.Select(volume => context.Volumes.SealAsync(volume, cancellationToken))),
+            VolumeMethods.Activate => Task.WhenAll(volumes.Select(volume => context.Volumes.ActivateAsync(volume, cancellationToken))),
+            VolumeMethods.Retire => Task.WhenAll(volumes.Select(volume => context.Volumes.RetireAsync(volume, cancellationToken))),
+            VolumeMethods.Discard => DiscardAsync(volumes),
+            _ => throw new StreamException(400, $"this client has no method \"{method}\""),
+        };
+
+        Task StreamAsync(Action<Stream, Stream> answer) => BlockingWork.AnswerAsync(answer, input, write, cancellationToken);
+    }
+
+    private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var backups = new VolumeBackup[work.Volumes.Count];
+        foreach (var (i, volume) in work.Volumes.Index())
+        {
+            // The files of a capture are new, so their inodes say nothing about changes. Restic reads them all, and uploads the new chunks.
+            var (id, bytes) = await ResticOf(work, i).BackUpAsync(_capture.FolderOf(volume), ["--force", VolumeDirectories.Content], cancellationToken)
+                .ConfigureAwait(false);
+            backups[i] = new VolumeBackup(id, OperationOf(volume).StartedAt, bytes, pause, VolumeCapture.IsDumped(volume));
+        }
+
+        await write(JsonSerializer.SerializeToUtf8Bytes(backups, StreamJson.Default.VolumeBackupArray), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task DownloadAsync(VolumeWork work, CancellationToken cancellationToken)
+    {
+        foreach (var (i, volume) in work.Volumes.Index())
+        {
+            var backup = OperationOf(volume).Backup!;
+            DiskReserve.Demand(_directories.Root, backup.Bytes);
+            await ResticOf(work, i).RestoreAsync(backup.Id, StageOf(volume), cancellationToken).ConfigureAwait(false);
+            if (Inodes.Read(ContentOf(volume))?.Type != Inode.Directory) throw new IOException($"The snapshot {backup.Id} is not one of a volume");
+        }
+
+        if (OperationOf(work.Volumes[0]).Kind == VolumeOperationKind.Verify) return;
+        await BlockingWork.RunAsync(() => Inodes.FlushFileSystem(_directories.Root)).ConfigureAwait(false);
+    }
+
+    private void Import(HostVolume volume, Stream archive)
+    {
+        context.Volumes.Make(ContentOf(volume), volume);
+        using var writer = new TreeWriter(ContentOf(volume));
+        try
+        {
+            TreeArchive.Unpack(archive, writer);
+        }
+        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException or OverflowException or NotSupportedException)
+        {
+            throw new StreamException(400, $"Expected a complete tar archive without compression. {e.Message}");
+        }
+
+        Inodes.FlushFileSystem(_directories.Root);
+    }
+
+    private void Send(IReadOnlyList<HostVolume> volumes, Stream requests, Stream output, CancellationToken cancellationToken)
+    {
+        var wire = new TreeWire(new BinaryWriter(output));
+        var copies = volumes.Select(volume => new TreeCopy(context.Volumes.CurrentPathOf(volume), wire, context.Time, cancellationToken)).ToList();
+        var reader = new BinaryReader(requests);
+        for (var isLast = false; !isLast;)
+        {
+            isLast = reader.ReadBoolean();
+            foreach (var copy in copies)
+            {
+                if (isLast) copy.LastPass();
+                else copy.Pass();
+                wire.EndPass(isLast);
+            }
+        }
+    }
+
+    private void Receive(IReadOnlyList<HostVolume> volumes, Stream changes, Stream confirmations)
+    {
+        var reader = new BinaryReader(changes);
+        for (var (isFirst, isLast) = (true, false); !isLast; isFirst = false)
+        {
+            foreach (var volume in volumes)
+            {
+                using var writer = new TreeWriter(ContentOf(volume));
+                isLast = TreeWire.ReadPass(reader, writer);
+                writer.Flush();
+            }
+
+            // The directories above the copies are new too.
+            if (isFirst) Inodes.FlushFileSystem(_directories.Root);
+            confirmations.WriteByte(1);
+            confirmations.Flush();
+        }
+    }
+
+    private async Task StageAsync(IReadOnlyList<HostVolume> volumes, Func<Task> fill)
+    {
+        try
+        {
+            foreach (var volume in volumes) _directories.CreatePrivate(StageOf(volume));
+            await fill().ConfigureAwait(false);
+        }
+        catch
+        {
+            await DiscardAsync(volumes).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private Task DiscardAsync(IReadOnlyList<HostVolume> volumes) =>
+        BlockingWork.RunAsync(() => volumes.Select(StageOf).ToList().ForEach(VolumeDirectories.Remove));
+
+    private string StageOf(HostVolume volume) => _directories.StageOf(volume, OperationOf(volume).Generation);
+
+    private string ContentOf(HostVolume volume) => Path.Combine(StageOf(volume), VolumeDirectories.Content);
+
+    private Restic ResticOf(VolumeWork work, int index) => work.Repositories?.ElementAtOrDefault(index) is { } access
+        ? Restic.OfOwnAgent(new Uri(context.Images.Root), access.Path, access.Credentials, access.Password)
+        : throw new StreamException(400, "Repositories: expected one for each volume");
+
+    private static VolumeOperation OperationOf(HostVolume volume) =>
+        volume.Data?.Operation ?? throw new StreamException(400, $"Volume {volume.Name} has no operation");
+}

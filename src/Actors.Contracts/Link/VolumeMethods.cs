@@ -1,0 +1,54 @@
+using Actors.Contracts.Volumes;
+
+namespace Actors.Contracts.Link;
+
+/// <summary>
+/// What a client is asked about the content of volumes, with <see cref="VolumeWork"/>. New content is staged beside the volume, under its generation, and is
+/// used only after <see cref="Activate"/>.
+/// </summary>
+public static class VolumeMethods
+{
+    /// <summary>The beginning of all these methods.</summary>
+    public const string Prefix = "volume_data.";
+
+    /// <summary>Captures the volumes at one moment and uploads them: an array with a <see cref="VolumeBackup"/> for each.</summary>
+    public const string Backup = Prefix + "backup";
+
+    /// <summary>Stages backups.</summary>
+    public const string Restore = Prefix + "restore";
+
+    /// <summary>Captures one volume: a tar archive.</summary>
+    public const string Export = Prefix + "export";
+
+    /// <summary>Stages the tar archive that the caller sends.</summary>
+    public const string Import = Prefix + "import";
+
+    /// <summary>Answers each byte of the caller with the changes since the pass before. 1 asks for the last pass, 0 for another one.</summary>
+    public const string Send = Prefix + "send";
+
+    /// <summary>Stages the answer to <see cref="Send"/>, and answers with one byte for each pass that is on disk.</summary>
+    public const string Receive = Prefix + "receive";
+
+    /// <summary>Starts no more tasks on the volumes until they are activated; 409 while an allocation uses one.</summary>
+    public const string Seal = Prefix + "seal";
+
+    /// <summary>Offers the given generation of the volumes to tasks.</summary>
+    public const string Activate = Prefix + "activate";
+
+    /// <summary>Gives up volumes of which another node has a later generation. Their files are kept for some days.</summary>
+    public const string Retire = Prefix + "retire";
+
+    /// <summary>Deletes what was staged.</summary>
+    public const string Discard = Prefix + "discard";
+}
+
+/// <summary>Arguments of <see cref="VolumeMethods"/>.</summary>
+/// <param name="Volumes">Each with its operation, if it has one.</param>
+/// <param name="Repositories">The repository of each volume, where the method needs it.</param>
+public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList<RepositoryAccess>? Repositories = null);
+
+/// <summary>How restic reaches a repository through the HTTP API of an agent.</summary>
+/// <param name="Path">The path of its URL.</param>
+/// <param name="Credentials">User name and password for the URL, with a colon between them.</param>
+/// <param name="Password">Encrypts the repository.</param>
+public sealed record RepositoryAccess(string Path, string Credentials, string Password);

@@ -1,0 +1,105 @@
+using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
+
+namespace Actors.Contracts.Volumes;
+
+/// <summary>What the region knows about the content of a volume. Only the servers change it.</summary>
+public sealed record VolumeData
+{
+    /// <summary>The feature that all servers need for backups, restores and moves.</summary>
+    public const string Feature = "volume-data";
+
+    /// <summary>The attribute of nodes that can back up, restore and move volumes.</summary>
+    public const string NodeAttribute = "plugins.host_volume.mkdir.transfers";
+
+    /// <summary>The attribute with the IDs of a node's volumes whose directories do not exist.</summary>
+    public const string MissingAttribute = "unique.storage.missing_volumes";
+
+    /// <summary>The names of the allocations, such as <c>shop.db[0]</c>, that start on no other volume of this name.</summary>
+    public EquatableList<string> Owners { get; init => field = value ?? []; } = [];
+
+    /// <summary>The newest first.</summary>
+    public EquatableList<VolumeBackup> Backups { get; init => field = value ?? []; } = [];
+
+    /// <summary>What is being done, or null.</summary>
+    public VolumeOperation? Operation { get; init; }
+
+    /// <summary>The last operation of each kind that has ended.</summary>
+    public EquatableList<VolumeOperation> Ended { get; init => field = value ?? []; } = [];
+}
+
+/// <summary>A complete backup.</summary>
+/// <param name="Id">The ID of restic's snapshot.</param>
+/// <param name="At">When it began. Volumes that were captured together have the same time.</param>
+/// <param name="Bytes">The size of its files.</param>
+/// <param name="Pause">How long tasks were frozen.</param>
+/// <param name="IsDump">It has the output of a command instead of the volume's files.</param>
+public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, DateTimeOffset At, long Bytes, TimeSpan Pause, bool IsDump);
+
+/// <summary>What can be done with the content of a volume.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<VolumeOperationKind>))]
+public enum VolumeOperationKind
+{
+    /// <summary>Save it to the region's target.</summary>
+    Backup,
+
+    /// <summary>Restore a backup to a temporary directory, and compare its hashes.</summary>
+    Verify,
+
+    /// <summary>Replace it by a backup.</summary>
+    Restore,
+
+    /// <summary>Replace it by uploaded files.</summary>
+    Import,
+
+    /// <summary>Bring it to another node.</summary>
+    Move,
+}
+
+/// <summary>Work of the leader on a volume.</summary>
+/// <param name="Id">The same for volumes that are handled together.</param>
+/// <param name="Kind">What is done.</param>
+/// <param name="StartedAt">When it was requested.</param>
+public sealed record VolumeOperation([property: JsonPropertyName("ID")] string Id, VolumeOperationKind Kind, DateTimeOffset StartedAt)
+{
+    /// <summary>The node that does the work or gets the data; null: the leader chooses.</summary>
+    [JsonPropertyName("NodeID")]
+    public string? NodeId { get; init; }
+
+    /// <summary>The generation of the directory that it fills.</summary>
+    public long Generation { get; init; }
+
+    /// <summary>The backup that it reads, or null.</summary>
+    public VolumeBackup? Backup { get; init; }
+
+    /// <summary>The volume to which <see cref="Backup"/> belongs; null: this one.</summary>
+    [JsonPropertyName("SourceID")]
+    public string? SourceId { get; init; }
+
+    /// <summary>The region began it, and repeats it if it fails.</summary>
+    public bool IsAutomatic { get; init; }
+
+    /// <summary>A person has confirmed that the volume's machine is off, so a restore does not wait for it.</summary>
+    public bool IsMachineOff { get; init; }
+
+    /// <summary>A move fails before it stops anything if <see cref="ExpectedPause"/> is longer; null: no limit.</summary>
+    public TimeSpan? MaxPause { get; init; }
+
+    /// <summary>The term of the leader that runs it; 0: it waits for its turn.</summary>
+    public long Term { get; init; }
+
+    /// <summary>How long the last pass of a move is expected to take.</summary>
+    public TimeSpan? ExpectedPause { get; init; }
+
+    /// <summary>No allocation may use the volume now.</summary>
+    public bool IsExclusive { get; init; }
+
+    /// <summary>Null: it has not ended.</summary>
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>Why it failed, or null.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>How many operations of its kind have failed in a row.</summary>
+    public int Failures { get; init; }
+}

@@ -1,0 +1,131 @@
+using System.Runtime.InteropServices;
+using System.Text;
+using Microsoft.Win32.SafeHandles;
+
+namespace Actors.Machine;
+
+/// <summary>What the kernel knows of a file. Times are nanoseconds since 1970.</summary>
+/// <param name="Mode">Its type and permissions.</param>
+/// <param name="Changed">When its content or metadata last changed. Programs cannot set it.</param>
+public readonly record struct Inode(long Number, int Mode, int Owner, int Group, long Size, long Modified, long Changed)
+{
+    public const int File = 0x8000;
+    public const int Directory = 0x4000;
+    public const int Link = 0xA000;
+
+    public int Type => Mode & 0xF000;
+}
+
+/// <summary>The system calls that an exact copy of a directory needs. None follows a link in the last part of a path.</summary>
+public static partial class Inodes
+{
+    private const int WorkingDirectory = -100;
+    private const int DontFollow = 0x100;
+    private const uint BasicStats = 0x7FF;
+    private const nuint FileClone = 0x40049409;
+    private const int NotFound = 2;
+    private const long Second = 1_000_000_000;
+
+    /// <returns>Null: there is no such file.</returns>
+    public static Inode? Read(string path)
+    {
+        // struct statx has the same layout on all architectures.
+        var data = new byte[256];
+        if (Stat(WorkingDirectory, path, DontFollow, BasicStats, data) != 0)
+            return Marshal.GetLastPInvokeError() == NotFound ? null : throw Failure("read", path);
+        return new Inode(Long(32), BitConverter.ToUInt16(data, 28), Int(20), Int(24), Long(40), Time(112), Time(96));
+
+        int Int(int offset) => BitConverter.ToInt32(data, offset);
+        long Long(int offset) => BitConverter.ToInt64(data, offset);
+        long Time(int offset) => (Long(offset) * Second) + Int(offset + 8);
+    }
+
+    /// <summary>The extended attributes of a file, which include its access lists and capabilities. Labels of SELinux belong to the machine.</summary>
+    public static IReadOnlyDictionary<string, byte[]> ReadAttributes(string path)
+    {
+        var found = new Dictionary<string, byte[]>();
+        if (ListAttributes(path, null, 0) <= 0) return found;
+        var buffer = new byte[1 << 16];
+        var names = Encoding.UTF8.GetString(buffer, 0, (int)Math.Max(ListAttributes(path, buffer, buffer.Length), 0));
+        foreach (var name in names.Split('\0').Where(name => name is not ("" or "security.selinux")))
+        {
+            if (GetAttribute(path, name, buffer, buffer.Length) is >= 0 and var length) found[name] = buffer[..(int)length];
+        }
+
+        return found;
+    }
+
+    /// <summary>Gives a file the owner, permissions, attributes and time of another of the same type.</summary>
+    public static void Apply(string path, Inode like, IReadOnlyDictionary<string, byte[]> attributes)
+    {
+        if (ChangeOwner(path, like.Owner, like.Group) != 0) throw Failure("set the owner of", path);
+        foreach (var name in ReadAttributes(path).Keys.Except(attributes.Keys))
+        {
+            if (RemoveAttribute(path, name) != 0) throw Failure($"remove the attribute {name} of", path);
+        }
+
+        foreach (var (name, value) in attributes)
+        {
+            if (SetAttribute(path, name, value, value.Length, 0) != 0) throw Failure($"set the attribute {name} of", path);
+        }
+
+        if (like.Type != Inode.Link) File.SetUnixFileMode(path, (UnixFileMode)(like.Mode & 0xFFF));
+        var (seconds, rest) = Math.DivRem(Math.Max(like.Modified, 0), Second);
+        if (SetTimes(WorkingDirectory, path, [(nint)seconds, (nint)rest, (nint)seconds, (nint)rest], DontFollow) != 0) throw Failure("set the time of", path);
+    }
+
+    /// <summary>Lets a file share the blocks of another; false: the file system cannot.</summary>
+    public static bool TryClone(SafeFileHandle source, SafeFileHandle target) => Control(target, FileClone, source) == 0;
+
+    /// <summary>Writes a file's changed pages to the disk. The next write through a memory map then changes its time again.</summary>
+    public static void Flush(SafeFileHandle file, string path)
+    {
+        if (SyncFile(file) != 0) throw Failure("flush", path);
+    }
+
+    /// <summary>Makes the names in a directory durable.</summary>
+    public static void FlushDirectory(string path)
+    {
+        using var directory = Libc.OpenPlain(path + "/.", FileAccess.Read, default, out _) ?? throw Failure("open", path);
+        Flush(directory, path);
+    }
+
+    /// <summary>Makes everything on the file system of a directory durable.</summary>
+    public static void FlushFileSystem(string path)
+    {
+        using var directory = Libc.OpenPlain(path + "/.", FileAccess.Read, default, out _) ?? throw Failure("open", path);
+        if (SyncFileSystem(directory) != 0) throw Failure("flush", path);
+    }
+
+    private static IOException Failure(string verb, string path) => new($"Cannot {verb} {Path.GetFileName(path)}: {Marshal.GetLastPInvokeErrorMessage()}");
+
+    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Stat(int directory, string path, int flags, uint mask, [Out] byte[] result);
+
+    [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int ChangeOwner(string path, int user, int group);
+
+    [LibraryImport("libc", EntryPoint = "utimensat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int SetTimes(int directory, string path, ReadOnlySpan<nint> times, int flags);
+
+    [LibraryImport("libc", EntryPoint = "llistxattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint ListAttributes(string path, [Out] byte[]? names, nint size);
+
+    [LibraryImport("libc", EntryPoint = "lgetxattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial nint GetAttribute(string path, string name, [Out] byte[] value, nint size);
+
+    [LibraryImport("libc", EntryPoint = "lsetxattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int SetAttribute(string path, string name, [In] byte[] value, nint size, int flags);
+
+    [LibraryImport("libc", EntryPoint = "lremovexattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int RemoveAttribute(string path, string name);
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    private static partial int Control(SafeFileHandle file, nuint request, SafeFileHandle argument);
+
+    [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
+    private static partial int SyncFile(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "syncfs", SetLastError = true)]
+    private static partial int SyncFileSystem(SafeFileHandle file);
+}

@@ -1,0 +1,89 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text.Json;
+
+namespace Actors.Machine;
+
+/// <summary>Runs restic 0.14 or later on one repository. Every failure is an <see cref="IOException"/> with restic's last messages.</summary>
+/// <param name="repository">Its address, which may contain credentials. It is passed in the environment, which other users cannot read.</param>
+public sealed class Restic(string repository, string password)
+{
+    private const int KeptLines = 3;
+    private const int MaxLineLength = 300;
+
+    /// <summary>Further environment variables, such as the credentials of a bucket.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
+
+    private bool IsOfOwnAgent { get; init; }
+
+    /// <summary>A repository behind the HTTP API of the agent that calls this. Its certificate need not name the local address.</summary>
+    public static Restic OfOwnAgent(Uri agent, string path, string credentials, string password) =>
+        new($"rest:{agent.Scheme}://{credentials}@{agent.Authority}{path}", password) { IsOfOwnAgent = true };
+
+    /// <summary>Saves files. An incomplete snapshot counts as a failure.</summary>
+    /// <param name="directory">To which the paths are relative.</param>
+    public async Task<(string Id, long Bytes)> BackUpAsync(string directory, IEnumerable<string> arguments, CancellationToken cancellationToken)
+    {
+        var last = await RunAsync(["backup", "--json", "--host", "actors", .. arguments], cancellationToken, directory).ConfigureAwait(false);
+        using var summary = JsonDocument.Parse(last);
+        return (summary.RootElement.GetProperty("snapshot_id").GetString()!, summary.RootElement.GetProperty("total_bytes_processed").GetInt64());
+    }
+
+    /// <summary>Writes the files of a snapshot, reads them again, and compares their hashes.</summary>
+    public Task RestoreAsync(string snapshot, string directory, CancellationToken cancellationToken) =>
+        RunAsync(["restore", "--no-lock", "--verify", "--target", directory, "--", snapshot], cancellationToken);
+
+    /// <returns>The last line of its output.</returns>
+    public async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken cancellationToken, string directory = "/")
+    {
+        using var process = Start(arguments, directory);
+        var (output, errors) = (ReadLastLinesAsync(process.StandardOutput), ReadLastLinesAsync(process.StandardError));
+        await using (cancellationToken.Register(process.Kill).ConfigureAwait(false))
+            await Task.WhenAll(process.WaitForExitAsync(CancellationToken.None), output, errors).ConfigureAwait(false);
+        cancellationToken.ThrowIfCancellationRequested();
+        if (process.ExitCode == 0) return (await output.ConfigureAwait(false)).LastOrDefault("");
+
+        var said = (await errors.ConfigureAwait(false)).Select(line => line.Replace(repository, "the repository", StringComparison.Ordinal));
+        var reason = string.Join("; ", said.Select(line => line[..Math.Min(line.Length, MaxLineLength)]));
+        throw new IOException($"The command restic {arguments[0]} ended with code {process.ExitCode}{(reason.Length > 0 ? ": " : "")}{reason}");
+    }
+
+    private Process Start(IReadOnlyList<string> arguments, string directory)
+    {
+        var start = new ProcessStartInfo("restic", ["--quiet", "--no-cache", $"--insecure-tls={IsOfOwnAgent}", .. arguments])
+        {
+            WorkingDirectory = directory,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        };
+        foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("RESTIC_", StringComparison.Ordinal)).ToList())
+            start.Environment.Remove(name);
+        foreach (var (name, value) in Variables) start.Environment[name] = value;
+        start.Environment["RESTIC_REPOSITORY"] = repository;
+        start.Environment["RESTIC_PASSWORD"] = password;
+        if (IsOfOwnAgent) start.Environment["NO_PROXY"] = "*";
+        try
+        {
+            return Process.Start(start)!;
+        }
+        catch (Win32Exception e)
+        {
+            throw new IOException($"Cannot run restic on {Environment.MachineName}. Install it there, for example with: apt install restic", e);
+        }
+    }
+
+    private static async Task<Queue<string>> ReadLastLinesAsync(StreamReader reader)
+    {
+        var lines = new Queue<string>();
+        while (await reader.ReadLineAsync().ConfigureAwait(false) is { } line)
+        {
+            // Some errors are followed by a stack trace of Go.
+            var isFrame = line.StartsWith('\t') || !(line.Contains(' ', StringComparison.Ordinal) || line.StartsWith('{'));
+            if (isFrame || line.StartsWith("{\"message_type\":\"status\"", StringComparison.Ordinal)) continue;
+            lines.Enqueue(line);
+            if (lines.Count > KeptLines) lines.Dequeue();
+        }
+
+        return lines;
+    }
+}

@@ -1,0 +1,128 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Http.Json;
+using Actors.Server.Images;
+
+namespace Actors.Server.Backups.Repositories;
+
+/// <summary>
+/// Repositories on the disks of all servers. Writes and lists need a majority, so every list has every stored file. Deletions need all servers: an index
+/// that came back after its packs were deleted would make restic leave out data.
+/// </summary>
+internal sealed class ReplicatedStore(DirectoryStore own, IRegion region, ImageTransfers servers) : IRepositoryStore
+{
+    private const int MaxAnswerBytes = 64 << 20;
+
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromMinutes(5);
+
+    public bool IsComplete => Others.Count + 1 == Size;
+
+    private List<ServerMember> Others => [.. region.Members.Where(member => member.Name != region.ServerName && member.Status == "alive")];
+
+    /// <summary>A server that was stopped is no member, but still a voter.</summary>
+    private int Size => Math.Max(Math.Max(region.Members.Count(member => member.Status != "left"), 1), region.Leader?.Log?.Voters.Count ?? 0);
+
+    private int Majority => (Size / 2) + 1;
+
+    public async Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(string folder, CancellationToken cancellationToken)
+    {
+        var lists = await AskOthersAsync(Majority, (server, token) => ListAsync(server, folder, token), cancellationToken).ConfigureAwait(false);
+        var here = await own.ListAsync(folder, cancellationToken).ConfigureAwait(false);
+        return [.. here.Concat(lists.SelectMany(list => list).Select(file => (file.Name, Bytes: file.Size))).DistinctBy(file => file.Name)];
+    }
+
+    public async Task<FilePart?> OpenAsync(string name, RangeItemHeaderValue? range, CancellationToken cancellationToken)
+    {
+        if (await own.OpenAsync(name, range, cancellationToken).ConfigureAwait(false) is { } found) return found;
+        await AskOthersAsync(1, (server, token) => FetchAsync(server, name, token), cancellationToken).ConfigureAwait(false);
+        return await own.OpenAsync(name, range, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task SaveAsync(string name, Stream content, CancellationToken cancellationToken)
+    {
+        await own.SaveAsync(name, content, cancellationToken).ConfigureAwait(false);
+        await AskOthersAsync(Majority, (server, token) => PushAsync(server, name, token), cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task DeleteAsync(string name, CancellationToken cancellationToken)
+    {
+        await AskOthersAsync(Size, (server, token) => ChangeAsync(HttpMethod.Delete, server, name, null, token), cancellationToken).ConfigureAwait(false);
+        await own.DeleteAsync(name, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task RepairAsync(string folder, CancellationToken cancellationToken)
+    {
+        // By name, packs come before the indexes and snapshots that need them.
+        var all = (await ListAsync(folder, cancellationToken).ConfigureAwait(false)).Select(file => file.Name).Order(StringComparer.Ordinal).ToList();
+        foreach (var name in all) (await OpenAsync(name, null, cancellationToken).ConfigureAwait(false))?.Content.Dispose();
+        foreach (var server in Others)
+        {
+            var there = await WithDeadlineAsync(token => ListAsync(server, folder, token), cancellationToken).ConfigureAwait(false);
+            foreach (var name in all.Except(there.Select(file => file.Name)))
+                await WithDeadlineAsync(token => PushAsync(server, name, token), cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="needed">How many servers must succeed, with this one.</param>
+    private async Task<List<T>> AskOthersAsync<T>(int needed, Func<ServerMember, CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
+    {
+        var (answers, problems) = (new List<T>(), "");
+        foreach (var (server, answer) in Others.ConvertAll(server => (server, WithDeadlineAsync(token => ask(server, token), cancellationToken))))
+        {
+            try
+            {
+                answers.Add(await answer.ConfigureAwait(false));
+            }
+            catch (Exception e) when (ImageTransfers.IsOutage(e) && !cancellationToken.IsCancellationRequested)
+            {
+                problems += $". Server {server.Name}: {e.GetBaseException().Message}";
+            }
+        }
+
+        return answers.Count + 1 >= needed ? answers : throw new IOException($"Backups need {needed} servers, but only {answers.Count + 1} work{problems}");
+    }
+
+    private static async Task<T> WithDeadlineAsync<T>(Func<CancellationToken, Task<T>> ask, CancellationToken cancellationToken)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(AnswerWithin);
+        return await ask(deadline.Token).ConfigureAwait(false);
+    }
+
+    private async Task<List<ListedFile>> ListAsync(ServerMember server, string folder, CancellationToken cancellationToken)
+    {
+        using var response = await servers.SendAsync(HttpMethod.Get, server, RepositoryPath.Route + folder, cancellationToken).ConfigureAwait(false);
+        await ReadAsync(response, cancellationToken).ConfigureAwait(false);
+        var files = await response.Content.ReadFromJsonAsync(BackupsJson.Default.ListListedFile, cancellationToken).ConfigureAwait(false);
+        return files!.FindAll(file => RepositoryPath.Parse(file.Name)?.Name == file.Name);
+    }
+
+    private async Task<bool> FetchAsync(ServerMember server, string name, CancellationToken cancellationToken)
+    {
+        using var response = await servers.SendAsync(HttpMethod.Get, server, RepositoryPath.Route + name, cancellationToken).ConfigureAwait(false);
+        if (response.StatusCode != HttpStatusCode.OK) return false;
+        var content = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
+        await own.SaveAsync(name, content, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private async Task<bool> PushAsync(ServerMember server, string name, CancellationToken cancellationToken)
+    {
+        var file = await own.OpenAsync(name, null, cancellationToken).ConfigureAwait(false) ?? throw new IOException($"No server has an intact {name}");
+        using var content = new StreamContent(file.Content);
+        return await ChangeAsync(HttpMethod.Post, server, name, content, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<bool> ChangeAsync(HttpMethod method, ServerMember server, string name, HttpContent? content, CancellationToken cancellationToken)
+    {
+        using var response = await servers.SendAsync(method, server, RepositoryPath.Route + name, cancellationToken, content).ConfigureAwait(false);
+        await ReadAsync(response, cancellationToken).ConfigureAwait(false);
+        return true;
+    }
+
+    private static async Task ReadAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    {
+        await response.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancellationToken).ConfigureAwait(false);
+        if (!response.IsSuccessStatusCode) throw new IOException(await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false));
+    }
+}

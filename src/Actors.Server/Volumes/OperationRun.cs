@@ -1,0 +1,226 @@
+using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+using Actors.Machine;
+using Actors.Scheduling.Volumes;
+using Actors.Server.Backups;
+using Actors.Server.Backups.Repositories;
+using Actors.State;
+using Actors.State.Volumes;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Server.Volumes;
+
+/// <summary>What the leader's work on volumes needs of its host.</summary>
+internal sealed record VolumeServices(
+    IRegion Region, VolumeRecords Records, BackupRepositories Repositories, RegionBackup RegionBackup, TimeProvider Time, ILogger<VolumeServices> Log);
+
+/// <summary>
+/// Carries out one operation. New data is staged first, then the writers are stopped, and one event switches the generation. Whatever fails before
+/// that event leaves the volume as it was. <see cref="VolumeKeeper"/> tells the nodes the result in both cases.
+/// </summary>
+internal sealed class OperationRun(VolumeServices services, string id, long term, CancellationToken cancellationToken)
+{
+    private static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan CleanWithin = TimeSpan.FromMinutes(1);
+
+    private readonly IRegion _region = services.Region;
+    private IReadOnlyList<HostVolume> _volumes = [];
+
+    private DateTimeOffset Now => services.Time.GetUtcNow();
+
+    private VolumeOperation Operation => _volumes[0].Data!.Operation!;
+
+    private NodeId Source => NodeId.Parse(_volumes[0].NodeId);
+
+    private NodeId Worker => NodeId.Parse(Operation.NodeId!);
+
+    private string Names => string.Join(", ", _volumes.Select(volume => volume.Name));
+
+    public async Task RunAsync()
+    {
+        try
+        {
+            await BeginAsync().ConfigureAwait(false);
+            var kind = Operation.Kind;
+            await (kind switch
+            {
+                VolumeOperationKind.Backup => BackUpAsync(),
+                VolumeOperationKind.Verify => VerifyAsync(),
+                VolumeOperationKind.Move => MoveAsync(),
+                _ => ReplaceAsync(),
+            }).ConfigureAwait(false);
+            services.Log.LogInformation("The {Operation} of volume {Volumes} is complete", kind.Word(), Names);
+        }
+        catch (Exception e)
+        {
+            await FailAsync(e is OperationCanceledException ? "It was interrupted" : e.Message.TrimEnd('.')).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Ends the operation, unless it has ended, and deletes what it has staged in vain.</summary>
+    public async Task FailAsync(string problem)
+    {
+        using var deadline = new CancellationTokenSource(CleanWithin, services.Time);
+        var ended = await services.Records.ChangeAsync(state => VolumeRecords.Of(state, id).Select(volume => volume.End(problem, Now)), deadline.Token)
+            .ConfigureAwait(false);
+        foreach (var volume in ended)
+            services.Log.LogWarning("The {Operation} of volume {Volume} failed: {Problem}", volume.Data!.Ended[0].Kind.Word(), volume.Name, problem);
+
+        // The switch may have been stored although its answer was lost. Only a failure in the log shows that the stage is not needed.
+        _volumes =
+        [
+            .. from volume in _region.State.Operator.HostVolumes.Values
+               from failed in volume.Data?.Ended ?? []
+               where failed.Id == id && failed is { Problem: not null, NodeId: not null, Kind: not VolumeOperationKind.Backup }
+               select volume.With(failed),
+        ];
+        if (_volumes.Count > 0 && _region.State.FindNode(Worker) is { Status: NodeStatus.Ready })
+            await _region.AskAsync(Worker, VolumeMethods.Discard, new VolumeWork(_volumes), deadline.Token).ConfigureAwait(false);
+    }
+
+    private async Task BeginAsync()
+    {
+        await ChangeAsync((state, volume, operation) =>
+        {
+            var obstacle = operation.Term != 0 ? "The leader changed meanwhile" : VolumeOperations.Obstacle(state, volume, operation);
+            return obstacle is null ? volume.With(operation with { Term = term }) : throw new VolumeException(obstacle);
+        }).ConfigureAwait(false);
+        var (node, why) = VolumeDestination.Choose(_region.State, _volumes, Operation, Now);
+        if (node is null) throw new VolumeException(why);
+        await ChangeAsync((_, volume, operation) => volume.With(operation with { NodeId = node.Id.ToString() })).ConfigureAwait(false);
+    }
+
+    private async Task BackUpAsync()
+    {
+        var (before, store, opened) = (_volumes, services.Repositories.Store, new List<Restic>());
+        foreach (var volume in before)
+        {
+            var repository = RepositoryPath.OfVolume(volume.Id);
+            opened.Add(await services.Repositories.OpenAsync(repository, term, volume.LastBackup() is not null, cancellationToken).ConfigureAwait(false));
+        }
+
+        var answer = await AskWithRepositoriesAsync(VolumeMethods.Backup).ConfigureAwait(false);
+        var made = before.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
+        await ChangeAsync((state, volume, _) =>
+        {
+            var mayDelete = store.IsComplete && !state.Operator.HostVolumes.Values.Any(other => other.Data?.Operation?.SourceId == volume.Id);
+            var kept = mayDelete ? BackupRules.Keep(volume, made[volume.Id]) : [made[volume.Id], .. volume.Data!.Backups];
+            return volume with { Data = volume.Data! with { Backups = kept } };
+        }).ConfigureAwait(false);
+
+        foreach (var (old, volume, restic) in before.Zip(_volumes, opened))
+            await MaintainAsync(volume, restic, [.. old.Data!.Backups.Except(volume.Data!.Backups).Select(backup => backup.Id)]).ConfigureAwait(false);
+        await ChangeAsync((_, volume, _) => volume.End(null, Now)).ConfigureAwait(false);
+    }
+
+    private async Task MaintainAsync(HostVolume volume, Restic restic, List<string> expired)
+    {
+        try
+        {
+            if (expired.Count > 0) await restic.RunAsync(["forget", "--prune", "--", .. expired], cancellationToken).ConfigureAwait(false);
+            await services.Repositories.Store.RepairAsync(RepositoryPath.OfVolume(volume.Id), cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException)
+        {
+            throw new VolumeException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message}", e);
+        }
+    }
+
+    private async Task VerifyAsync()
+    {
+        await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        await _region.AskAsync(Worker, VolumeMethods.Discard, new VolumeWork(_volumes), cancellationToken).ConfigureAwait(false);
+        await ChangeAsync((_, volume, _) => volume.End(null, Now)).ConfigureAwait(false);
+    }
+
+    // The files of an import were staged while they were uploaded.
+    private async Task ReplaceAsync()
+    {
+        if (Operation.Kind == VolumeOperationKind.Restore) await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        await StopWritersAsync().ConfigureAwait(false);
+        await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private async Task MoveAsync()
+    {
+        var work = new VolumeWork(_volumes);
+        await using var receiver = await _region.OpenAsync(Worker, VolumeMethods.Receive, work, cancellationToken).ConfigureAwait(false);
+        await using var sender = await _region.OpenAsync(Source, VolumeMethods.Send, work, cancellationToken).ConfigureAwait(false);
+        await using var transfer = new VolumeTransfer(sender, receiver);
+
+        // The first pass copies everything, the second what changed during that long time, and the third about as much as the last will.
+        await transfer.PassAsync(isLast: false, cancellationToken).ConfigureAwait(false);
+        await transfer.PassAsync(isLast: false, cancellationToken).ConfigureAwait(false);
+        var began = services.Time.GetTimestamp();
+        await transfer.PassAsync(isLast: false, cancellationToken).ConfigureAwait(false);
+        var expected = services.Time.GetElapsedTime(began);
+        await ChangeAsync((_, volume, operation) => volume.With(operation with { ExpectedPause = expected })).ConfigureAwait(false);
+        if (expected > Operation.MaxPause)
+            throw new VolumeException($"The last pass would take about {expected.TotalSeconds:0.000} s, which is more than -max-pause. Nothing was stopped");
+
+        await StopWritersAsync().ConfigureAwait(false);
+        await transfer.PassAsync(isLast: true, cancellationToken).WaitAsync(StopWithin + (10 * expected), services.Time, cancellationToken)
+            .ConfigureAwait(false);
+        await transfer.Received.WaitAsync(CleanWithin, services.Time, cancellationToken).ConfigureAwait(false);
+        await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private async Task StopWritersAsync()
+    {
+        // As owners, the stopped instances wait for this volume instead of starting on another of its name.
+        await ChangeAsync((state, volume, operation) => volume.With(operation with { IsExclusive = true }).WithOwners(
+            state.ClaimsOf(volume).Select(claim => claim.Name).Intersect(state.UsersOf(volume).Select(user => user.Name)))).ConfigureAwait(false);
+
+        // A new leader waits minutes for nodes that it has not heard from, and so would the replacements of their allocations.
+        if (Operation.IsMachineOff && _region.State.FindNode(Source) is { Status: NodeStatus.Initializing })
+        {
+            const string Reason = "an operator confirmed that its machine is off";
+            await services.Records.SendAsync(context => new UpdateNodeStatus(context, Source, NodeStatus.Down, Reason), cancellationToken)
+                .ConfigureAwait(false);
+        }
+
+        for (var began = services.Time.GetTimestamp(); services.Time.GetElapsedTime(began) < StopWithin;)
+        {
+            var state = _region.State;
+            var claims = _volumes.SelectMany(state.ClaimsOf).DistinctBy(claim => claim.Id).ToList();
+            foreach (var claim in claims.Where(claim => claim is { ServerTerminal: false, StopRequested: false }))
+                await services.Records.SendAsync(context => new StopAllocation(context, claim.NodeId, claim.Id), cancellationToken).ConfigureAwait(false);
+            if (Operation.IsMachineOff || (claims.Count == 0 && await TrySealAsync().ConfigureAwait(false))) return;
+            await _region.Replica.WaitForChangeAsync(WatchTarget.Allocations, state.Index, LookInterval, cancellationToken).ConfigureAwait(false);
+        }
+
+        throw new VolumeException($"The allocations that use volume {Names} did not stop within {StopWithin.TotalMinutes} minutes");
+    }
+
+    // Only the node knows that nothing runs: a plan from before may be on its way to it.
+    private async Task<bool> TrySealAsync()
+    {
+        try
+        {
+            await _region.AskAsync(Source, VolumeMethods.Seal, new VolumeWork(_volumes), cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (ClientCallException e) when (e.Status == 409)
+        {
+            return false;
+        }
+    }
+
+    private Task SwitchAsync() => ChangeAsync((state, volume, operation) => VolumeDuties.Interruption(state, volume, operation) is { } problem
+        ? throw new VolumeException(problem)
+        : volume.SwitchTo(state.FindNode(Worker)!, operation.Generation).End(null, Now));
+
+    private Task<byte[]> AskWithRepositoriesAsync(string method) =>
+        _region.AskAsync(Worker, method, new VolumeWork(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]), cancellationToken);
+
+    private async Task ChangeAsync(Func<RegionState, HostVolume, VolumeOperation, HostVolume> step)
+    {
+        var changed = await services.Records.ChangeAsync(
+            state => VolumeRecords.Of(state, id).Select(volume => step(state, volume, volume.Data!.Operation!)), cancellationToken).ConfigureAwait(false);
+        _volumes = changed.Count > 0 ? changed : throw new OperationCanceledException();
+    }
+}

@@ -1,0 +1,54 @@
+using System.Buffers;
+using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+
+namespace Actors.Server.Volumes;
+
+/// <summary>Calls <see cref="VolumeMethods"/> of nodes.</summary>
+public static class VolumeCalls
+{
+    private const int MaxAnswerBytes = 1 << 20;
+
+    public static Task<IClientCall> OpenAsync(this IRegion region, NodeId node, string method, VolumeWork work, CancellationToken cancellationToken)
+    {
+        // A node needs neither the owners nor the list of backups.
+        var brief = work with { Volumes = [.. work.Volumes.Select(volume => volume with { Data = new VolumeData { Operation = volume.Data?.Operation } })] };
+        return region.CallClientAsync(node, method, JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeWork), cancellationToken);
+    }
+
+    public static async Task<byte[]> AskAsync(this IRegion region, NodeId node, string method, VolumeWork work, CancellationToken cancellationToken)
+    {
+        await using var call = await region.OpenAsync(node, method, work, cancellationToken).ConfigureAwait(false);
+        return await call.FinishAsync(cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Ends the input, and waits for the whole answer.</summary>
+    public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken)
+    {
+        await call.CompleteAsync(cancellationToken).ConfigureAwait(false);
+        var answer = new ArrayBufferWriter<byte>();
+        await foreach (var piece in call.ReadAllAsync(cancellationToken).ConfigureAwait(false))
+        {
+            if (answer.WrittenCount + piece.Length > MaxAnswerBytes) throw new VolumeException($"The node's answer is larger than {MaxAnswerBytes} bytes");
+            answer.Write(piece.Span);
+        }
+
+        return answer.WrittenSpan.ToArray();
+    }
+
+    /// <returns>False: the call has ended, and its answer tells why.</returns>
+    public static async Task<bool> TryWriteAsync(this IClientCall call, ReadOnlyMemory<byte> data, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await call.WriteAsync(data, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (ClientCallException)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,179 @@
+using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+using Actors.Server.Leader;
+using Actors.Server.Variables;
+using Actors.State;
+using Actors.State.Volumes;
+using Akka.Actor;
+using Akka.Event;
+
+namespace Actors.Server.Volumes;
+
+/// <summary>Begins and runs the operations on volumes, makes nodes offer the generations that the log names, and backs up the region.</summary>
+internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : LeaderWorker(term)
+{
+    /// <summary>Scheduled backups and verifications at a time. What people and drains ask for does not wait for them.</summary>
+    private const int MostScheduled = 2;
+
+    private const string RegionKey = "region";
+
+    private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan StepWithin = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan OperationWithin = TimeSpan.FromHours(24);
+
+    /// <summary>By the ID of an operation or a volume.</summary>
+    private readonly Dictionary<string, Work> _running = [];
+
+    private readonly Dictionary<string, DateTimeOffset> _resting = [];
+
+    protected override void PreStart()
+    {
+        base.PreStart();
+        Timers.StartPeriodicTimer("regularly", Look.Instance, LookInterval);
+    }
+
+    protected override void PostStop()
+    {
+        base.PostStop();
+        foreach (var work in _running.Values) _ = work.Cancellation.CancelAsync();
+    }
+
+    protected override void Follow(ReplicaUpdate update)
+    {
+        if (State.Operator.HostVolumes.IsEmpty || Timers.IsTimerActive("soon")) return;
+        var matters = update.Changes is not { } changes || changes.Nodes.Any()
+            || changes.Allocations.Any(change => State.FindNode(change.NodeId) is { HostVolumes.Count: > 0 });
+        if (matters) Timers.StartSingleTimer("soon", Look.Instance, Gather);
+    }
+
+    protected override void Handle(object message)
+    {
+        if (message is Finished finished && _running.Remove(finished.Key, out var work))
+        {
+            work.Cancellation.Dispose();
+            if (finished.Problem is not null) Log.Warning("Cannot {Work}: {Problem}. Retrying", work.Description, finished.Problem);
+            _resting[finished.Key] = Now + (finished.Problem is null ? Gather : finished.Key == RegionKey ? StepWithin : LookInterval);
+            Timers.StartSingleTimer("rested", Look.Instance, 2 * Gather);
+        }
+        else if (IsCurrent && services.Region.Supports(VolumeData.Feature))
+        {
+            foreach (var (key, _) in _resting.Where(rest => rest.Value <= Now).ToList()) _resting.Remove(key);
+            var state = Term.Replica.State;
+            if (!state.Operator.HostVolumes.IsEmpty) LookAtVolumes(state);
+            LookAtRegion(state);
+        }
+    }
+
+    private void LookAtVolumes(RegionState state)
+    {
+        foreach (var (id, work) in _running.Where(entry => entry.Value.Volumes.Count > 0))
+        {
+            if (!VolumeRecords.Of(state, id).Any()) _ = work.Cancellation.CancelAsync();
+        }
+
+        var copies = (from node in state.Nodes
+                      where node is { Status: NodeStatus.Ready, HostVolumes.Count: > 0 }
+                      from shown in node.HostVolumes.Values
+                      select (Node: node, Shown: shown)).ToLookup(copy => copy.Shown.Id);
+        var volumes = state.Operator.HostVolumes.Values;
+        var room = MostScheduled - volumes.Select(volume => volume.Data?.Operation).Where(IsScheduled).DistinctBy(operation => operation!.Id).Count();
+        foreach (var volume in volumes)
+        {
+            if (state.NewOwnersOf(volume).Any())
+                Change(volume, "record the owners", (current, known) => [known.WithOwners(current.NewOwnersOf(known))]);
+            else if (volume.Data?.Operation is { } operation)
+                Continue(state, volume, operation);
+            else if (!IsBusy(volume.Id) && !Converge(state, volume, copies[volume.Id]) && Due(state, volume) is [var due, ..])
+                if (!IsScheduled(due.Data!.Operation) || room-- > 0) Change(volume, "begin an operation", Due);
+        }
+    }
+
+    private static bool IsScheduled(VolumeOperation? operation) =>
+        operation is { IsAutomatic: true, Kind: VolumeOperationKind.Backup or VolumeOperationKind.Verify };
+
+    private IReadOnlyList<HostVolume> Due(RegionState state, HostVolume volume) =>
+        VolumeDuties.Begin(state, volume, services.Region.HasBackupTarget, Now, Guid.NewGuid);
+
+    private void Continue(RegionState state, HostVolume volume, VolumeOperation operation)
+    {
+        var name = $"the {operation.Kind.Word()} of volume {volume.Name}";
+        List<string> ids = [.. VolumeRecords.Of(state, operation.Id).Select(member => member.Id)];
+        if (VolumeDuties.Interruption(state, volume, operation) is { } problem)
+            Start(volume.Id, $"end {name}", StepWithin, token => new OperationRun(services, operation.Id, Term.Number, token).FailAsync(problem));
+        else if (!ids.Exists(IsBusy))
+            Start(operation.Id, $"finish {name}", OperationWithin, token => new OperationRun(services, operation.Id, Term.Number, token).RunAsync(), ids);
+    }
+
+    /// <summary>Takes the next step toward the volume's node offering its generation, and no other node offering any.</summary>
+    /// <returns>Whether a step was begun.</returns>
+    private bool Converge(RegionState state, HostVolume volume, IEnumerable<(Node Node, HostVolumeInfo Shown)> copies)
+    {
+        if (state.StatusOf(volume) == HostVolumes.Ready)
+        {
+            var outdated = copies.FirstOrDefault(copy => copy.Shown.Generation < volume.Generation).Node;
+            return outdated is not null && Tell(outdated, VolumeMethods.Retire, volume);
+        }
+
+        // The log was restored from a time before a move or a restore.
+        if (copies.FirstOrDefault(copy => copy.Shown.Generation > volume.Generation) is ({ } holder, { } later))
+            return Change(volume, "adopt the later data", (_, known) => known.Data?.Operation is null ? [known.SwitchTo(holder, later.Generation)] : []);
+
+        return state.NodeOf(volume) is { Status: NodeStatus.Ready } node
+            && (volume.Generation > 0 || HostVolumes.ShownBy(node, volume) is { IsSealed: true })
+            && Tell(node, VolumeMethods.Activate, volume);
+    }
+
+    private void LookAtRegion(RegionState state)
+    {
+        if (!services.Region.HasBackupTarget) return;
+        try
+        {
+            if (services.RegionBackup.IsDue(state, Now))
+                Start(RegionKey, "back up the region", OperationWithin, token => services.RegionBackup.RunAsync(Term.Number, token));
+        }
+        catch (KeyringException e)
+        {
+            Start(RegionKey, "back up the region", StepWithin, _ => Task.FromException(e));
+        }
+    }
+
+    private bool IsBusy(string volumeId) => _running.ContainsKey(volumeId) || _running.Values.Any(work => work.Volumes.Contains(volumeId));
+
+    private bool Tell(Node node, string method, HostVolume volume)
+    {
+        // A node needs a moment to report the result. One that lacks a directory has nothing new to report.
+        var key = $"{method} {node.Id} {volume.Id} {volume.ModifyIndex}";
+        if (_resting.ContainsKey(key)) return false;
+        var description = $"update volume {volume.Name} on node {node.Name}";
+        if (!Start(volume.Id, description, StepWithin, token => services.Region.AskAsync(node.Id, method, new VolumeWork([volume]), token))) return false;
+        _resting[key] = Now + (3 * LookInterval);
+        return true;
+    }
+
+    private bool Change(HostVolume volume, string what, Func<RegionState, HostVolume, IEnumerable<HostVolume>> change) => Start(
+        volume.Id,
+        $"{what} of volume {volume.Name}",
+        StepWithin,
+        token => services.Records.ChangeAsync(state => state.Operator.HostVolumes.TryGetValue(volume.Id, out var known) ? change(state, known) : [], token));
+
+    private bool Start(string key, string description, TimeSpan within, Func<CancellationToken, Task> run, IReadOnlyList<string>? volumes = null)
+    {
+        if (_running.ContainsKey(key) || _resting.ContainsKey(key)) return false;
+        var work = _running[key] = new Work(description, new CancellationTokenSource(within, Term.Time), volumes ?? []);
+        var token = work.Cancellation.Token;
+        Task.Run(() => run(token)).PipeTo(Self, success: () => new Finished(key, null), failure: e => new Finished(key, e.Message));
+        return true;
+    }
+
+    /// <param name="Volumes">The IDs of an operation's volumes; none for other work.</param>
+    private sealed record Work(string Description, CancellationTokenSource Cancellation, IReadOnlyList<string> Volumes);
+
+    private sealed record Finished(string Key, string? Problem) : INoSerializationVerificationNeeded;
+
+    private sealed record Look : INoSerializationVerificationNeeded
+    {
+        public static Look Instance { get; } = new();
+    }
+}

@@ -1,0 +1,81 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Volumes;
+
+namespace Actors.State.Volumes;
+
+/// <summary>When volumes are backed up and verified, which backups are kept, and when that is a problem.</summary>
+public static class BackupRules
+{
+    /// <summary>The list of backups is in the log, so short intervals must not make it long.</summary>
+    private const int MostOfLastDay = 48;
+
+    private static readonly TimeSpan Day = TimeSpan.FromDays(1);
+
+    /// <summary>A new volume is empty, and its first deployment should not be paused.</summary>
+    private static readonly TimeSpan FirstBackupAfter = TimeSpan.FromMinutes(10);
+
+    private static readonly TimeSpan FirstVerificationAfter = TimeSpan.FromHours(1);
+    private static readonly TimeSpan VerificationInterval = TimeSpan.FromDays(7);
+    private static readonly TimeSpan FirstRetryAfter = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan LongestBackoff = TimeSpan.FromHours(1);
+
+    /// <summary>How long a backup may be overdue before it is too old.</summary>
+    private static readonly TimeSpan Grace = TimeSpan.FromHours(2);
+
+    public static bool WantsBackups(this HostVolume volume) => volume.Backup is { } settings ? !settings.Disabled : volume.HostPath.Length == 0;
+
+    public static VolumeBackup? LastBackup(this HostVolume volume) => volume.Data?.Backups is [var last, ..] ? last : null;
+
+    public static bool IsBackupDue(HostVolume volume, DateTimeOffset now) =>
+        volume.WantsBackups() && (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed ? RetryAt(failed) : DueAt(volume, now)) <= now;
+
+    public static bool IsVerificationDue(HostVolume volume, DateTimeOffset now) =>
+        volume.WantsBackups() && volume.Data?.Backups is [.., var oldest] && now >= volume.Last(VolumeOperationKind.Verify) switch
+        {
+            null => oldest.At + FirstVerificationAfter,
+            { Problem: null } passed => passed.StartedAt + VerificationInterval,
+            var failed => failed.EndedAt + (failed.Failures == 1 ? LongestBackoff : Day),
+        };
+
+    /// <summary>When an operation that failed is tried again.</summary>
+    public static DateTimeOffset RetryAt(VolumeOperation failed)
+    {
+        var seconds = Math.Min(FirstRetryAfter.TotalSeconds * Math.Pow(2, failed.Failures - 1), LongestBackoff.TotalSeconds);
+        return failed.EndedAt!.Value.AddSeconds(seconds);
+    }
+
+    /// <summary>The backups to keep with a new one. Only days and weeks that have a backup count, so a long outage deletes nothing.</summary>
+    public static EquatableList<VolumeBackup> Keep(HostVolume volume, VolumeBackup added)
+    {
+        List<VolumeBackup> all = [added, .. volume.Data?.Backups ?? []];
+        var kept = all.Where(backup => added.At - backup.At < Day).Take(volume.Backup?.KeepDaily == 0 ? 1 : MostOfLastDay)
+            .Concat(all.DistinctBy(DayOf).Take(volume.Backup?.KeepDaily ?? 7))
+            .Concat(all.DistinctBy(backup => DayOf(backup) / 7).Take(volume.Backup?.KeepWeekly ?? 4))
+            .ToHashSet();
+        return [.. all.Where(kept.Contains)];
+
+        static int DayOf(VolumeBackup backup) => DateOnly.FromDateTime(backup.At.UtcDateTime).DayNumber;
+    }
+
+    /// <summary>Why the data of a volume might not survive its node; null: nothing is wrong, or it needs no backups.</summary>
+    public static string? Problem(HostVolume volume, bool hasTarget, DateTimeOffset now)
+    {
+        if (!volume.WantsBackups()) return null;
+        if (!hasTarget) return "No backups are made. Set server.backups.target in the configuration of the servers";
+        if (volume.Last(VolumeOperationKind.Backup)?.Problem is { } failure) return $"The last backup failed. {failure}";
+        if (volume.Last(VolumeOperationKind.Verify)?.Problem is { } damage) return $"The last verification failed. {damage}";
+        return now > DueAt(volume, now) + Grace ? $"A backup is overdue. {VolumeTexts.LastBackup(volume, now)}" : null;
+    }
+
+    // A backup that was made while the clock was wrong must not prevent others for years.
+    private static DateTimeOffset DueAt(HostVolume volume, DateTimeOffset now)
+    {
+        var interval = volume.Backup?.Interval ?? Day;
+        var soon = interval < FirstBackupAfter ? interval : FirstBackupAfter;
+        if (volume.LastBackup() is not { } last || last.At > now + Grace) return DateTimeOffset.UnixEpoch.AddTicks(volume.CreateTime / 100) + soon;
+
+        // The newest backup may have just the data that a person has replaced.
+        var replaced = volume.Data!.Ended.Where(ended => ended is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import, Problem: null });
+        return replaced.Max(ended => ended.EndedAt) is { } at && at > last.At ? at + soon : last.At + interval;
+    }
+}

@@ -1,0 +1,84 @@
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+
+namespace Actors.State.Volumes;
+
+/// <summary>The operations that a region begins and cancels by itself. It never restores a volume unless a person has asked for that.</summary>
+public static class VolumeDuties
+{
+    /// <summary>The nodes of a recovered region join one after the other.</summary>
+    private static readonly TimeSpan RecoveryRetry = TimeSpan.FromSeconds(5);
+
+    /// <summary>The volume and its companions with the operation that is due; empty: none is.</summary>
+    public static IReadOnlyList<HostVolume> Begin(RegionState region, HostVolume volume, bool hasTarget, DateTimeOffset now, Func<Guid> newId)
+    {
+        if (DueKind(region, volume, hasTarget, now) is not { } kind) return [];
+        var volumes = Affected(region, volume, kind);
+        return volumes.Any(member => member.Data?.Operation is not null) ? [] : Automatic(volumes, kind, now, newId());
+    }
+
+    /// <summary>The volumes to which an operation on one of them applies.</summary>
+    public static IReadOnlyList<HostVolume> Affected(RegionState region, HostVolume volume, VolumeOperationKind kind) => kind switch
+    {
+        VolumeOperationKind.Move => region.WithCompanions(volume),
+        VolumeOperationKind.Backup => [.. region.WithCompanions(volume).Where(other => other.Id == volume.Id || other.WantsBackups())],
+        VolumeOperationKind.Restore => [.. region.WithCompanions(volume).Where(other => other.Id == volume.Id || IsRestorable(other))],
+        _ => [volume],
+    };
+
+    public static bool IsRestorable(HostVolume volume) => volume.HostPath.Length == 0 && volume.LastBackup() is { IsDump: false };
+
+    /// <summary>Begins an operation that is repeated if it fails. Such a restore belongs to the recovery of a region whose machines are gone.</summary>
+    public static IReadOnlyList<HostVolume> Automatic(IReadOnlyList<HostVolume> volumes, VolumeOperationKind kind, DateTimeOffset now, Guid id)
+    {
+        var operation = VolumeOperations.New(id, kind, volumes, now) with { IsAutomatic = true, IsMachineOff = kind == VolumeOperationKind.Restore };
+        var readsBackup = kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify;
+        return [.. volumes.Select(volume => volume.With(operation with { Backup = readsBackup ? volume.LastBackup() : null }))];
+    }
+
+    /// <summary>Why a running operation must end; null: it continues.</summary>
+    public static string? Interruption(RegionState region, HostVolume volume, VolumeOperation operation)
+    {
+        if (NodeId.TryParse(operation.NodeId, out var id) && region.FindNode(id) is var worker and not { Status: NodeStatus.Ready or NodeStatus.Initializing })
+            return $"Node {worker?.Name ?? id.Short} was lost meanwhile";
+        return (operation, region.NodeOf(volume)) switch
+        {
+            ({ Kind: VolumeOperationKind.Move }, null or { Status: NodeStatus.Down or NodeStatus.Disconnected }) =>
+                $"Node {region.NodeNameOf(volume)} was lost meanwhile",
+            ({ Kind: VolumeOperationKind.Move, IsAutomatic: true, IsExclusive: false }, { AcceptsAllocations: true }) => "The drain was cancelled",
+            ({ IsMachineOff: true }, { Status: NodeStatus.Ready } node) => $"Node {node.Name} came back with newer data, which was kept",
+            _ => null,
+        };
+    }
+
+    private static VolumeOperationKind? DueKind(RegionState region, HostVolume volume, bool hasTarget, DateTimeOffset now)
+    {
+        var node = region.NodeOf(volume);
+        if (node is null && volume.Last(VolumeOperationKind.Restore) is { IsAutomatic: true, Problem: not null } recovery)
+            return now >= (recovery.NodeId is null ? recovery.EndedAt + RecoveryRetry : BackupRules.RetryAt(recovery)) ? VolumeOperationKind.Restore : null;
+        if (node is not { Status: NodeStatus.Ready } || region.StatusOf(volume) != HostVolumes.Ready) return null;
+        if (MustLeave(region, node, volume, now)) return VolumeOperationKind.Move;
+        if (!hasTarget) return null;
+        return BackupRules.IsBackupDue(volume, now) ? VolumeOperationKind.Backup
+            : BackupRules.IsVerificationDue(volume, now) ? VolumeOperationKind.Verify
+            : null;
+    }
+
+    private static bool MustLeave(RegionState region, Node node, HostVolume volume, DateTimeOffset now)
+    {
+        if (node.AcceptsAllocations || volume.HostPath.Length > 0 || volume.Data is not { Owners.Count: > 0 }) return false;
+        var failed = volume.Last(VolumeOperationKind.Move) is { Problem: not null } last ? last : null;
+
+        // A move that fails after it has stopped the group leaves an empty node, and so ends the drain.
+        var isDue = node.Drain is { } drain
+            ? drain.Deadline != TimeSpan.Zero && (failed is null || failed.EndedAt < drain.StartedAt || BackupRules.RetryAt(failed) <= now)
+            : failed is { IsAutomatic: true } && BackupRules.RetryAt(failed) <= now && !region.ClaimsOf(volume).Any();
+
+        // The drain marks only as many allocations of a group as its migrate block allows.
+        var claims = region.WithCompanions(volume).SelectMany(region.ClaimsOf).ToList();
+        return isDue && (claims.Count == 0 || claims.Exists(claim => claim.Migrate))
+            && region.UsersOf(volume).Any(user => user.Job is { Type: JobTypes.Service, Stop: not true })
+            && !claims.Exists(claim => region.FindJobVersion(claim.JobId, claim.JobVersion)?.Type == JobTypes.Batch);
+    }
+}

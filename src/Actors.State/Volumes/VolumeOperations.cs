@@ -1,0 +1,64 @@
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+
+namespace Actors.State.Volumes;
+
+/// <summary>When an operation on a volume may begin, and what its steps do to the volume's record.</summary>
+public static class VolumeOperations
+{
+    public static string Word(this VolumeOperationKind kind) => kind == VolumeOperationKind.Verify ? "verification" : kind.ToString().ToLowerInvariant();
+
+    public static VolumeOperation? Last(this HostVolume volume, VolumeOperationKind kind) => volume.Data?.Ended.FirstOrDefault(ended => ended.Kind == kind);
+
+    /// <summary>The generation comes from the clock, so that no attempt finds the directory of an earlier one, even after the log was restored.</summary>
+    public static VolumeOperation New(Guid id, VolumeOperationKind kind, IEnumerable<HostVolume> volumes, DateTimeOffset now) =>
+        new(id.ToString("D"), kind, now) { Generation = Math.Max(now.ToUnixTimeMilliseconds(), volumes.Max(volume => volume.Generation) + 1) };
+
+    /// <summary>Why an operation cannot be carried out; null: it can.</summary>
+    public static string? Obstacle(RegionState region, HostVolume volume, VolumeOperation operation)
+    {
+        var (kind, name, nodeName) = (operation.Kind, volume.Name, region.NodeNameOf(volume));
+        if (volume.Data?.Operation is { } other && other.Id != operation.Id) return Busy(volume, other);
+        if (kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify && operation.Backup is null) return $"Volume {name} has no backup";
+        if (kind == VolumeOperationKind.Verify) return null;
+        if (kind != VolumeOperationKind.Backup && volume.HostPath.Length > 0)
+            return $"Volume {name} is the registered directory {volume.HostPath}, which is never moved or replaced. Restore a backup with -as instead";
+        if (operation is { Backup.IsDump: true, SourceId: null })
+            return $"The backup of volume {name} is a dump, on which its program cannot start. Restore it with -as, and load it from there";
+
+        if (region.NodeOf(volume) is not { Status: NodeStatus.Ready } node)
+        {
+            return kind != VolumeOperationKind.Restore ? $"Node {nodeName}, which has volume {name}, is not ready"
+                : operation.IsMachineOff ? null
+                : $"Node {nodeName} does not answer, and its tasks may still write to volume {name}. Switch the machine off, and confirm that";
+        }
+
+        if (!node.Attributes.ContainsKey(VolumeData.NodeAttribute)) return $"Node {nodeName} runs a release without this feature. Upgrade it";
+        if (kind == VolumeOperationKind.Move && operation.NodeId == volume.NodeId) return $"Volume {name} is on node {nodeName} already";
+        var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move;
+        return readsFiles && region.StatusOf(volume) != HostVolumes.Ready ? $"Volume {name} is {region.StatusOf(volume)} on node {nodeName}" : null;
+    }
+
+    public static string Busy(HostVolume volume, VolumeOperation operation) =>
+        $"The {operation.Kind.Word()} of volume {volume.Name} is still running. Wait, or end it: pbm volume cancel {VolumeTexts.Argument(volume)}";
+
+    public static HostVolume With(this HostVolume volume, VolumeOperation operation) =>
+        volume with { Data = (volume.Data ?? new VolumeData()) with { Operation = operation } };
+
+    public static HostVolume WithOwners(this HostVolume volume, IEnumerable<string> owners) =>
+        volume with { Data = (volume.Data ?? new VolumeData()) with { Owners = [.. (volume.Data?.Owners ?? []).Union(owners)] } };
+
+    /// <summary>Ends the volume's operation.</summary>
+    /// <param name="problem">Null: it succeeded.</param>
+    public static HostVolume End(this HostVolume volume, string? problem, DateTimeOffset now)
+    {
+        var operation = volume.Data!.Operation!;
+        var failures = problem is null ? 0 : (volume.Last(operation.Kind)?.Failures ?? 0) + 1;
+        var ended = operation with { EndedAt = now, Problem = problem, Failures = failures };
+        return volume with { Data = volume.Data with { Operation = null, Ended = [ended, .. volume.Data.Ended.Where(old => old.Kind != ended.Kind)] } };
+    }
+
+    /// <summary>Makes a directory of a node the volume's data. No other is mounted or backed up afterwards.</summary>
+    public static HostVolume SwitchTo(this HostVolume volume, Node node, long generation) =>
+        volume with { NodeId = node.Id.ToString(), NodePool = node.NodePool, Generation = generation };
+}

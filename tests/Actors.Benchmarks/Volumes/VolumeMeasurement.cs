@@ -1,0 +1,62 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Actors.Testing;
+using Actors.Testing.Volumes;
+
+namespace Actors.Benchmarks.Volumes;
+
+/// <summary>The pauses of a backup and a move under load, the time of a backup beside restic alone, and the memory of the agents.</summary>
+internal static class VolumeMeasurement
+{
+    public static async Task RunAsync(VolumeRegion region, Bank bank)
+    {
+        var report = new Report(Console.Out);
+        string[] directories = [await bank.FindDirectoryAsync(), await bank.FindDirectoryAsync("wal")];
+        var size = directories.SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", SearchOption.AllDirectories)).Sum(file => file.Length);
+        var system = (await VolumeRegion.ShellAsync($"findmnt -no FSTYPE -T {directories[0]}")).Trim();
+        report.Title($"{size / 1_000_000} MB on {system}, load average {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
+
+        foreach (var round in (string[])["first", "second"])
+        {
+            await Eventually.IsSoAsync(
+                async () => (bool)(await region.GetAsync("/v1/operator/snapshot/scheduled"))["HasLatestVolumes"]!, "the region is idle");
+            var plain = await bank.UnderLoadAsync(() => BackUpWithResticAsync(region, directories));
+            await bank.UnderLoadAsync(() => region.PbmAsync("volume backup bank"));
+            var data = (await bank.ReadVolumeAsync())["Data"]!;
+            var took = (DateTimeOffset)data["Ended"]![0]!["EndedAt"]! - (DateTimeOffset)data["Ended"]![0]!["StartedAt"]!;
+            report.AtMost($"{round} backup: frozen", Milliseconds(data["Backups"]![0]!["Pause"]!), "ms");
+            report.AtMost($"{round} backup", took.TotalSeconds, "s", 1.5 * plain, ("restic alone", plain));
+        }
+
+        await bank.UnderLoadAsync(() => region.PbmAsync("volume move bank"));
+        report.AtMost("move: predicted last pass", Milliseconds((await bank.ReadVolumeAsync())["Data"]!["Ended"]![0]!["ExpectedPause"]!), "ms");
+        report.AtMost("move: time without a commit", bank.LongestGap.TotalSeconds, "s");
+        await bank.AuditAsync(bank.Acknowledged);
+        foreach (var (number, role) in ((string[])["server", "target", "source"]).Index())
+        {
+            var peak = File.ReadLines($"/proc/{region.Agent(number).Id}/status").First(line => line.StartsWith("VmHWM:", StringComparison.Ordinal));
+            report.AtMost($"peak memory of the {role}", double.Parse(peak[6..^2], CultureInfo.InvariantCulture) / 1024, "MiB");
+        }
+
+        await new BankSteps(region, bank).RestoreInPlaceAsync([]);
+    }
+
+    private static double Milliseconds(JsonNode duration) => TimeSpan.Parse((string)duration!, CultureInfo.InvariantCulture).TotalMilliseconds;
+
+    /// <returns>Seconds, with a local repository for each directory.</returns>
+    private static async Task<double> BackUpWithResticAsync(VolumeRegion region, string[] directories)
+    {
+        var watch = Stopwatch.StartNew();
+        foreach (var (number, directory) in directories.Index())
+        {
+            await VolumeRegion.ShellAsync($"""
+                export RESTIC_PASSWORD=plain RESTIC_REPOSITORY={region.At($"plain-{number}")} RESTIC_CACHE_DIR={region.At("cache")}
+                [ -e $RESTIC_REPOSITORY ] || restic init
+                restic backup {directory} || [ $? = 3 ]
+                """);
+        }
+
+        return watch.Elapsed.TotalSeconds;
+    }
+}

@@ -1,0 +1,155 @@
+using System.Formats.Tar;
+using System.IO.MemoryMappedFiles;
+using Actors.Client.Volumes.Copying;
+using Actors.Machine;
+using Xunit;
+
+namespace Actors.Client.Tests;
+
+/// <summary>The copies of volumes for backups, moves and imports.</summary>
+public sealed class TreeCopyTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("actors-copy-").FullName;
+
+    public TreeCopyTests() => Directory.CreateDirectory(Source);
+
+    private string Source => $"{_folder}/source";
+
+    private string Target => $"{_folder}/target";
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    [InlineData(3)]
+    public void After_any_changes_between_passes_the_other_node_has_the_same_tree(int seed)
+    {
+        var (random, bytes) = (new Random(seed), new MemoryStream());
+        var wire = new TreeWire(new BinaryWriter(bytes));
+        var copy = new TreeCopy(Source, wire, TimeProvider.System, default);
+        for (var i = 0; i < 300; i++)
+        {
+            Change(random);
+            if (random.Next(4) == 0) copy.Pass();
+        }
+
+        copy.LastPass();
+        wire.EndPass(isLast: true);
+        bytes.Position = 0;
+        using (var writer = new TreeWriter(Target)) Assert.True(TreeWire.ReadPass(new BinaryReader(bytes), writer));
+
+        Assert.Equal(Describe(Source), Describe(Target));
+    }
+
+    [Fact]
+    public void Holes_and_unchanged_blocks_are_not_sent()
+    {
+        using var file = File.OpenHandle($"{Source}/table", FileMode.Create, FileAccess.Write);
+        var bytes = new MemoryStream();
+        var copy = new TreeCopy(Source, new TreeWire(new BinaryWriter(bytes)), TimeProvider.System, default);
+        RandomAccess.Write(file, [1], (50 * TreeCopy.BlockSize) - 1);
+        copy.Pass();
+        RandomAccess.Write(file, [2], 7);
+        copy.LastPass();
+
+        Assert.Equal(2, bytes.Length / TreeCopy.BlockSize);
+    }
+
+    [Fact]
+    public async Task A_second_write_through_a_memory_map_is_copied()
+    {
+        using var map = MemoryMappedFile.CreateFromFile($"{Source}/mapped", FileMode.Create, null, 4096);
+        using var view = map.CreateViewAccessor();
+        using var writer = new TreeWriter(Target);
+        var copy = new TreeCopy(Source, writer, TimeProvider.System, default);
+        view.Write(0, (byte)1);
+
+        // Files that are younger are read again in any case.
+        await Task.Delay(TimeSpan.FromSeconds(2.1));
+        copy.Pass();
+        view.Write(0, (byte)2);
+        copy.LastPass();
+
+        Assert.Equal(2, File.ReadAllBytes($"{Target}/mapped")[0]);
+    }
+
+    [Fact]
+    public void A_write_during_the_last_pass_fails_the_copy()
+    {
+        File.WriteAllText($"{Source}/log", "a");
+        var sink = new TreeWire(new MeddlingWriter(() => File.AppendAllText($"{Source}/log", "b")));
+
+        Assert.Contains("log changed", Assert.Throws<IOException>(new TreeCopy(Source, sink, TimeProvider.System, default).LastPass).Message);
+    }
+
+    [Theory]
+    [InlineData("../outside")]
+    [InlineData("link/outside")]
+    [InlineData(".")]
+    public void An_archive_cannot_write_outside_its_volume(string name)
+    {
+        var bytes = new MemoryStream();
+        using (var archive = new TarWriter(bytes, leaveOpen: true))
+        {
+            archive.WriteEntry(new PaxTarEntry(TarEntryType.SymbolicLink, "link") { LinkName = _folder });
+            archive.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name));
+        }
+
+        using var writer = new TreeWriter(Target);
+        Assert.Throws<InvalidDataException>(() => TreeArchive.Unpack(new MemoryStream(bytes.ToArray()), writer));
+        Assert.False(File.Exists($"{_folder}/outside"));
+    }
+
+    [Fact]
+    public void An_export_can_be_imported_unless_it_is_cut_off()
+    {
+        File.WriteAllBytes($"{Source}/.hidden", new byte[100_000]);
+        File.CreateSymbolicLink($"{Source}/link", _folder);
+        var bytes = new MemoryStream();
+        TreeArchive.Pack(Source, bytes);
+        using var writer = new TreeWriter(Target);
+
+        TreeArchive.Unpack(new MemoryStream(bytes.ToArray()), writer);
+
+        Assert.Equal((100_000L, _folder), (new FileInfo($"{Target}/.hidden").Length, new FileInfo($"{Target}/link").LinkTarget));
+        var error = Record.Exception(() => TreeArchive.Unpack(new MemoryStream(bytes.ToArray()[..50_000]), writer));
+        Assert.True(error is InvalidDataException or EndOfStreamException, $"{error}");
+    }
+
+    private static List<string> Describe(string path)
+    {
+        var inode = Inodes.Read(path)!.Value;
+        IEnumerable<string> content = inode.Type switch
+        {
+            Inode.Link => [new FileInfo(path).LinkTarget!],
+            Inode.File => [Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(path)))],
+            _ => Directory.GetFileSystemEntries(path).Order().SelectMany(entry => Describe(entry).Prepend(Path.GetFileName(entry))),
+        };
+        return [$"{inode.Mode} {inode.Owner} {inode.Modified}", .. content];
+    }
+
+    private void Change(Random random)
+    {
+        var path = $"{Source}/.{random.Next(4)}";
+        if (Inodes.Read(path)?.Type == Inode.Directory && random.Next(4) > 0) path += $"/{random.Next(3)}";
+        var (type, kind) = (Inodes.Read(path)?.Type, random.Next(12));
+        if (type == Inode.Directory) Directory.Delete(path, recursive: true);
+        else if (type == Inode.Link || kind < 3) File.Delete(path);
+        if (kind == 1) Directory.CreateDirectory(path);
+        if (kind == 2) File.CreateSymbolicLink(path, _folder);
+        if (kind < 3) return;
+
+        using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
+        var data = new byte[random.Next(2 * TreeCopy.BlockSize)];
+        if (kind > 7) random.NextBytes(data);
+        if (kind < 6) RandomAccess.SetLength(file, random.Next(4 * TreeCopy.BlockSize));
+        else RandomAccess.Write(file, data, random.Next(3 * TreeCopy.BlockSize));
+        File.SetUnixFileMode(file, (UnixFileMode)(0x180 + random.Next(64)));
+    }
+
+    private sealed class MeddlingWriter(Action meddle) : BinaryWriter(Stream.Null)
+    {
+        public override void Write(byte value) => meddle();
+    }
+}
