@@ -1,6 +1,7 @@
 using Actors.Aspire;
 using Actors.Aspire.Mapping;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Aspire.Hosting.ApplicationModel;
 
 // An AppHost imports this namespace implicitly.
@@ -70,6 +71,16 @@ public static class ActorsExtensions
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(megabytes);
         return builder.WithAnnotation(new MemoryAnnotation(megabytes));
+    }
+
+    /// <summary>Sets how the volumes of a resource are backed up. Default: daily, if the region has a target for backups.</summary>
+    /// <typeparam name="T">The type of the resource.</typeparam>
+    /// <param name="builder">The resource.</param>
+    /// <param name="settings">Its commands belong to the resource's first volume.</param>
+    public static IResourceBuilder<T> WithActorsBackup<T>(this IResourceBuilder<T> builder, BackupSettings settings) where T : IComputeResource
+    {
+        ArgumentNullException.ThrowIfNull(settings);
+        return builder.WithAnnotation(new BackupAnnotation(settings));
     }
 
     /// <summary>Changes the task group of a resource, for what Aspire cannot express: constraints, scaling, the update strategy.</summary>

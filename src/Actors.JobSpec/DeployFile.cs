@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.JobSpec.Decoding;
 using Actors.JobSpec.Diagnostics;
 using Actors.JobSpec.Evaluation;
@@ -104,6 +105,9 @@ public sealed record ServiceSettings
     /// <summary>A folder that outlives updates: absolute, or relative to the program.</summary>
     public string Volume { get; init; } = "";
 
+    /// <summary>How the volumes that it writes are backed up; null: as the region has it.</summary>
+    public BackupSettings? Backup { get; init; }
+
     /// <summary>The image of a service that is not built, such as a database.</summary>
     public string Image { get; init; } = "";
 
@@ -143,6 +147,7 @@ public sealed record ServiceSettings
         LocalPort = other.LocalPort ?? LocalPort,
         Run = Or(other.Run, Run),
         Volume = Or(other.Volume, Volume),
+        Backup = other.Backup ?? Backup,
         Image = Or(other.Image, Image),
         Connection = Or(other.Connection, Connection),
     };

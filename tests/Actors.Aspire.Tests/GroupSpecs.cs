@@ -91,6 +91,15 @@ public sealed class GroupSpecs : TestApp
     }
 
     [Fact]
+    public async Task The_settings_of_backups_reach_the_volume()
+    {
+        var settings = new BackupSettings { Before = ["redis-cli", "save"] };
+        Builder.AddRedis("cache").WithDataVolume().WithActorsBackup(settings);
+
+        Assert.Equal(settings, Deploy.Model.BackupPlan.Of((await MapAsync()).Model)["shop-cache-data"]);
+    }
+
+    [Fact]
     public async Task Text_files_are_copied_into_the_job()
     {
         Directory.CreateDirectory(Folder.At("site", "docs"));

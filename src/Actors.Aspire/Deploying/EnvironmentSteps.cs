@@ -100,6 +100,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         var current = await rollout.CheckAsync(_before).ConfigureAwait(false);
         foreach (var volume in await JobVolumes.CreateAsync(api, app, cancellation).ConfigureAwait(false))
             context.ReportingStep.Log(LogLevel.Information, $"Created the host volume {volume}");
+        await JobVolumes.ConfigureAsync(api, app, cancellation).ConfigureAwait(false);
         if (values.Count > 0 && await new JobVariable(api, Settings.VariablePath).WriteAsync(values, cancellation).ConfigureAwait(false) is { Count: > 0 } keys)
             context.ReportingStep.Log(LogLevel.Information, $"Stored {string.Join(", ", keys)} in the variable {Settings.VariablePath}");
         var rings = new KeyRings(new RegionVariables(api, cancellation), text => context.ReportingStep.Log(LogLevel.Warning, text));

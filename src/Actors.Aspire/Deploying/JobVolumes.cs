@@ -5,6 +5,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
+using Actors.Deploy.Model;
 
 namespace Actors.Aspire.Deploying;
 
@@ -48,6 +49,17 @@ internal static class JobVolumes
         }
 
         return created;
+    }
+
+    public static async Task ConfigureAsync(RegionApi api, AppJob app, CancellationToken cancellation)
+    {
+        foreach (var (name, settings) in BackupPlan.Of(app.Model))
+        {
+            var listed = await api.FindAsync("/v1/volumes?type=host", "list the host volumes", cancellation).ConfigureAwait(false) as JsonArray ?? [];
+            var body = JsonSerializer.SerializeToNode(settings, ContractsJson.Default.BackupSettings)!.AsObject();
+            foreach (var volume in listed.Where(volume => (string?)volume!["Name"] == name))
+                await api.PutAsync($"/v1/volume/host/{volume!["ID"]}/backup-settings", body, $"set the backups of {name}", cancellation).ConfigureAwait(false);
+        }
     }
 
     private static HostVolume Describe(JobSettings settings, string name, string node, IEnumerable<Constraint> constraints) => new()

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Deploy;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -52,3 +53,5 @@ internal sealed record AddressAnnotation(string Address, string? EndpointName) :
 internal sealed record MemoryAnnotation(int Megabytes) : IResourceAnnotation;
 
 internal sealed record GroupAnnotation(Func<TaskGroup, TaskGroup> Change) : IResourceAnnotation;
+
+internal sealed record BackupAnnotation(BackupSettings Settings) : IResourceAnnotation;

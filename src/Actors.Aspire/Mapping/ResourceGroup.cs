@@ -47,6 +47,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             Ports = isOneOff ? [] : _ports.ToModel(job.Settings.Name, job.NextHttpPort),
             Hostnames = [_ports.Host],
             Volumes = [.. _volumes.Select(ToRequest).DistinctBy(volume => volume.Name)],
+            Settings = new() { Backup = resource.Annotations.OfType<BackupAnnotation>().LastOrDefault()?.Settings },
             Customize = group => resource.Annotations.OfType<GroupAnnotation>().Aggregate(group, (changed, annotation) => annotation.Change(changed)),
         };
         if (resource.HasAnnotationOfType<ContainerRuntimeArgsCallbackAnnotation>())

@@ -47,6 +47,7 @@ public static class ComposeJob
             [.. sources.SelectMany(source => source.Files.Uploads).Distinct()],
             [.. sources.SelectMany(source => source.Environment.Secrets)],
             volumes,
+            BackupPlan.Of(app).Concat(sources.SelectMany(source => source.Mounts.Backups)).DistinctBy(backup => backup.Key).ToDictionary(),
             report);
 
         void ReportConflict(string volume, string problem)

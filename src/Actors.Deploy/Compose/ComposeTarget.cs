@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Deploy.Building;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
@@ -82,6 +83,7 @@ public sealed record ComposeResult(
     IReadOnlyList<ProjectUpload> Uploads,
     IReadOnlyList<ComposeSecret> Secrets,
     IReadOnlyList<VolumeSet> Volumes,
+    IReadOnlyDictionary<string, BackupSettings> Backups,
     AppReport Report);
 
 /// <summary>An item of a region's variable.</summary>

@@ -1,4 +1,5 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Volumes;
 
 namespace Actors.JobSpec.Decoding;
 
@@ -39,9 +40,18 @@ internal static class DeployDecoder
         LocalPort = Within(b, "local_port", 1, MaxPort),
         Run = OneOf(b, "run", ServiceSettings.Always, ServiceSettings.Once),
         Volume = Volume(b),
+        Backup = b.One("backup", null, Backup),
         Image = b.Text("image"),
         Connection = VariableName(b, "connection", b.Text("connection")),
     };
+
+    private static BackupSettings Backup(BlockReader b)
+    {
+        var backup = HostVolumeDecoder.Backup(b);
+        foreach (var (_, text) in HostVolumeValidator.ProblemsOf(backup))
+            b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.Head, $"backup: {text}");
+        return backup;
+    }
 
     private static EquatableList<string> Secrets(BlockReader b)
     {

@@ -5,6 +5,7 @@ using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Compose;
 
@@ -28,6 +29,23 @@ internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, Regio
     {
         foreach (var set in sets)
             invocation.Cli.Out.WriteLine($"Volume   + {string.Join(", ", set.Missing.Select(volume => volume.Name))}: the data will be on one node{(set.NodeId.Length > 0 ? $", {nodes.NameOf(set.NodeId)}" : "")}");
+    }
+
+    /// <param name="backups">By the name of the volume.</param>
+    public async Task ConfigureAsync(IReadOnlyDictionary<string, BackupSettings> backups)
+    {
+        if (backups.Count == 0)
+            return;
+        var listed = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", place)).ConfigureAwait(false)).Body;
+        foreach (var (name, settings) in backups)
+        {
+            var body = JsonSerializer.SerializeToUtf8Bytes(settings, ContractsJson.Default.BackupSettings);
+            var volumes = listed.EnumerateArray().Where(volume => volume.Text("Name") == name).ToList();
+            if (volumes.Count == 0 && !settings.Disabled)
+                invocation.Cli.Error.WriteLine($"Warning: volume {name} is in the configuration of a node, and is not backed up. Use pbm volume register.");
+            foreach (var volume in volumes)
+                await api.PutAsync($"{VolumeLookup.Path(volume)}/backup-settings", body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
+        }
     }
 
     public async Task CreateAsync(IReadOnlyList<VolumeSet> sets)

@@ -74,6 +74,7 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         // The question may have been open for long, and the secrets belong to the version that runs.
         await guard.CheckAsync().ConfigureAwait(false);
         await volumes.CreateAsync(result.Volumes).ConfigureAwait(false);
+        await volumes.ConfigureAsync(result.Backups).ConfigureAwait(false);
         await secrets.StoreAsync(result.Secrets).ConfigureAwait(false);
         await keys.StoreAsync().ConfigureAwait(false);
         var text = JobHcl.Write(ComposeJob.WithSecretVersions(result, secrets.Versions(result.Secrets)));

@@ -95,6 +95,7 @@ internal sealed class UpSource(Invocation invocation, ApiClient api, App app, Up
         {
             await passwords.StoreAsync().ConfigureAwait(false);
             await volumes.CreateAsync(sets).ConfigureAwait(false);
+            await volumes.ConfigureAsync(BackupPlan.Of(model)).ConfigureAwait(false);
         }
     }
 }

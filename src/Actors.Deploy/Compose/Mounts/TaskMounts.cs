@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -22,6 +23,9 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
 
     /// <summary>Tells the node how to prepare the mounts.</summary>
     public EquatableMap<string> Meta { get; private set; } = EquatableMap.Of((TaskMeta.InstanceVolumes, FromImage));
+
+    /// <summary>By the name of the host volume.</summary>
+    public Dictionary<string, BackupSettings> Backups { get; } = [];
 
     public void Read(ProjectStorage storage)
     {
@@ -93,6 +97,8 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
         reader.Map(declared, ["name", "external", "driver", "driver_opts"], "labels");
         var isExternal = declared["external"]?.Entries is not null || reader.Flag(declared["external"]) == true;
         var volume = reader.Text(declared["name"] ?? declared["external"]?["name"]) ?? (isExternal ? mount.Source : VolumeNames.Plain(target, mount.Source));
+        if (BackupExtension.Read(reader, declared) is { } backup)
+            Backups[volume] = backup;
         var isMissing = target.Volumes is not null && !target.HasVolume(volume);
         var driver = declared["driver_opts"] ?? (reader.Text(declared["driver"]) is null or "local" ? null : declared["driver"]);
         if (reader.Text(driver?["type"]) == "tmpfs")
