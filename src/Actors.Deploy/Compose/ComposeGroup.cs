@@ -17,7 +17,9 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
     public AppService Read(IReadOnlyList<(ComposeTask Source, AppProgram Program)> tasks)
     {
         var count = main.Count;
-        var hasCallers = count > 1 || reader.File.Root["services"]?.Entries?.Count > 1;
+
+        // With Podman, the host name of a container resolves only if it is that of the instance.
+        var needsNames = count > 1 || target.Driver == "podman" || reader.File.Root["services"]?.Entries?.Count > 1;
         var volumes = tasks.SelectMany(task => task.Source.Mounts.Volumes).GroupBy(mount => mount.Volume).ToList();
         var restarts = main.Policies.Restart()?.Attempts != 0;
         foreach (var (first, _) in tasks.Where(task => task.Source != main && !task.Source.Service.IsSidecar))
@@ -38,7 +40,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             StaysFailed = !restarts,
             LongestPause = LongestPause,
             Network = Service.NetworkMode is null ? Network() : null,
-            Relay = Service.NetworkMode is null && hasCallers && target.RelaysPorts ? NameOf("-any-port") : null,
+            Relay = Service.NetworkMode is null && needsNames && target.RelaysPorts ? NameOf("-any-port") : null,
             Ports = [.. Service.Ports.OrderBy(port => port.Number).ThenBy(port => port.IsUdp).Select(port => Port(port, script))],
             Hostnames = [.. Service.Hostnames],
             Check = Service.Ports.Count == 0 && script is not null ? (NameOf(""), script) : null,

@@ -182,7 +182,7 @@ internal static class ServicePorts
         if (ends[0] == 0 || ends[^1] < ends[0])
             reader.Error(place, $"expected a port from 1 to 65535, found \"{text}\"", "write ports such as \"8080:80\", \"127.0.0.1:5432:5432\" or \"53:53/udp\"", DiagnosticCodes.OutOfRange);
         else if (ends[^1] - ends[0] >= MaxRange)
-            reader.Error(place, $"the range {text} has more than {MaxRange} ports", "write a shorter range, or \"network_mode: host\"", DiagnosticCodes.LimitExceeded);
+            reader.Error(place, $"the range {text} has more than {MaxRange} ports", "write \"network_mode: host\"", DiagnosticCodes.LimitExceeded);
         else
             return [.. Enumerable.Range(ends[0], ends[^1] - ends[0] + 1)];
         return [];

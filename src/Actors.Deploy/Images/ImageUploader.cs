@@ -103,7 +103,8 @@ public sealed class ImageUploader(SendToAgent send, string folder)
     }
 
     // The digest, the layers and the configuration of the image that has the tag now.
-    private async Task<(string? Digest, IReadOnlyList<ManifestLayer> Layers, LocalImage? Image)> FindLayersAsync(string repository, string tag, CancellationToken cancellation)
+    private async Task<(string? Digest, IReadOnlyList<ManifestLayer> Layers, LocalImage? Image)> FindLayersAsync(
+        string repository, string tag, CancellationToken cancellation)
     {
         if (await ReadAsync($"/v2/{repository}/manifests/{tag}", cancellation).ConfigureAwait(false) is not { } manifest)
             return (null, [], null);

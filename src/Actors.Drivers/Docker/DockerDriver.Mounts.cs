@@ -5,6 +5,17 @@ namespace Actors.Drivers.Docker;
 /// <summary>Lets the client fill volumes from the image before the container is created.</summary>
 public sealed partial class DockerDriver
 {
+    /// <summary>Creates the container from which the files of an image are read; null: as any other.</summary>
+    internal Func<CreateContainerParameters, CancellationToken, Task>? CreateReader { get; init; }
+
+    private async Task<string> CreateReaderAsync(CreateContainerParameters reader, CancellationToken cancellationToken)
+    {
+        if (CreateReader is null) return await CreateAsync(reader, _options.ContainerExistsAttempts, cancellationToken).ConfigureAwait(false);
+        await RemoveAsync(reader.Name!, cancellationToken).ConfigureAwait(false);
+        await CreateReader(reader, cancellationToken).ConfigureAwait(false);
+        return reader.Name!;
+    }
+
     private async Task PrepareMountsAsync(TaskConfig task, CreateContainerParameters container, CancellationToken cancellationToken)
     {
         if (task.PrepareMounts is not { } prepare) return;
@@ -16,11 +27,12 @@ public sealed partial class DockerDriver
         {
             Name = $"{task.HostName}-image",
             Image = container.Image,
+            User = container.User,
             Entrypoint = ["/never-started"],
             Labels = ContainerSpec.HelperLabels(task),
             HostConfig = new HostConfig { NetworkMode = "none" },
         };
-        var created = new Lazy<Task<string>>(() => CreateAsync(reader, _options.ContainerExistsAttempts, cancellationToken));
+        var created = new Lazy<Task<string>>(() => CreateReaderAsync(reader, cancellationToken));
         try
         {
             var files = new ImageFiles(_engine, created, container.User ?? image?.User ?? "", [.. volumes]);

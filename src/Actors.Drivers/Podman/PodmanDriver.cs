@@ -35,7 +35,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
             defaults with
             {
                 Endpoint = endpoint,
-                InsecurePull = (image, credentials, cancellationToken) => PodmanPull.PullAsync(endpoint, image, credentials, cancellationToken),
+                InsecurePull = (image, credentials, cancellationToken) => PodmanApi.PullAsync(endpoint, image, credentials, cancellationToken),
                 VolumesEnabled = volumes.Flag("enabled") ?? true,
                 SeLinuxLabel = volumes.Text("selinuxlabel") ?? defaults.SeLinuxLabel,
                 RemoveContainers = keys.Block("gc", "container").Flag("container") ?? true,
@@ -56,6 +56,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
             time)
         {
             Adjust = Adjust,
+            CreateReader = (container, cancellationToken) => PodmanApi.CreateWithoutVolumesAsync(endpoint, container, cancellationToken),
         };
     }
 
@@ -139,7 +140,8 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
     {
         var own = new ConfigReader(task.Config[PodmanSchema.Carried].AsMap());
         var host = container.HostConfig!;
-        if (task.Network is { Hostname: { Length: > 0 } name } && host.NetworkMode is ['n', 's', ':', ..]) container.Hostname ??= name;
+        if (task.Network?.Hostname is { } name && host.NetworkMode?.Split(':')[0] == "ns" && Uri.CheckHostName(name) == UriHostNameType.Dns)
+            container.Hostname ??= name;
         if (own.Text("memory_reservation") is { Length: > 0 } reservation) host.MemoryReservation = Bytes("memory_reservation", reservation);
         if (own.Text("memory_swap") is { Length: > 0 } swap) host.MemorySwap = Bytes("memory_swap", swap);
         if (own.Integer("memory_swappiness") is { } swappiness) host.MemorySwappiness = swappiness;

@@ -27,7 +27,9 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
     public static Dictionary<string, DockerfileSource> BuildsOf(Invocation invocation, string root, string file, IEnumerable<string> sources)
     {
         var path = Path.GetFullPath(file, root);
-        var builds = File.Exists(path) ? ComposeJob.Create(ComposeProject.Read(invocation, path), new ComposeTarget("", "", "") { Profiles = ["*"] }).Builds : throw new DeployException($"A task is built from {file}, which does not exist.");
+        var builds = File.Exists(path)
+            ? ComposeJob.Create(ComposeProject.Read(invocation, path), new ComposeTarget("", "", "") { Profiles = ["*"] }).Builds
+            : throw new DeployException($"A task is built from {file}, which does not exist.");
         return sources.Select(source => source[(file.Length + 1)..]).ToDictionary(name => name, name => builds.GetValueOrDefault(name) ?? throw new DeployException($"A task is built from the service {name} of {file}, which has no such service with \"build\"."));
     }
 

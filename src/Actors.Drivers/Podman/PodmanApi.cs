@@ -1,16 +1,18 @@
+using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
 using Actors.Drivers.Docker;
+using Docker.DotNet;
 using Docker.DotNet.Models;
 
 namespace Actors.Drivers.Podman;
 
-/// <summary>Pulls images from a registry without TLS. Podman refuses plain HTTP also on this machine, and only its own API can allow it.</summary>
-internal static class PodmanPull
+/// <summary>What only Podman's own API can do.</summary>
+internal static class PodmanApi
 {
     private const string UnixScheme = "unix://";
 
-    /// <summary>Pulls an image.</summary>
+    /// <summary>Pulls an image from a registry without TLS. Podman refuses plain HTTP also on this machine.</summary>
     /// <param name="endpoint">The address of Podman's service.</param>
     /// <returns>Podman's error; null: the image is there.</returns>
     public static async Task<string?> PullAsync(string endpoint, ImageReference image, AuthConfig credentials, CancellationToken cancellationToken)
@@ -39,6 +41,28 @@ internal static class PodmanPull
         }
 
         return error;
+    }
+
+    /// <summary>Creates a container without the volumes of its image. Podman fills those only at the start, so they would hide the image's files.</summary>
+    /// <exception cref="DockerApiException">Podman refuses it.</exception>
+    public static async Task CreateWithoutVolumesAsync(string endpoint, CreateContainerParameters container, CancellationToken cancellationToken)
+    {
+        using var http = Connect(endpoint);
+        var specification = new Dictionary<string, object?>
+        {
+            ["name"] = container.Name,
+            ["image"] = container.Image,
+            ["entrypoint"] = container.Entrypoint,
+            ["labels"] = container.Labels,
+            ["netns"] = new Dictionary<string, string> { ["nsmode"] = "none" },
+            ["image_volume_mode"] = "ignore",
+
+            // Podman reports this user as the owner of all files that are read from the container.
+            ["user"] = container.User,
+        };
+        using var response = await http.PostAsJsonAsync("/v4.0.0/libpod/containers/create", specification, cancellationToken).ConfigureAwait(false);
+        if (!response.IsSuccessStatusCode)
+            throw new DockerApiException(response.StatusCode, await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false));
     }
 
     private static HttpClient Connect(string endpoint)
