@@ -150,6 +150,6 @@ internal static partial class ServiceRules
             found.Error(DiagnosticCodes.InvalidService, $"{at}.Connect.Gateway", $"{who}: a gateway is exactly one of ingress, terminating and mesh");
     }
 
-    [GeneratedRegex("^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$", RegexOptions.CultureInvariant, 250)]
+    [GeneratedRegex("^[a-zA-Z0-9]([a-zA-Z0-9-]{0,61}[a-zA-Z0-9])?$", RegexOptions.CultureInvariant)]
     private static partial Regex ServiceName();
 }

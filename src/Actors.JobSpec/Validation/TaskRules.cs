@@ -159,12 +159,12 @@ internal static partial class TaskRules
         if (plugin.HealthTimeout < TimeSpan.Zero) found.Error(DiagnosticCodes.RangeRule, $"{path}.CSIPluginConfig", string.Create(CultureInfo.InvariantCulture, $"{who}: csi_plugin health_timeout must not be negative; found {Format(plugin.HealthTimeout)}"));
     }
 
-    [GeneratedRegex("^[a-zA-Z0-9-_]{1,128}$", RegexOptions.CultureInvariant, 250)]
+    [GeneratedRegex("^[a-zA-Z0-9-_]{1,128}$", RegexOptions.CultureInvariant)]
     private static partial Regex IdentityName();
 
-    [GeneratedRegex("^[a-zA-Z0-9_]{1,128}$", RegexOptions.CultureInvariant, 250)]
+    [GeneratedRegex("^[a-zA-Z0-9_]{1,128}$", RegexOptions.CultureInvariant)]
     private static partial Regex SecretName();
 
-    [GeneratedRegex(@"^[^\x00\s]{1,128}$", RegexOptions.CultureInvariant, 250)]
+    [GeneratedRegex(@"^[^\x00\s]{1,128}$", RegexOptions.CultureInvariant)]
     private static partial Regex ActionName();
 }

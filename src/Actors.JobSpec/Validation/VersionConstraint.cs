@@ -10,9 +10,9 @@ internal static partial class VersionConstraint
     public static bool IsValid(string text, bool strict) =>
         text.Length is > 0 and < 1000 && text.Split(',').All(part => (strict ? Semantic() : Loose()).IsMatch(part.Trim()));
 
-    [GeneratedRegex(@"^(=|!=|>|<|>=|<=|~>)?\s*v?\d+(\.\d+)*(-[0-9A-Za-z.~-]+)?(\+[0-9A-Za-z.~-]+)?$", RegexOptions.CultureInvariant, 250)]
+    [GeneratedRegex(@"^(=|!=|>|<|>=|<=|~>)?\s*v?\d+(\.\d+)*(-[0-9A-Za-z.~-]+)?(\+[0-9A-Za-z.~-]+)?$", RegexOptions.CultureInvariant)]
     private static partial Regex Loose();
 
-    [GeneratedRegex(@"^(=|!=|>|<|>=|<=)?\s*v?\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$", RegexOptions.CultureInvariant, 250)]
+    [GeneratedRegex(@"^(=|!=|>|<|>=|<=)?\s*v?\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?(\+[0-9A-Za-z.-]+)?$", RegexOptions.CultureInvariant)]
     private static partial Regex Semantic();
 }
