@@ -100,6 +100,7 @@ internal sealed class ClusterMember : IExtension
         if (_lock.ClusterId is null)
             return;
         Run(() => SettleAsync(service));
+        Run(EndWhenIsolatedAsync);
         Run(() => TryAsync(Leases.RemoveExpiredSessionsAsync, "delete expired sessions"));
         await RepeatAsync(RenewClusterLockAsync, "renew the lock of the cluster").ConfigureAwait(false);
     }
@@ -201,6 +202,21 @@ internal sealed class ClusterMember : IExtension
             if (_missedHeartbeats >= MaxMissedHeartbeats)
                 throw new InvalidOperationException("This member cannot reach the region, but others can.", e);
             throw;
+        }
+    }
+
+    // Such a member cannot get the resolver's lease, but would find that out only after the other side has removed it.
+    private async Task EndWhenIsolatedAsync()
+    {
+        var limit = _system.Settings.Config.GetTimeSpan("akka.cluster.split-brain-resolver.stable-after") / 2;
+        var connectedAt = _time.GetTimestamp();
+        using var timer = new PeriodicTimer(JoinInterval, _time);
+        while (await timer.WaitForNextTickAsync(_terminated.Token).ConfigureAwait(false))
+        {
+            if (_reachesRegion || Cluster.State.Unreachable.IsEmpty)
+                connectedAt = _time.GetTimestamp();
+            else if (_time.GetElapsedTime(connectedAt) >= limit)
+                throw new InvalidOperationException("This member reaches neither the region nor all other members.");
         }
     }
 
