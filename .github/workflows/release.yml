@@ -22,7 +22,8 @@ jobs:
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - name: Build the packages
         run: |
-          src/packaging/build deb
+          src/packaging/build deb artifacts amd64
+          src/packaging/build deb artifacts arm64
           src/packaging/build image
           src/packaging/build nuget
           for runtime in win-x64 osx-arm64 linux-x64 linux-arm64; do

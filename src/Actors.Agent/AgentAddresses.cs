@@ -14,7 +14,7 @@ internal static class AgentAddresses
     /// <exception cref="AgentException">It isn't one.</exception>
     public static IPAddress Bind(string address) => IPAddress.TryParse(address, out var ip)
         ? ip
-        : address == "localhost" ? IPAddress.Loopback : throw new AgentException($"found bind address \"{address}\", expected an IP address of this machine, or 0.0.0.0 for all of them");
+        : address == "localhost" ? IPAddress.Loopback : throw new AgentException($"found bind address \"{address}\", expected an IP address of this machine, or 0.0.0.0 for all of them") { IsMisconfiguration = true };
 
     /// <summary>What others are told, without brackets: as given; else the bind address, or when that means all, the machine's first IPv4 address, or else its IPv6 address.</summary>
     public static string Advertise(string? given, IPAddress bind)
@@ -41,7 +41,7 @@ internal static class AgentAddresses
 
     private static bool IsIpv6(string host) => IPAddress.TryParse(host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6;
 
-    private static bool IsForContainers(string card) => Array.Exists(ContainerInterfaces, prefix => card.StartsWith(prefix, StringComparison.Ordinal));
+    public static bool IsForContainers(string card) => Array.Exists(ContainerInterfaces, prefix => card.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>The port itself, or for 0 one that is free now.</summary>
     public static int Port(int wanted, IPAddress bind)

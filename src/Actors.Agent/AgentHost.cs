@@ -60,7 +60,8 @@ internal sealed class AgentHost : IAsyncDisposable
     /// <summary>Runs an agent until it is asked to stop, telling how it is set up and when it is ready.</summary>
     /// <returns>The exit code.</returns>
     /// <exception cref="AgentException">It can't start; the message says why.</exception>
-    public static async Task<int> RunAsync(AgentSettings settings, IReadOnlyList<string> files, TextWriter output, TimeProvider time, CancellationToken stop)
+    public static async Task<int> RunAsync(
+        AgentSettings settings, IReadOnlyList<string> files, TextWriter output, Action onReady, TimeProvider time, CancellationToken stop)
     {
         foreach (var file in files)
             await output.WriteLineAsync($"==> Loaded configuration from {file}").ConfigureAwait(false);
@@ -84,6 +85,7 @@ internal sealed class AgentHost : IAsyncDisposable
                 await output.WriteLineAsync("==> This region has no access tokens yet. \"pbm acl bootstrap\" creates the first one\n").ConfigureAwait(false);
             await output.WriteLineAsync("==> Actors agent started! Log data will stream in below:\n").ConfigureAwait(false);
             await output.FlushAsync(stop).ConfigureAwait(false);
+            onReady();
             await Task.WhenAll(IdleMemory.KeepAsync(time, stopped.Token), Standstills.WatchAsync(time, agent.Log, stopped.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
@@ -130,7 +132,7 @@ internal sealed class AgentHost : IAsyncDisposable
             foreach (var (flag, port) in ports)
             {
                 if (ports.First(p => p.Port == port).Flag is var first && first != flag)
-                    throw new AgentException($"{first} and {flag} are both {port}. They must be different");
+                    throw new AgentException($"{first} and {flag} are both {port}. They must be different") { IsMisconfiguration = true };
                 if (AgentAddresses.ProblemOf(port, bind, flag) is { } problem)
                     throw new AgentException(problem);
             }

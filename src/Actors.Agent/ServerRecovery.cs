@@ -36,7 +36,7 @@ internal static class ServerRecovery
 
             // With a certificate, the agent continues this CA instead of creating one. It issues one for its real address at each start.
             if (new OwnCertificates(folder.Path, settings.Region, time) is { CanSign: true } certificates)
-                certificates.IssueOwn(settings.Name, IPAddress.Loopback);
+                certificates.IssueOwn(settings.Name, IPAddress.Loopback, hosts: []);
             if (restored.HasTokens) new AccessDefault(folder.Path, settings.Region, time).Enable(always: true);
             Inodes.FlushFileSystem(folder.Path);
             return restored;

@@ -12,7 +12,7 @@ public static class ActorsExtensions
 {
     /// <summary>
     /// Adds a region as the target of <c>aspire publish</c>, <c>aspire deploy</c> and <c>aspire destroy</c>. The region is the one that <c>NOMAD_ADDR</c>, <c>NOMAD_TOKEN</c> and
-    /// <c>NOMAD_CACERT</c> name. <c>aspire run</c> is not affected.
+    /// <c>NOMAD_CACERT</c> name, or else the current context of <c>pbm</c>. <c>aspire run</c> is not affected.
     /// </summary>
     /// <param name="builder">The AppHost's builder.</param>
     /// <param name="name">The name of the environment. It is part of the job's name: the job of <c>Shop.AppHost</c> in <c>prod</c> is <c>shop-prod</c>.</param>

@@ -18,6 +18,9 @@ public sealed record DeploySettings
     /// <summary>Namespace of the job; "" for the caller's.</summary>
     public string Namespace { get; init; } = "";
 
+    /// <summary>The context of the region; "" for the caller's current one.</summary>
+    public string Context { get; init; } = "";
+
     /// <summary>Values for the variables of a job file.</summary>
     public EquatableMap<string> Variables { get; init; } = EquatableMap<string>.Empty;
 
@@ -35,6 +38,7 @@ public sealed record DeploySettings
     {
         Name = environment.Name.Length > 0 ? environment.Name : Name,
         Namespace = environment.Namespace.Length > 0 ? environment.Namespace : Namespace,
+        Context = environment.Context.Length > 0 ? environment.Context : Context,
         Build = environment.Build ?? Build,
         Variables = environment.Variables.Aggregate(Variables, (all, variable) => all.SetItem(variable.Key, variable.Value)),
         Services = environment.Services.Aggregate(Services, (all, service) => all.SetItem(service.Key, all.TryGetValue(service.Key, out var common) ? common.With(service.Value) : service.Value)),
@@ -47,6 +51,9 @@ public sealed record ServiceSettings
     public const string NotSticky = "none";
     public const string Always = "always";
     public const string Once = "once";
+
+    /// <summary>Commands that run at set times, by name.</summary>
+    public EquatableMap<ScheduledCommand> Schedules { get; init; } = EquatableMap<ScheduledCommand>.Empty;
 
     /// <summary>Number of instances.</summary>
     public int? Count { get; init; }
@@ -137,6 +144,7 @@ public sealed record ServiceSettings
         Cpu = other.Cpu ?? Cpu,
         Memory = other.Memory ?? Memory,
         Env = other.Env.Aggregate(Env, (all, variable) => all.SetItem(variable.Key, variable.Value)),
+        Schedules = other.Schedules.Aggregate(Schedules, (all, schedule) => all.SetItem(schedule.Key, schedule.Value)),
         Secrets = [.. Secrets.Concat(other.Secrets).Distinct()],
         Sticky = Or(other.Sticky, Sticky),
         Protocol = Or(other.Protocol, Protocol),

@@ -15,6 +15,7 @@ public sealed class RotatedLog : IDisposable
     private readonly string _name;
     private readonly LogLimits _limits;
     private readonly string _checkpointPath;
+    private readonly LogTimes _times;
     private HeldDirectory _directory;
     private SafeFileHandle? _file;
     private int _index;
@@ -34,13 +35,14 @@ public sealed class RotatedLog : IDisposable
         _name = name;
         _limits = limits;
         _checkpointPath = checkpointPath;
+        _times = new LogTimes(Path.GetDirectoryName(checkpointPath)!, name);
         var existing = Indexes(_directory.Path, name);
         _index = existing.Count == 0 ? 0 : existing[^1];
         long? cutAt = null;
         if (ReadCheckpoint(checkpointPath) is { } checkpoint)
         {
             Source = checkpoint.Source;
-            foreach (var later in existing.Where(i => i > checkpoint.Index)) File.Delete(PathOf(later));
+            foreach (var later in existing.Where(i => i > checkpoint.Index)) Delete(later);
             _index = checkpoint.Index;
             cutAt = checkpoint.Length;
         }
@@ -49,6 +51,7 @@ public sealed class RotatedLog : IDisposable
         if (cutAt is { } length && length < _length)
         {
             RandomAccess.SetLength(_file!, length);
+            _times.Truncate(_index, length);
             _length = length;
         }
     }
@@ -61,7 +64,11 @@ public sealed class RotatedLog : IDisposable
 
     /// <summary>Appends, rotating where a file is full: after a line's end, if the piece has one.</summary>
     /// <exception cref="IOException">The disk is full, or the directory is gone; call again with the same bytes later.</exception>
-    public void Write(ReadOnlySpan<byte> data)
+    public void Write(ReadOnlySpan<byte> data) => Write(data, DateTimeOffset.UtcNow);
+
+    /// <summary>Appends what the task wrote at an earlier time.</summary>
+    /// <inheritdoc cref="Write(ReadOnlySpan{byte})"/>
+    public void Write(ReadOnlySpan<byte> data, DateTimeOffset writtenAt)
     {
         if (_limits.Disabled) return;
         while (data.Length > 0)
@@ -89,6 +96,7 @@ public sealed class RotatedLog : IDisposable
                 }
             }
 
+            _times.Mark(_index, _length, writtenAt);
             RandomAccess.Write(_file!, piece, _length);
             _length += piece.Length;
             _dirty = true;
@@ -130,7 +138,13 @@ public sealed class RotatedLog : IDisposable
     {
         _index++;
         Open();
-        foreach (var old in Indexes(_directory.Path, _name).Where(i => i <= _index - _limits.MaxFiles)) File.Delete(PathOf(old));
+        foreach (var old in Indexes(_directory.Path, _name).Where(i => i <= _index - _limits.MaxFiles)) Delete(old);
+    }
+
+    private void Delete(int index)
+    {
+        File.Delete(PathOf(index));
+        _times.Delete(index);
     }
 
     private void Open()

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 
 namespace Actors.Tls;
 
@@ -40,6 +41,10 @@ public sealed class OwnCertificates
     /// <summary>The folder of an agent's certificates. One that never encrypted its connections has none.</summary>
     public static string FolderIn(string dataDir) => Path.Combine(dataDir, "tls");
 
+    /// <summary>The region in the certificate of an agent; null: it has none.</summary>
+    public static string? FindRegion(string dataDir) =>
+        Path.Combine(FolderIn(dataDir), "cert.pem") is var file && File.Exists(file) ? CertificateNames.RegionOf(PemFiles.LoadAll(file)[0]) : null;
+
     /// <summary>The agent has joined a region, or begun one.</summary>
     public bool Exist => File.Exists(Options.CertFile) && File.Exists(Options.CaFile);
 
@@ -69,10 +74,16 @@ public sealed class OwnCertificates
     }
 
     /// <summary>Makes a server's own certificate.</summary>
-    public void IssueOwn(string name, IPAddress address)
+    /// <param name="hosts">The names by which callers may reach it.</param>
+    public void IssueOwn(string name, IPAddress address, IEnumerable<string> hosts)
     {
         using var authority = LoadAuthority();
-        var pair = CertificateMaker.Create(authority, Order("server", name, address, node: null), _time.GetUtcNow());
+        var order = Order("server", name, address, node: null);
+
+        // Names in the domain of agents would give it a role.
+        var names = hosts.Where(host => Ascii.IsValid(host) && Uri.CheckHostName(host) == UriHostNameType.Dns && !host.Split('.').Any(label => label.EndsWith('-')))
+            .Where(host => !host.EndsWith($".{CertificateNames.DefaultDomain}", StringComparison.OrdinalIgnoreCase));
+        var pair = CertificateMaker.Create(authority, order with { DnsNames = [.. order.DnsNames.Union(names)] }, _time.GetUtcNow());
         PemFiles.Replace(Options.KeyFile!, pair.Key, isSecret: true);
         PemFiles.Replace(Options.CertFile!, pair.Certificate, isSecret: false);
     }

@@ -41,6 +41,10 @@ public static class PemFiles
         return found.Count > 0 ? found : throw new TlsException($"{file} contains no certificate. It must be a PEM file.");
     }
 
+    /// <summary>The certificates of a file as PEM, without a key that the file may also contain.</summary>
+    /// <exception cref="TlsException">It can't be read, or contains none.</exception>
+    public static string ReadCertificates(string file) => string.Join('\n', LoadAll(file).Select(certificate => certificate.ExportCertificatePem()));
+
     /// <summary>Writes a new file.</summary>
     /// <param name="isSecret">Only its owner may read it.</param>
     /// <exception cref="TlsException">It can't be written, or exists.</exception>

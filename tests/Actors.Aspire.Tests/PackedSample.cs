@@ -8,7 +8,7 @@ namespace Actors.Aspire.Tests;
 /// <summary>Copies of <c>samples/aspire</c> that refer to the package, as a user's AppHost does.</summary>
 public sealed partial class PackedSample : IAsyncLifetime
 {
-    private static readonly string[] Packages = ["Actors.Contracts", "Actors.Aspire"];
+    private static readonly string[] Packages = ["Actors.Contracts", "Actors.Machine", "Actors.Aspire"];
     private static readonly string Repository = typeof(PackedSample).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>().Single(attribute => attribute.Key == "Repository").Value!;
 
     private readonly TemporaryFolder _folder = new("aspire-sample-");

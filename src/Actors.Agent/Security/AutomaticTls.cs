@@ -28,7 +28,7 @@ internal static class AutomaticTls
         {
             return joinToken is null && (settings.Tls.IsEnabled || settings.AutomaticTls != true)
                 ? settings
-                : throw new AgentException("-tls and -join-token need -data-dir, and cannot be combined with your own certificate files");
+                : throw new AgentException("-tls and -join-token need -data-dir, and cannot be combined with your own certificate files") { IsMisconfiguration = true };
         }
 
         var store = new OwnCertificates(Path.GetFullPath(settings.DataDir), settings.Region, time) { MasterKeyFile = AgentParts.MasterKeyFile(settings) };
@@ -42,12 +42,12 @@ internal static class AutomaticTls
             else if (!store.Exist && !(settings.AutomaticTls ?? IsEncryptedByDefault(settings)))
                 return await WithoutEncryptionAsync(settings, access, output, time, cancellationToken).ConfigureAwait(false);
             else if (!store.Exist && !settings.ServerEnabled)
-                throw new AgentException("a client needs a token to join a region for the first time. Run \"pbm node token\" on a server, and start the client with -join-token <token>. If the region is not encrypted, use -tls=false");
+                throw new AgentException("a client needs a token to join a region for the first time. Run \"pbm node token\" on a server, and start the client with -join-token <token>. If the region is not encrypted, use -tls=false") { IsMisconfiguration = true };
             else if (!store.Exist)
                 await BeginAsync(store, settings, access, output, time, cancellationToken).ConfigureAwait(false);
 
             if (store.CanSign)
-                store.IssueOwn(settings.Name, AddressOf(settings));
+                store.IssueOwn(settings.Name, AddressOf(settings), HostsOf(settings));
             using var own = PemFiles.Load(store.Options.CertFile!, store.Options.KeyFile!);
             if (!settings.IsAccessControlChosen)
                 settings = settings with { Server = settings.Server with { Access = settings.Server.Access with { Enabled = access.IsEnabled } } };
@@ -55,7 +55,8 @@ internal static class AutomaticTls
         }
         catch (Exception e) when (e is TlsException or StorageException)
         {
-            throw new AgentException(e.Message, e);
+            // A refusal has no other exception as its cause. A server that does not answer has.
+            throw new AgentException(e.Message, e) { IsMisconfiguration = e is TlsException { InnerException: null } };
         }
     }
 
@@ -80,7 +81,7 @@ internal static class AutomaticTls
         {
             try
             {
-                store.IssueOwn(settings.Name, AddressOf(settings));
+                store.IssueOwn(settings.Name, AddressOf(settings), HostsOf(settings));
                 return null;
             }
             catch (Exception e) when (e is TlsException or IOException or UnauthorizedAccessException)
@@ -302,6 +303,10 @@ internal static class AutomaticTls
             }
         }
     }
+
+    // The names of all servers, because finding its own among them would need DNS. Each server has the CA's key anyway.
+    private static IEnumerable<string> HostsOf(AgentSettings settings) =>
+        [settings.Name, Dns.GetHostName(), settings.AdvertiseAddress ?? "", .. settings.Server.Seeds.Select(HostOf)];
 
     private static IPAddress AddressOf(AgentSettings settings) =>
         IPAddress.TryParse(AgentAddresses.Advertise(settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress)), out var ip) ? ip : IPAddress.Loopback;

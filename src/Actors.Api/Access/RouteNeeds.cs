@@ -14,6 +14,7 @@ internal static class RouteNeeds
     {
         ("GET /v1/jobs", Need.List(ListJobs)),
         ("GET /v1/jobs/health", Need.List(ReadJob)),
+        ("GET /v1/jobs/logs", Need.InNamespace(ReadLogs, ReadFs)),
         ("GET /v1/jobs/probe", ReadJobs),
         ("GET /v1/jobs/statuses", Need.List(ReadJob)),
         ("PUT /v1/jobs/statuses", Need.Filtered),
@@ -83,6 +84,7 @@ internal static class RouteNeeds
         ("* /v1/client/allocation/{id}/gc", Need.Allocation(SubmitJob, GcAllocation)),
         ("PUT /v1/client/allocation/{id}/restart", Need.Allocation(AllocLifecycle)),
         ("PUT /v1/client/allocation/{id}/signal", Need.Allocation(AllocLifecycle)),
+        ("GET /v1/client/allocation/{id}/forward", Need.Allocation(AllocForward)),
         ("GET /v1/client/allocation/{id}/exec", Need.Allocation(AllocExec)),
         ("* /v1/client/fs/ls/{id}", Need.Allocation(ReadFs)),
         ("* /v1/client/fs/stat/{id}", Need.Allocation(ReadFs)),
@@ -170,6 +172,7 @@ internal static class RouteNeeds
         ("PUT /v1/acl/token/onetime", Need.Filtered),
         ("PUT /v1/acl/token/onetime/exchange", Need.Nothing),
         ("PUT /v1/acl/bootstrap", Need.Nothing),
+        ("GET /v1/acl/missing", Need.Filtered),
         ("GET /v1/acl/explain", Need.Filtered),
         ("GET /v1/acl/auth-methods", Need.Nothing),
         ("GET /v1/acl/binding-rules", Need.Management),

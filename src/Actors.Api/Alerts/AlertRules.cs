@@ -80,6 +80,7 @@ internal static class AlertRules
         .. FailedDeployments(facts.State, settings),
         .. FailedRuns(facts, settings),
         .. PeriodicAlerts.Find(facts),
+        .. PeriodicAlerts.FindFailedCommands(facts),
         .. StuckFolders(facts.Followed),
         .. FullDisks(facts),
         .. BackupAlerts.Find(facts),

@@ -9,7 +9,7 @@ using Actors.Tls;
 
 namespace Actors.Api.Alerts;
 
-/// <summary>Finds runs of periodic jobs that do not fail, but do not finish either.</summary>
+/// <summary>Finds runs of periodic jobs that do not fail, but do not finish either, and scheduled commands that fail.</summary>
 internal static class PeriodicAlerts
 {
     /// <summary>A run may wait a moment for another one to make room.</summary>
@@ -31,6 +31,22 @@ internal static class PeriodicAlerts
                 yield return Stuck(facts, parent, run, "does not finish", $"It was launched on {PeerCheck.Show(launched)}, and the next run is due. To end it: pbm job stop {ShellWord.InNamespace(run.Id.Namespace, run.Id.Id)}\n");
         }
     }
+
+    public static IEnumerable<Finding> FindFailedCommands(AlertFacts facts) =>
+        from job in facts.State.Jobs
+        where job.Job.TaskGroups.Any(found => found.Tasks.Any(task => ScheduledCommand.Of(task).Any()))
+        from allocation in facts.State.AllocationsOfJob(job.Id)
+        where !allocation.Terminal
+        from task in allocation.TaskStates
+        from result in task.Value.Events
+        where result.Type == ScheduledCommand.EventType && result.Details?.GetValueOrDefault(ScheduledCommand.FailedDetail) == "true"
+        let log = $"{task.Key}-{result.Details!.GetValueOrDefault(ScheduledCommand.NameDetail)}"
+        select new Finding($"schedule {allocation.Id} {log} {result.At.ToUnixTimeSeconds()}", () => new Alert(
+            AlertKind.PeriodicFailed,
+            job.Id.Id,
+            job.Id.Namespace,
+            $"A scheduled command of job {job.Id.Id}{AlertRules.In(job.Id.Namespace)} failed",
+            $"{result.DisplayMessage}\nDetails: pbm logs -timestamps {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)} {ShellWord.Quote(log)}"));
 
     private static DateTimeOffset? NextLaunch(JobState? parent, DateTimeOffset after) => parent?.Job.Periodic is { } periodic ? PeriodicSchedule.Of(periodic)?.Next(after) : null;
 

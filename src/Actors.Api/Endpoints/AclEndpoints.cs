@@ -43,6 +43,7 @@ internal sealed class AclEndpoints(RequestAccess access)
         acl.Put(routes, "token/onetime", "Creates a one-time token for the caller's token", OneTimeAsync);
         acl.Put(routes, "token/onetime/exchange", "Exchanges a one-time token", ExchangeAsync);
         acl.Put(routes, "bootstrap", "Creates the first management token", acl.BootstrapAsync);
+        acl.Get(routes, "missing", "Lists the rules that the caller needs for some rights", ListMissingAsync);
         acl.Get(routes, "explain", "Explains whether a token may use a route", request => ExplainAsync(request, routes));
         acl.Put(routes, "identity/client-introduction-token", "Creates an introduction token for a client", _ => throw new ApiException(501, "Clients join without an introduction token."));
     }
@@ -323,6 +324,22 @@ internal sealed class AclEndpoints(RequestAccess access)
         var allowed = requirement.IsMetBy(caller.Rights);
         await request.WriteJsonAsync(new AclExplanation(allowed, named.Length == 0 ? request.Caller.Id : named, route, requirement.ToString(), requirement.ExplainDecision(caller.Rights), allowed ? "" : requirement.Suggestion));
     }
+
+    private static Task ListMissingAsync(ApiRequest request)
+    {
+        var missing = request.Http.Request.Query["right"].Select(ParseRight).Where(right => !right.IsMetBy(request.Caller.Rights)).ToList();
+
+        // A caller without a token needs one, not rules.
+        if (missing.Count > 0 && request.Caller.Id == AccessPolicy.Anonymous) throw ApiException.Denied(null);
+        return request.WriteJsonAsync(missing.ConvertAll(right => right.Suggestion));
+    }
+
+    private static Requirement ParseRight(string? text) =>
+        text?.Split(':', 3) is [var kind, var capabilities, var name]
+        && capabilities.Split(',').All(capability => Capabilities.Of(kind).Contains(capability) || Capabilities.LevelsWith(kind, capability).Any())
+        && (kind == AccessKinds.Variable) == name.Contains('\0')
+            ? new Requirement(kind, name, capabilities.Split(','))
+            : throw ApiException.BadRequest($"right must be kind:capabilities:name, such as namespace:submit-job:default, found \"{text}\"");
 
     // The tasks of a job, as far as they have the same rights.
     private static Caller CallerOf(AccessState state, PolicyWorkload job) => new(null, state.RightsOf(job)) { Workload = new WorkloadClaims(job, default, null) };

@@ -28,11 +28,32 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
         var endpoints = new ClientExecEndpoints(access);
         routes.Group = "Client";
         routes.Socket("/v1/client/allocation/{id}/exec", "Runs a command inside a task, over a WebSocket", request => endpoints.ExecAsync(request, CommandOf));
+        routes.Socket("/v1/client/allocation/{id}/forward", "Connects to a port of an allocation, over a WebSocket", endpoints.ForwardAsync);
         routes.Group = "Jobs";
         routes.Socket("/v1/job/{id}/action", "Runs an action of a job's task, over a WebSocket", request => endpoints.ExecAsync(request, ActionOf));
     }
 
-    private async Task ExecAsync(ApiRequest request, Func<ApiRequest, (Allocation Allocation, ExecArguments Arguments)> read)
+    private Task ForwardAsync(ApiRequest request) => RelayAsync(request, allowed =>
+    {
+        var allocation = AllocationEndpoints.FindForClient(allowed);
+        var port = allowed.Parameter("port") is { Length: > 0 } label ? label : throw ApiException.BadRequest("port must be given: the label of a port");
+        var arguments = JsonSerializer.SerializeToUtf8Bytes(new ForwardArguments(allocation.Id, port), StreamJson.Default.ForwardArguments);
+        return (allocation, StreamMethods.Forward, arguments);
+    });
+
+    private Task ExecAsync(ApiRequest request, Func<ApiRequest, (Allocation, ExecArguments)> read) => RelayAsync(request, allowed =>
+    {
+        var (allocation, arguments) = read(allowed);
+        if (allowed.Http.WebSockets.IsWebSocketRequest) DemandNode(allowed, allocation, arguments.Task);
+        var mayEnterNode = Requirement.InNamespace(allocation.JobId.Namespace, Capabilities.AllocNodeExec).IsMetBy(allowed.Caller.Rights);
+
+        // A new container uses memory besides that of the allocation.
+        if (allowed.Flag("new")) allowed.Demand(Requirement.InNamespace(allocation.JobId.Namespace, Capabilities.SubmitJob));
+        var method = allowed.Flag("new") ? StreamMethods.ExecInNew : StreamMethods.Exec;
+        return (allocation, method, JsonSerializer.SerializeToUtf8Bytes(arguments with { OnlyIsolated = !mayEnterNode }, StreamJson.Default.ExecArguments));
+    });
+
+    private async Task RelayAsync(ApiRequest request, Func<ApiRequest, (Allocation Allocation, string Method, byte[] Arguments)> read)
     {
         // Nomad's tools read the reason of a refusal from the close frame, so a WebSocket is accepted first.
         if (!request.Http.WebSockets.IsWebSocketRequest)
@@ -73,15 +94,8 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
 
         async Task TalkToTaskAsync(ApiRequest allowed)
         {
-            var (allocation, arguments) = read(allowed);
-            DemandNode(allowed, allocation, arguments.Task);
-            arguments = arguments with { OnlyIsolated = !Requirement.InNamespace(allocation.JobId.Namespace, Capabilities.AllocNodeExec).IsMetBy(allowed.Caller.Rights) };
-
-            // A new container uses memory besides that of the allocation.
-            if (allowed.Flag("new")) allowed.Demand(Requirement.InNamespace(allocation.JobId.Namespace, Capabilities.SubmitJob));
-            var method = allowed.Flag("new") ? StreamMethods.ExecInNew : StreamMethods.Exec;
-            var body = JsonSerializer.SerializeToUtf8Bytes(arguments, StreamJson.Default.ExecArguments);
-            await using var call = await allowed.Region.CallClientAsync(allocation.NodeId, method, body, allowed.Aborted);
+            var (allocation, method, arguments) = read(allowed);
+            await using var call = await allowed.Region.CallClientAsync(allocation.NodeId, method, arguments, allowed.Aborted);
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(allowed.Aborted);
             silence.CancelAfter(allowed.Options.ExecSilence);
             heard = ReceiveAsync(call, socket, () => silence.CancelAfter(allowed.Options.ExecSilence), receiving.Token);

@@ -86,6 +86,7 @@ public static class ActorsApiExtensions
         ExplainEndpoints.Map(routes);
         HealthEndpoints.Map(routes);
         ProbeEndpoints.Map(routes);
+        LogSearchEndpoints.Map(routes);
         AgentEndpoints.Map(routes);
         RegionEndpoints.Map(routes);
         NamespaceEndpoints.Map(routes);

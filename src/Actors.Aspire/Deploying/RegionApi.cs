@@ -1,10 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Connection;
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
 using Actors.Deploy;
@@ -12,7 +11,7 @@ using Microsoft.Extensions.Configuration;
 
 namespace Actors.Aspire.Deploying;
 
-/// <summary>The HTTP API of the agent that the environment variables of <c>pbm</c> name, for one namespace.</summary>
+/// <summary>The HTTP API of the agent that the variables or the context of <c>pbm</c> name, for one namespace.</summary>
 internal sealed class RegionApi : IDisposable
 {
     private const int Attempts = 10;
@@ -20,6 +19,7 @@ internal sealed class RegionApi : IDisposable
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    private readonly AgentConnection _connection;
     private readonly HttpClient _http;
     private readonly string _place;
     private bool _hasAnswered;
@@ -27,19 +27,24 @@ internal sealed class RegionApi : IDisposable
     /// <exception cref="DeployException">A setting is invalid.</exception>
     public RegionApi(IConfiguration settings, string ns)
     {
-        var address = settings["NOMAD_ADDR"] is { Length: > 0 } given ? given : "http://127.0.0.1:4646";
-        if (!Uri.TryCreate(address.Contains("://", StringComparison.Ordinal) ? address : "http://" + address, UriKind.Absolute, out var agent) || agent.Scheme is not ("http" or "https"))
-            throw new DeployException($"NOMAD_ADDR is \"{address}\". Expected a URL such as https://server-1:4646.");
-        var handler = new SocketsHttpHandler { UseProxy = false, AllowAutoRedirect = false, ConnectTimeout = TimeSpan.FromSeconds(10) };
-        if (settings["NOMAD_CACERT"] is { Length: > 0 } authority)
-            handler.SslOptions.CertificateChainPolicy = Trust(authority);
-        _http = new HttpClient(handler) { BaseAddress = agent, Timeout = Deadline, MaxResponseContentBufferSize = MaxAnswerBytes };
-        if (settings["NOMAD_TOKEN"]?.Trim() is { Length: > 0 } token)
-            _http.DefaultRequestHeaders.TryAddWithoutValidation("X-Nomad-Token", token);
+        try
+        {
+            var context = new ContextStore(name => settings[name]).Choose();
+            _connection = new AgentConnection(name => settings[name], context, Environment.CurrentDirectory, TimeProvider.System);
+        }
+        catch (ConnectionException e)
+        {
+            throw new DeployException($"Cannot use the context or the NOMAD_* variables: {e.Message}", e);
+        }
+
+        _connection.UseMachineToken(MachineToken.DefaultFile);
+        _connection.Handler.AllowAutoRedirect = false;
+        _http = _connection.Http;
+        (_http.Timeout, _http.MaxResponseContentBufferSize) = (Deadline, MaxAnswerBytes);
         _place = $"namespace={Uri.EscapeDataString(ns)}{(settings["NOMAD_REGION"] is { Length: > 0 } region ? $"&region={Uri.EscapeDataString(region)}" : "")}";
     }
 
-    public Uri Address => _http.BaseAddress!;
+    public Uri Address => _connection.Address;
 
     public static CommandContext NewContext() => new(Guid.NewGuid().ToString("D"), TimeProvider.System.GetUtcNow() + Deadline, null);
 
@@ -72,7 +77,7 @@ internal sealed class RegionApi : IDisposable
         return answer.Headers.TryGetValues(GatewayProtocol.HttpTypeHeader, out var types) ? (TAnswer)GatewayProtocol.ReadAnswer(types.First(), bytes) : throw NoAgent(null);
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _connection.Dispose();
 
     // An agent that has answered before may be restarting, or its region may be electing a leader.
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, bool isRepeatable, CancellationToken cancellation)
@@ -94,12 +99,14 @@ internal sealed class RegionApi : IDisposable
             catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
             {
                 if (!mayRepeat || !_hasAnswered || e is TaskCanceledException)
-                    throw new DeployException($"Cannot reach the agent at {Address}: {e.GetBaseException().Message.TrimEnd('.')}. {AdviceFor(e)}", e);
+                    throw new DeployException($"Cannot reach the agent at {Address}: {ReasonOf(e)}. {AdviceFor(e)}", e);
             }
 
             await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         }
     }
+
+    private string ReasonOf(Exception failure) => (_connection.CertificateProblem ?? failure.GetBaseException().Message).TrimEnd('.');
 
     private static string AdviceFor(Exception failure) => (failure as HttpRequestException)?.HttpRequestError switch
     {
@@ -133,19 +140,4 @@ internal sealed class RegionApi : IDisposable
     }
 
     private DeployException NoAgent(Exception? cause) => new($"{Address} is not an agent. Set NOMAD_ADDR to the address of one. By default, agents listen on port 4646.", cause);
-
-    private static X509ChainPolicy Trust(string file)
-    {
-        var policy = new X509ChainPolicy { TrustMode = X509ChainTrustMode.CustomRootTrust, RevocationMode = X509RevocationMode.NoCheck, DisableCertificateDownloads = true };
-        try
-        {
-            policy.CustomTrustStore.ImportFromPemFile(file);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or CryptographicException)
-        {
-            throw new DeployException($"Cannot read NOMAD_CACERT: {e.Message.TrimEnd('.')}. Set it to the full path of the region's CA certificate.", e);
-        }
-
-        return policy;
-    }
 }

@@ -1,4 +1,5 @@
 using Actors.Cli.Terminal;
+using Actors.Connection;
 
 namespace Actors.Cli.CommandLine;
 
@@ -31,6 +32,7 @@ internal sealed record Command(
     private static readonly Flag[] Agent =
     [
         new("address", FlagKind.Text, "Address of the agent. Default: http://127.0.0.1:4646.", "addr", "NOMAD_ADDR"),
+        new("context", FlagKind.Text, "Saved servers, CA and token to use without -address. Default: the current context.", "name", ContextStore.ContextVariable),
         new("region", FlagKind.Text, "Region to send the request to. Default: the region of the agent.", "region", "NOMAD_REGION"),
         new("namespace", FlagKind.Text, "Namespace. Default: \"default\". Lists accept \"*\" for all namespaces.", "namespace", "NOMAD_NAMESPACE"),
         new("token", FlagKind.Text, "Secret ID of an access token.", "token", "NOMAD_TOKEN"),
@@ -57,12 +59,44 @@ internal sealed record Command(
 /// <param name="Cancellation">Someone pressed Ctrl-C.</param>
 internal sealed record Invocation(Command Command, ParsedFlags Flags, IReadOnlyList<string> Arguments, CliContext Cli, CancellationToken Cancellation)
 {
-    /// <summary>A flag's text, or its environment variable's, or null. An empty variable counts as not set.</summary>
+    /// <summary>The saved region that the command talks to, or null.</summary>
+    public RegionContext? Context { get; init; }
+
+    /// <summary>A flag's text, or that of its environment variable, or that of the context, or null. An empty variable counts as not set.</summary>
     public string? Setting(string flag)
     {
         if (Flags.Text(flag) is { } given)
             return given;
-        var variable = Command.AllFlags.FirstOrDefault(candidate => candidate.Name == flag)?.Variable;
-        return variable is not null && Cli.Variable(variable) is { Length: > 0 } value ? value : null;
+        if (Command.AllFlags.FirstOrDefault(candidate => candidate.Name == flag)?.Variable is not { } variable)
+            return null;
+        if (Cli.Variable(variable) is { Length: > 0 } value)
+            return value;
+        return Context is null ? null : new ContextStore(Cli.Variable).VariablesOf(Context).GetValueOrDefault(variable);
     }
+
+    /// <summary>An environment variable, or the general flag that overrides it.</summary>
+    public string? Variable(string name) =>
+        (Command.GeneralFlags.FirstOrDefault(flag => flag.Variable == name) is { } flag ? Flags.Text(flag.Name) : null) ?? Cli.Variable(name);
+
+    /// <summary>The invocation with the context that applies to it.</summary>
+    /// <param name="preferred">The context that the application names, or "".</param>
+    /// <exception cref="UsageException">Both a context and an address are given.</exception>
+    public Invocation ChooseContext(string preferred = "")
+    {
+        if (Flags.Has("context") && Variable(AgentConnection.AddressVariable) is { Length: > 0 } address)
+            throw new UsageException($"-context cannot be combined with the address {address}. Leave out -address, and unset NOMAD_ADDR");
+        return this with { Context = new ContextStore(Variable).Choose(preferred.Length > 0 ? preferred : null) };
+    }
+
+    /// <summary>Runs another command with the same agent and token.</summary>
+    public Task<int> RunAsync(Command other, params IReadOnlyList<string> words)
+    {
+        var (own, arguments) = FlagParser.Parse(words, other.AllFlags, other.FlagsFirst);
+        var flags = Command.GeneralFlags.Select(flag => flag.Name).Where(Flags.Has).Aggregate(own, (all, name) => all.With(name, Flags.List(name)));
+        return other.RunAsync(this with { Command = other, Flags = flags, Arguments = arguments });
+    }
+
+    /// <exception cref="CommandFailedException">No context applies.</exception>
+    public RegionContext RequireContext() => Context
+        ?? throw new CommandFailedException("This command needs a context. Choose one with \"pbm context use\" or \"pbm context add\", and unset NOMAD_ADDR.");
 }

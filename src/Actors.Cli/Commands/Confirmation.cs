@@ -2,19 +2,28 @@ using Actors.Cli.CommandLine;
 
 namespace Actors.Cli.Commands;
 
-/// <summary>Asks before something is lost.</summary>
+/// <summary>Asks before a plan is carried out, or something is lost.</summary>
 internal static class Confirmation
 {
     public static Flag Yes { get; } = Flag.Switch("yes", "Skip the confirmation.");
 
+    /// <summary>The question after a plan, whose default is yes.</summary>
+    /// <exception cref="CommandFailedException">Nobody can be asked.</exception>
+    public static bool Ask(Invocation invocation) => ReadAnswer(invocation, "Run it? [Y/n] ") is "" or "y" or "Y" or "yes";
+
     /// <exception cref="CommandFailedException">The answer is no, or nobody can be asked.</exception>
     public static void Demand(Invocation invocation, string question)
     {
+        if (ReadAnswer(invocation, $"{question} [y/N] ") is not ("y" or "Y" or "yes")) throw new CommandFailedException("Nothing was changed.");
+    }
+
+    private static string? ReadAnswer(Invocation invocation, string prompt)
+    {
         var cli = invocation.Cli;
-        if (invocation.Flags.IsOn("yes")) return;
+        if (invocation.Flags.IsOn(Yes.Name)) return "yes";
         if (!cli.IsInteractive) throw new CommandFailedException("Nothing was changed. To skip the confirmation, use -yes.");
-        cli.Out.Write($"{question} [y/N] ");
+        cli.Out.Write(prompt);
         cli.Out.Flush();
-        if (cli.In.ReadLine()?.Trim() is not ("y" or "Y" or "yes")) throw new CommandFailedException("Nothing was changed.");
+        return cli.In.ReadLine()?.Trim();
     }
 }

@@ -7,9 +7,9 @@ internal static class HelpTopics
     [
         ("Common commands", ["quickstart", "up", "run", "plan", "status", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
-        ("Services and storage", ["service", "ingress", "var", "volume", "image"]),
-        ("Cluster", ["agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
-        ("Access", ["login", "acl", "namespace", "quota", "tls"]),
+        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "image"]),
+        ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
+        ("Access", ["context", "login", "acl", "namespace", "quota", "tls"]),
         ("Other commands", ["mcp", "bench", "version", "completion"]),
     ];
 
@@ -27,6 +27,8 @@ internal static class HelpTopics
         ["var"] = "Manage variables and secrets",
         ["volume"] = "Manage host volumes",
         ["image"] = "Show the images stored in the region",
+        ["machine"] = "Set up, add, remove and upgrade machines",
+        ["context"] = "Save regions and switch between them",
         ["node"] = "Manage nodes and node pools",
         ["server"] = "Manage servers and connections between regions",
         ["operator"] = "Manage snapshots, upgrades, keys, Raft and the scheduler",

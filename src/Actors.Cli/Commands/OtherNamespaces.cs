@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -24,15 +23,28 @@ internal static class OtherNamespaces
             ? $". Such a job is in {(others.Count == 1 ? "namespace" : "namespaces")} {string.Join(", ", others)}: add -namespace {first}"
             : "";
 
+    /// <summary>The namespaces in which the token has a right; none if the agent refuses to say.</summary>
+    public static async Task<IReadOnlyList<string>> ListAsync(ApiClient api, CancellationToken cancellation)
+    {
+        try
+        {
+            return [.. (await api.GetAsync("/v1/namespaces", cancellation).ConfigureAwait(false)).Body.Entries().Select(entry => entry.Text("Name"))];
+        }
+        catch (ApiException)
+        {
+            return [];
+        }
+    }
+
     private static async Task<IReadOnlyList<string>> FindAsync(ApiClient api, string path, string prefix, string shown, CancellationToken cancellation)
     {
         try
         {
             // Most regions have one namespace, and are spared a second list.
-            if (!Entries((await api.GetAsync("/v1/namespaces", cancellation).ConfigureAwait(false)).Body).Any(entry => entry.Text("Name") != shown))
+            if (!(await ListAsync(api, cancellation).ConfigureAwait(false)).Any(name => name != shown))
                 return [];
             var all = (await api.GetAsync(path, cancellation, ("namespace", "*"), ("prefix", prefix.Length > 0 ? prefix : null)).ConfigureAwait(false)).Body;
-            return [.. Entries(all).Select(entry => entry.Text("Namespace")).Where(name => name != shown).Distinct().Order(StringComparer.Ordinal)];
+            return [.. all.Entries().Select(entry => entry.Text("Namespace")).Where(name => name != shown).Distinct().Order(StringComparer.Ordinal)];
         }
         catch (ApiException)
         {
@@ -40,6 +52,4 @@ internal static class OtherNamespaces
             return [];
         }
     }
-
-    private static JsonElement[] Entries(JsonElement list) => list.ValueKind == JsonValueKind.Array ? [.. list.EnumerateArray()] : [];
 }

@@ -4,8 +4,10 @@ using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Petabridge;
 using Actors.Cli.Terminal;
+using Actors.Connection;
 using Actors.Contracts.Text;
 using Actors.Templates;
+using Actors.Tls;
 
 namespace Actors.Cli.Commands;
 
@@ -54,7 +56,8 @@ internal static class Pbm
         if (flags.IsOn("no-color"))
             cli.UseColor = false;
         using var trace = command.TalksToAgent ? CommandTrace.Begin(command.Name, cli) : null;
-        return await command.RunAsync(new Invocation(command, flags, arguments, cli, cancellation)).ConfigureAwait(false);
+        var invocation = new Invocation(command, flags, arguments, cli, cancellation);
+        return await command.RunAsync(command.TalksToAgent ? invocation.ChooseContext() : invocation).ConfigureAwait(false);
     }
 
     private static async Task<int> GuardAsync(
@@ -96,7 +99,7 @@ internal static class Pbm
         {
             return Interrupted;
         }
-        catch (Exception e) when (e is AgentException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is AgentException or ConnectionException or TlsException or IOException or UnauthorizedAccessException)
         {
             Complain(cli, e.Message);
             return ErrorCode(command);

@@ -4,12 +4,12 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Security;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
+using Actors.Connection;
 
 namespace Actors.Cli.Http;
 
@@ -24,11 +24,6 @@ internal readonly record struct Answer(JsonElement Body, ulong Index)
 /// <summary>Talks to an agent's HTTP API. Every request has a deadline, and every answer a size limit.</summary>
 internal sealed class ApiClient : IDisposable
 {
-    /// <summary>Where an agent answers unless something else is said.</summary>
-    public const string DefaultAddress = "http://127.0.0.1:4646";
-
-    private const string TokenHeader = "X-Nomad-Token";
-    private const string UnixScheme = "unix";
     private const long MaxAnswerBytes = 512L * 1024 * 1024;
     private const int AskFirstFrom = 1024 * 1024;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
@@ -36,73 +31,55 @@ internal sealed class ApiClient : IDisposable
     /// <summary>How long a busy region is asked again before the command fails.</summary>
     private static readonly TimeSpan BusyLimit = TimeSpan.FromMinutes(5);
 
+    private readonly AgentConnection _connection;
     private readonly HttpClient _http;
     private readonly TextWriter? _notices;
-    private readonly AgentTrust? _trust;
-    private int _rejections;
-    private string? _advice;
     private readonly string? _region;
     private readonly string? _namespace;
+    private readonly RegionContext? _context;
+    private int _rejections;
+    private string? _advice;
+    private bool _hasNamedContext;
 
-    /// <summary>A client of the agent that a command's flags and environment name.</summary>
-    /// <param name="region">The region to ask; null: the one that the flags and environment name.</param>
-    /// <exception cref="UsageException">The address isn't one.</exception>
+    /// <summary>A client of the agent that a command's flags, environment or context name.</summary>
+    /// <param name="region">The region to ask; null: the one that the flags and environment name; "": the agent's own.</param>
+    /// <exception cref="ConnectionException">A setting is invalid.</exception>
     public ApiClient(Invocation invocation, string? region = null)
-        : this(invocation.Setting("address") ?? DefaultAddress, region ?? invocation.Setting("region"), invocation.Setting("namespace"), invocation.Setting("token"), AgentTrust.Of(invocation))
+        : this(new AgentConnection(invocation.Variable, invocation.Context, invocation.Cli.WorkingDirectory, invocation.Cli.Time))
     {
-        _notices = invocation.Cli.Error;
-        if (invocation.Setting("token") is null)
-            UseTokenOf(invocation.Cli);
+        _region = region is "" ? null : region ?? invocation.Setting("region");
+        _namespace = invocation.Setting("namespace");
+        (_notices, _context) = (invocation.Cli.Error, invocation.Context);
+        UseTokenOf(invocation.Cli);
     }
 
-    /// <summary>A client of an agent.</summary>
-    /// <param name="address">A URL, or <c>host:port</c>.</param>
-    /// <param name="region">The region to ask; null: the agent's own.</param>
-    /// <param name="ns">The namespace to look in; null: the agent's default.</param>
-    /// <param name="token">The secret id of an access token, or null.</param>
-    /// <param name="trust">Which certificates it may have; null: those that the machine trusts.</param>
-    /// <exception cref="UsageException">The address isn't one.</exception>
-    public ApiClient(string address, string? region = null, string? ns = null, string? token = null, AgentTrust? trust = null)
-    {
-        _trust = trust;
-        Address = ReadAddress(address);
-        _region = region;
-        _namespace = ns;
-        _http = new HttpClient(new SocketsHttpHandler
-        {
-            AutomaticDecompression = DecompressionMethods.GZip,
-            ConnectTimeout = TimeSpan.FromSeconds(10),
-            UseProxy = false,
-            SslOptions = trust?.Options(Address.Host) ?? new SslClientAuthenticationOptions(),
-            ConnectCallback = Address.Scheme == UnixScheme ? ConnectToSocketAsync : null,
-        })
-        {
-            BaseAddress = Address.Scheme == UnixScheme ? new Uri("http://localhost") : Address,
-            Timeout = Timeout.InfiniteTimeSpan,
-            MaxResponseContentBufferSize = MaxAnswerBytes,
+    /// <summary>A client of exactly this context, whatever the environment says.</summary>
+    public ApiClient(RegionContext context, CliContext cli)
+        : this(new AgentConnection(_ => null, context, cli.WorkingDirectory, cli.Time)) => _context = context;
 
-            // Agents take a caller without a name for an earlier pbm, and send it backups in the earlier form.
-            DefaultRequestHeaders = { UserAgent = { new ProductInfoHeaderValue("pbm", null) } },
-        };
-        // A token that was read from a file of Windows ends with a carriage return.
-        if (token?.Trim() is { Length: > 0 } secret)
-            _http.DefaultRequestHeaders.Add(TokenHeader, secret);
+    /// <summary>A client of an agent whose certificate the machine trusts.</summary>
+    /// <param name="address">A URL, or <c>host:port</c>.</param>
+    /// <param name="token">The secret id of an access token, or null.</param>
+    public ApiClient(string address, string? token = null)
+        : this(new AgentConnection(_ => null, new RegionContext("", [address]) { Token = token }, "", TimeProvider.System))
+    {
+    }
+
+    private ApiClient(AgentConnection connection)
+    {
+        (_connection, _http) = (connection, connection.Http);
+        _http.Timeout = Timeout.InfiniteTimeSpan;
+        _http.MaxResponseContentBufferSize = MaxAnswerBytes;
     }
 
     /// <summary>Where the agent is.</summary>
-    public Uri Address { get; }
+    public Uri Address => _connection.Address;
 
     /// <summary>The namespace that requests name unless they have their own; null: the default one.</summary>
     public string? Namespace => _namespace;
 
-    /// <summary>Uses the token of the machine's administrators, if the agent runs on this machine and the user may read it.</summary>
-    public void UseTokenOf(CliContext cli)
-    {
-        var token = MachineToken.Find(cli.TokenFile, Address);
-        if (token is not null)
-            _http.DefaultRequestHeaders.Add(TokenHeader, token);
-        _advice = MachineToken.Advice(cli.TokenFile, Address, isUsed: token is not null);
-    }
+    /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
+    public void UseTokenOf(CliContext cli) => _advice = _connection.UseMachineToken(cli.TokenFile);
 
     /// <summary>How many requests the agent rejected because the region was busy. They were sent again.</summary>
     public int Rejections => Volatile.Read(ref _rejections);
@@ -174,8 +151,8 @@ internal sealed class ApiClient : IDisposable
         socket.Options.CollectHttpResponseDetails = true;
         try
         {
-            if (_http.DefaultRequestHeaders.TryGetValues(TokenHeader, out var tokens))
-                socket.Options.SetRequestHeader(TokenHeader, tokens.First());
+            if (_http.DefaultRequestHeaders.TryGetValues(AgentConnection.TokenHeader, out var tokens))
+                socket.Options.SetRequestHeader(AgentConnection.TokenHeader, tokens.First());
             await socket.ConnectAsync(target, _http, deadline.Token).ConfigureAwait(false);
             return socket;
         }
@@ -202,7 +179,7 @@ internal sealed class ApiClient : IDisposable
         return path + separator + string.Join('&', all.Select(parameter => $"{Uri.EscapeDataString(parameter.Name)}={Uri.EscapeDataString(parameter.Value!)}"));
     }
 
-    public void Dispose() => _http.Dispose();
+    public void Dispose() => _connection.Dispose();
 
     private async Task<Answer> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait = default)
     {
@@ -263,6 +240,9 @@ internal sealed class ApiClient : IDisposable
 
     private async Task<HttpResponseMessage> TrySendAsync(HttpRequestMessage request, CancellationTokenSource deadline, TimeSpan limit, CancellationToken cancellation)
     {
+        if (_context is not null && request.Method != HttpMethod.Get && !Interlocked.Exchange(ref _hasNamedContext, true))
+            _notices?.WriteLine($"Context  {_context.Name}");
+
         // Otherwise HttpClient names a step of its own as the parent, which is not exported.
         if (Tracer.Current is { } trace)
             request.Headers.TryAddWithoutValidation("traceparent", trace);
@@ -281,37 +261,14 @@ internal sealed class ApiClient : IDisposable
                 e.HttpRequestError switch
                 {
                     HttpRequestError.SecureConnectionError when e.GetBaseException().Message.Contains("frame size", StringComparison.Ordinal) => $"The agent at {Address} does not use TLS. Set -address or NOMAD_ADDR to http://{Address.Authority}.",
-                    HttpRequestError.SecureConnectionError => $"Cannot connect securely to {Address}: {_trust?.Problem ?? e.GetBaseException().Message}",
+                    HttpRequestError.SecureConnectionError => $"Cannot connect securely to {Address}: {_connection.CertificateProblem ?? e.GetBaseException().Message}",
                     _ when Address.Scheme == Uri.UriSchemeHttps && e.InnerException is IOException => $"The agent at {Address} closed the connection. If it requires certificates of its callers, set -client-cert and -client-key.",
                     HttpRequestError.ResponseEnded when Address.Scheme == Uri.UriSchemeHttp => $"The agent at {Address} closed the connection. If it uses TLS, set -address or NOMAD_ADDR to https://{Address.Authority}.",
+                    _ when _context is not null => $"No server of context \"{_context.Name}\" answers ({reason}): {string.Join(", ", _context.Servers)}",
                     _ => $"cannot reach an agent at {Address} ({reason}). Set its address with -address or NOMAD_ADDR, or start one with \"pbm agent -dev\"",
                 },
                 1,
                 e);
         }
-    }
-
-    // The socket of a task, or one of a proxy.
-    private async ValueTask<Stream> ConnectToSocketAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
-    {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(Address.LocalPath), cancellation).ConfigureAwait(false);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
-
-    private static Uri ReadAddress(string address)
-    {
-        var text = address.Contains("://", StringComparison.Ordinal) ? address : "http://" + address;
-        return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" or UnixScheme
-            ? uri
-            : throw new UsageException($"found address \"{address}\", expected a URL such as {DefaultAddress}");
     }
 }

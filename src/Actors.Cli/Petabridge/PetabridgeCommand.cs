@@ -21,8 +21,7 @@ internal static class PetabridgeCommand
     {
         var token = cli.Variable("NOMAD_TOKEN") is { Length: > 0 } given ? given : null;
         using var api = new ApiClient(args[0], token: token);
-        if (token is null)
-            api.UseTokenOf(cli);
+        api.UseTokenOf(cli);
         return args.Count > 1
             ? await ExecuteAsync(api, string.Join(' ', args.Skip(1)), cli, cancellation).ConfigureAwait(false)
             : await new PetabridgePrompt(api, cli).RunAsync(cancellation).ConfigureAwait(false);

@@ -8,6 +8,7 @@ using Actors.Cli.Commands;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Connection;
 using Actors.Client.Services;
 using Actors.Contracts;
 using Actors.Web.Parts;
@@ -156,7 +157,8 @@ internal static class QuickstartCommand
     private static async Task Guide(Invocation invocation, AgentHost agent, SampleChoice choice, JsonElement allocation)
     {
         var (cli, own) = (invocation.Cli, CommandLineName.OfThisProcess());
-        var address = agent.LocalUrl == ApiClient.DefaultAddress ? "" : $" -address={agent.LocalUrl}";
+        var isDefault = agent.LocalUrl == AgentConnection.DefaultAddress && new ContextStore(cli.Variable).CurrentName is null;
+        var address = isDefault ? "" : $" -address={agent.LocalUrl}";
         var id = Output.Id(allocation.Text("ID"), false);
         Say(cli, "Next steps (in another terminal)");
         const string Pbm = "pbm";

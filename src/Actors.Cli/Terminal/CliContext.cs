@@ -1,5 +1,5 @@
 using System.Collections;
-using Actors.Cli.Http;
+using Actors.Connection;
 
 namespace Actors.Cli.Terminal;
 

@@ -34,6 +34,9 @@ internal static class JsonAccess
     public static IEnumerable<JsonElement> Items(this JsonElement element, string name) =>
         element.Child(name) is { ValueKind: JsonValueKind.Array } child ? child.EnumerateArray() : [];
 
+    /// <summary>The items of a list, which the API may send as null.</summary>
+    public static IEnumerable<JsonElement> Entries(this JsonElement list) => list.ValueKind == JsonValueKind.Array ? list.EnumerateArray() : [];
+
     /// <summary>A member's members, by name in order.</summary>
     public static IReadOnlyList<JsonProperty> Members(this JsonElement element, string name) =>
         element.Child(name) is { ValueKind: JsonValueKind.Object } child ? [.. child.EnumerateObject().OrderBy(member => member.Name, StringComparer.Ordinal)] : [];

@@ -287,6 +287,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
             _context.Store.ForgetHealthAsync(Allocation.Id, now).PipeTo(Self, success: () => Done.Instance, failure: _ => Done.Instance);
         }
 
+        _scope.Facts.Updated = update.Allocation;
         var (group, services) = (GroupOf(update.Job, update.Allocation), ServicesOf(Group));
         _scope = _scope with
         {

@@ -1,3 +1,4 @@
+using Actors.Client.Streams;
 using Actors.Contracts;
 using Actors.Machine;
 
@@ -10,6 +11,11 @@ namespace Actors.Client.Allocations;
 /// <param name="time">The clock.</param>
 internal sealed class KeptLogs(string root, TimeSpan keepFor, long keepBytes, TimeProvider time)
 {
+    /// <summary>The subfolder with the times of the lines, and with <see cref="OwnerFile"/>.</summary>
+    private const string IndexFolder = ".index";
+
+    private const string OwnerFile = ".owner";
+
     private readonly Lock _gate = new();
 
     // Oldest first; null until read. A node with many short jobs keeps thousands, so the disk is read only once.
@@ -19,8 +25,22 @@ internal sealed class KeptLogs(string root, TimeSpan keepFor, long keepBytes, Ti
     /// <summary>Where an allocation's logs are kept, or null.</summary>
     public string? Find(AllocationId allocation) => PathOf(allocation) is var path && Directory.Exists(path) ? path : null;
 
+    /// <summary>The kept logs whose job is known. Earlier releases did not record it.</summary>
+    public IEnumerable<LogPlace> ListPlaces()
+    {
+        foreach (var path in Directory.Exists(root) ? Directory.GetDirectories(root) : [])
+        {
+            var file = Path.Combine(path, IndexFolder, OwnerFile);
+            string[] owner;
+            lock (_gate) owner = File.Exists(file) ? File.ReadAllText(file).Split('\0') : [];
+            if (owner is [var jobNamespace, var job, var instance] && AllocationId.TryParse(Path.GetFileName(path), out var id))
+                yield return new LogPlace(id, new JobId(jobNamespace, job), instance, path, path, Path.Combine(path, IndexFolder));
+        }
+    }
+
     /// <summary>Takes an allocation's logs, if there is room for them. They count from now on.</summary>
-    public void Keep(AllocationId allocation, string logs)
+    /// <param name="place">With it, a search of the job's logs finds them.</param>
+    public void Keep(AllocationId allocation, string logs, LogPlace? place = null)
     {
         if (keepFor <= TimeSpan.Zero || keepBytes <= 0) return;
 
@@ -39,6 +59,7 @@ internal sealed class KeptLogs(string root, TimeSpan keepFor, long keepBytes, Ti
             {
                 // One by one: the allocations may lie on a disk of their own.
                 foreach (var file in Directory.EnumerateFiles(held.Path).Where(f => new FileInfo(f).LinkTarget is null)) File.Move(file, Path.Combine(path, Path.GetFileName(file)));
+                if (place is not null) KeepIndex(place, Directory.CreateDirectory(Path.Combine(path, IndexFolder)).FullName);
             }
             catch (IOException)
             {
@@ -71,6 +92,17 @@ internal sealed class KeptLogs(string root, TimeSpan keepFor, long keepBytes, Ti
         }
     }
 
+    private static void KeepIndex(LogPlace place, string index)
+    {
+        foreach (var task in Directory.Exists(place.Times) ? Directory.GetDirectories(place.Times) : [])
+        {
+            foreach (var file in Directory.GetFiles(task, "*" + LogTimes.Extension).Where(PlainFiles.IsPlain))
+                File.Move(file, Path.Combine(Directory.CreateDirectory(Path.Combine(index, Path.GetFileName(task))).FullName, Path.GetFileName(file)));
+        }
+
+        File.WriteAllText(Path.Combine(index, OwnerFile), string.Join('\0', place.Job.Namespace, place.Job.Id, place.Instance));
+    }
+
     private Queue<Kept> Read()
     {
         if (_kept is not null) return _kept;
@@ -83,7 +115,8 @@ internal sealed class KeptLogs(string root, TimeSpan keepFor, long keepBytes, Ti
 
     private void Add(Queue<Kept> kept, DirectoryInfo directory)
     {
-        var added = new Kept(directory.FullName, directory.LastWriteTimeUtc, directory.EnumerateFiles().Sum(f => f.Length));
+        var files = directory.EnumerateFiles().Concat(directory.EnumerateFiles("*" + LogTimes.Extension, SearchOption.AllDirectories));
+        var added = new Kept(directory.FullName, directory.LastWriteTimeUtc, files.Sum(file => file.Length));
         kept.Enqueue(added);
         _bytes += added.Bytes;
     }

@@ -1,6 +1,7 @@
 using Actors.Client.Volumes;
 using Actors.Machine;
 using System.Buffers;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Client.Allocations;
@@ -38,6 +39,8 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         StreamMethods.Exec => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), isNew: false, input, write, cancellationToken),
         StreamMethods.ExecInNew => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), isNew: true, input, write, cancellationToken),
         StreamMethods.Logs => LogsAsync(Read(arguments, StreamJson.Default.LogsArguments), write, cancellationToken),
+        StreamMethods.SearchLogs => SearchLogsAsync(Read(arguments, StreamJson.Default.LogSearch), write, cancellationToken),
+        StreamMethods.Forward => ForwardAsync(Read(arguments, StreamJson.Default.ForwardArguments), input, write, cancellationToken),
         StreamMethods.List => ListAsync(Read(arguments, StreamJson.Default.FileArguments), write, cancellationToken),
         StreamMethods.Stat => StatAsync(Read(arguments, StreamJson.Default.FileArguments), write, cancellationToken),
         StreamMethods.Cat => FileAsync(Read(arguments, StreamJson.Default.FileArguments) with { Offset = 0, Limit = 0, Origin = "start", Follow = false, Plain = true }, write, cancellationToken),
@@ -77,6 +80,31 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
             kept ?? allocation!.Directory, kept ?? Path.Combine(allocation!.Directory, "alloc", "logs"), "alloc/logs", $"{arguments.Task}.{arguments.Type}",
             NotNegative(arguments.Offset), FromEnd(arguments.Origin), () => arguments.Follow && allocation is { Ended: false }, cancellationToken);
         await SendAsync(pieces, arguments.Plain, write, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task SearchLogsAsync(LogSearch search, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var places = context.Registry.All.Select(entry => LogPlace.Of(entry.Value.Allocation, entry.Value.Directory)).Concat(context.KeptLogs.ListPlaces());
+        var found = await Task.Run(() => new LogSearcher(search, cancellationToken).Search(places), cancellationToken).ConfigureAwait(false);
+        await write(JsonSerializer.SerializeToUtf8Bytes(found, StreamJson.Default.FoundLines), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task ForwardAsync(ForwardArguments arguments, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        // The ports of an allocation that has ended may belong to another one.
+        var allocation = Find(arguments.AllocationId);
+        if (allocation.Running.IsEmpty) throw new StreamException(404, "no task of the allocation is running");
+        var port = allocation.Allocation.Resources.Ports.FirstOrDefault(held => held.Label == arguments.Port)
+            ?? throw new StreamException(404, $"the allocation has no port \"{arguments.Port}\"");
+        try
+        {
+            await using var connection = await PortConnection.OpenAsync(port, cancellationToken).ConfigureAwait(false);
+            await ExecExchange.RunAsync(connection, input, write, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is SocketException or TimeoutException)
+        {
+            throw new StreamException(502, $"port \"{port.Label}\": {e.Message}");
+        }
     }
 
     private Task CopyFoundAsync(CopyArguments copy, AnswerWriter write, CancellationToken cancellationToken)

@@ -48,6 +48,12 @@ public static class StreamMethods
     /// <summary>Like <see cref="Exec"/>, but in a new container with the settings of the task.</summary>
     public const string ExecInNew = "alloc.exec-new";
 
+    /// <summary>Connects to a port of an allocation (<see cref="ForwardArguments"/>). The bytes travel in the frames of <see cref="Exec"/>.</summary>
+    public const string Forward = "alloc.forward";
+
+    /// <summary>Searches the client's logs of a job (<see cref="LogSearch"/>): <see cref="FoundLines"/> as JSON.</summary>
+    public const string SearchLogs = "job.logs";
+
     /// <summary>The latest results of an allocation's checks (<see cref="AllocationArguments"/>): Nomad's check results as JSON, by id.</summary>
     public const string Checks = "alloc.checks";
 
@@ -244,6 +250,11 @@ public sealed record MonitorArguments
     public bool Plain { get; init; }
 }
 
+/// <summary>Arguments of <see cref="StreamMethods.Forward"/>.</summary>
+/// <param name="AllocationId">The allocation.</param>
+/// <param name="Port">The label of one of its ports.</param>
+public sealed record ForwardArguments(AllocationId AllocationId, string Port);
+
 /// <summary>Arguments of <see cref="StreamMethods.Exec"/>.</summary>
 public sealed record ExecArguments
 {
@@ -276,6 +287,9 @@ public sealed record ExecArguments
     RespectNullableAnnotations = true,
     NumberHandling = JsonNumberHandling.AllowReadingFromString)]
 [JsonSerializable(typeof(LogsArguments))]
+[JsonSerializable(typeof(LogSearch))]
+[JsonSerializable(typeof(FoundLines))]
+[JsonSerializable(typeof(ForwardArguments))]
 [JsonSerializable(typeof(FileArguments))]
 [JsonSerializable(typeof(AllocationArguments))]
 [JsonSerializable(typeof(ExecArguments))]

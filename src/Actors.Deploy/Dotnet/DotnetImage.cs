@@ -21,7 +21,8 @@ public static class DotnetImage
     {
         var config = image.Configuration["config"];
         var variables = VariablesOf(image);
-        var words = Texts(config?["Entrypoint"]).Concat(Texts(config?["Cmd"])).SelectMany(word => word.Split(' ')).ToList();
+        var command = Texts(config?["Entrypoint"]).Concat(Texts(config?["Cmd"])).ToList();
+        var words = command.SelectMany(word => word.Split(' ')).ToList();
         var assembly = words.Find(word => word.EndsWith(".dll", StringComparison.Ordinal));
         var isDirect = compiledAssembly is not null || assembly is not null;
 
@@ -39,6 +40,7 @@ public static class DotnetImage
 
         var program = new DotnetProgram
         {
+            Command = command,
             Folder = folder,
             StartsAnywhere = isDirect && (assembly ?? words[0]).StartsWith('/'),
             Variables = variables,

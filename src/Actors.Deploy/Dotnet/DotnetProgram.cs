@@ -28,6 +28,9 @@ public sealed record DotnetProgram
     /// <summary>The libraries of its <c>deps.json</c>.</summary>
     public IReadOnlySet<string> Packages { get; init; } = FrozenSet<string>.Empty;
 
+    /// <summary>How the image starts it.</summary>
+    public IReadOnlyList<string> Command { get; init; } = [];
+
     /// <summary>Its folder in the image.</summary>
     public string Folder { get; init; } = "/app";
 

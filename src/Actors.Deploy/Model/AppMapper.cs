@@ -128,6 +128,8 @@ public static class AppMapper
         var task = program.Task with { KillTimeout = program.Task.KillTimeout ?? app.StopTimeout };
         if (program.Build is { } build)
             task = ServiceJob.WithImage(task, build, program.Executable);
+        if (program.IsMain)
+            task = Schedules.AddTo(task, service);
         if (!service.RunsOnce || !program.IsMain)
             return [task];
 

@@ -62,6 +62,11 @@ public static class SourceApp
         return keys.Count > 0 ? [new RequiredVariable(JobSecrets.PathOf(id), null, keys)] : [];
     }
 
+    /// <summary>The names of the volumes that the settings ask for.</summary>
+    public static IEnumerable<string> VolumesOf(string id, string jobNamespace, DeploySettings settings) => settings.Services
+        .Where(service => service.Value.Volume.Length > 0 || (service.Value.Image.Length > 0 && KnownDatabase.Find(service.Value.Image) is not null))
+        .Select(service => Compose.ComposeJob.VolumePrefix(id, jobNamespace) + App.NameOf(service.Key));
+
     /// <exception cref="DeployException">The settings cannot be met.</exception>
     public static AppModel Read(IEnumerable<BuiltService> built, SourceTarget target, AppReport report)
     {

@@ -44,9 +44,9 @@ public static partial class SourceChoice
         return program with { Port = running };
     }
 
-    // One that ran once has a lifecycle hook, and must not become a service when its settings are removed.
+    // One that ran once has a lifecycle hook, and a scheduled one only waits. Neither may become a service when its settings are removed.
     private static bool IsRunningService(string name, SourceTarget target) =>
-        target.FindRunning(name)?.Tasks.Any(task => task.Name == name && task.Lifecycle is null) == true;
+        target.FindRunning(name)?.Tasks.Any(task => task.Name == name && task is { Lifecycle: null, KillSignal: not "SIGKILL" }) == true;
 
     /// <summary>The ports in the order of the file, from the last stage and the stages on which it is built.</summary>
     private static List<int> ExposedBy(string dockerfile)

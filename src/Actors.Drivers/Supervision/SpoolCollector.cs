@@ -114,7 +114,7 @@ internal sealed class SpoolCollector : IDisposable
                 {
                     var read = RandomAccess.Read(_file, buffer.AsSpan(0, (int)Math.Min(BufferSize, end - _position)), _position);
                     if (read == 0) return;
-                    _log.Write(buffer.AsSpan(0, read));
+                    _log.Write(buffer.AsSpan(0, read), File.GetLastWriteTimeUtc(_file));
                     _position += read;
                 }
             }

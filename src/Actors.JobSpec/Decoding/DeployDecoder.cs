@@ -1,4 +1,5 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 
 namespace Actors.JobSpec.Decoding;
@@ -14,6 +15,7 @@ internal static class DeployDecoder
     {
         Name = b.Text("name"),
         Namespace = b.Text("namespace"),
+        Context = b.Text("context"),
         Variables = b.TextMap("variables"),
         Build = b.One("build", "Build", BuildSettings.Decode),
         Services = b.ByLabel("service", "Services", Service),
@@ -31,6 +33,7 @@ internal static class DeployDecoder
         Memory = Within(b, "memory", 10, int.MaxValue),
         Env = b.TextMap("env"),
         Secrets = Secrets(b),
+        Schedules = Schedules(b),
         Sticky = Sticky(b),
         Protocol = OneOf(b, "protocol", "http", "h2c", "https", "tcp"),
         StopTimeout = UpToAnHour(b, "stop_timeout"),
@@ -59,6 +62,18 @@ internal static class DeployDecoder
         if (names.Contains(""))
             Expected(b, "secrets", "the name of an environment variable", "");
         return names.Map(name => VariableName(b, "secrets", name));
+    }
+
+    private static EquatableMap<ScheduledCommand> Schedules(BlockReader b)
+    {
+        var schedules = b.ByLabel("schedule", "Schedules", block => new ScheduledCommand(block.Text("cron"), block.Text("time_zone"), block.Texts("command")));
+        foreach (var (name, schedule) in schedules)
+        {
+            if (schedule.FindProblem(name) is { } problem)
+                b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf("schedule"), $"schedule \"{name}\": {problem}");
+        }
+
+        return schedules;
     }
 
     // It is written into a file of NAME=value lines, through a template.

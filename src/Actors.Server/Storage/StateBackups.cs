@@ -54,33 +54,53 @@ public static class StateBackups
     /// <exception cref="StorageException">There is no such region, its database is damaged, or the folder has a replicated log already.</exception>
     public static async Task<ulong> MigrateAsync(string dataDir, string region, CancellationToken cancellationToken)
     {
-        var storage = new StorageOptions();
-        var database = StorageSetup.SqliteFile(storage, dataDir);
+        var database = StorageSetup.SqliteFile(new StorageOptions(), dataDir);
         if (!File.Exists(database))
             throw new StorageException($"{database} does not exist: only the log of a server that keeps it in SQLite can be migrated");
-        var options = new RegionLogOptions { Region = region, Server = "migration" };
-        _ = new StorageCheck(storage, dataDir, options).Run(acceptLoss: false);
-
-        var config = ConfigurationFactory.ParseString("akka { loglevel = ERROR, log-dead-letters = off }").WithFallback(ActorsHocon.Persistence(storage)).WithFallback(ActorsHocon.Serialization());
-        var system = ActorSystems.Start("migration", config, StorageSetup.Prepare(storage, dataDir));
-        ReplicaVersion version;
-        try
-        {
-            var replica = RegionLogExtension.For(system).StartReplica(options);
-            await replica.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
-            version = replica.Version;
-        }
-        finally
-        {
-            await system.Terminate().ConfigureAwait(false);
-        }
-
+        var version = await ReadSqliteAsync(dataDir, region, cancellationToken).ConfigureAwait(false);
         if (version.State.Index == 0)
             throw new StorageException($"{database} has no region {region}");
         Begin(version, dataDir);
         foreach (var file in Directory.EnumerateFiles(Path.GetDirectoryName(database)!, Path.GetFileName(database) + "*").ToList())
             File.Move(file, Path.Combine(Path.GetDirectoryName(file)!, "migrated-" + Path.GetFileName(file)));
         return version.State.Index;
+    }
+
+    /// <summary>Whether the SQLite log of a single server has only what the server stored by itself. False if it cannot be read.</summary>
+    public static async Task<bool> IsUnusedAsync(string dataDir, string region, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var state = (await ReadSqliteAsync(dataDir, region, cancellationToken).ConfigureAwait(false)).State;
+            return state is { Index: > 0, Jobs.Count: 0, Nodes.Count: <= 1 }
+                && state.Operator is { Namespaces.Count: 0, NodePools.Count: 0, HostVolumes.Count: 0, Quotas.Count: 0 }
+                && state.Operator is { Variables.Variables.Count: 0, Images.Images.Count: 0 }
+                && state.Operator.Access is { Tokens.Count: <= 1, Policies.Count: 0, AuthMethods.Count: 0 };
+        }
+        catch (StorageException)
+        {
+            return false;
+        }
+    }
+
+    private static async Task<ReplicaVersion> ReadSqliteAsync(string dataDir, string region, CancellationToken cancellationToken)
+    {
+        var storage = new StorageOptions();
+        var options = new RegionLogOptions { Region = region, Server = "migration" };
+        _ = new StorageCheck(storage, dataDir, options).Run(acceptLoss: false);
+
+        var config = ConfigurationFactory.ParseString("akka { loglevel = ERROR, log-dead-letters = off }").WithFallback(ActorsHocon.Persistence(storage)).WithFallback(ActorsHocon.Serialization());
+        var system = ActorSystems.Start("migration", config, StorageSetup.Prepare(storage, dataDir));
+        try
+        {
+            var replica = RegionLogExtension.For(system).StartReplica(options);
+            await replica.Started.WaitAsync(cancellationToken).ConfigureAwait(false);
+            return replica.Version;
+        }
+        finally
+        {
+            await system.Terminate().ConfigureAwait(false);
+        }
     }
 
     private static void Begin(ReplicaVersion version, string dataDir)

@@ -51,12 +51,16 @@ public static class StorageSetup
     public static bool? HasRegion(StorageOptions storage, string dataDir, string region) =>
         storage.Kind == StorageKind.Raft ? false : new StorageCheck(storage, dataDir, new RegionLog.RegionLogOptions { Region = region, Server = "" }).HasRegion();
 
+    /// <summary>Whether the data directory has the log of a single server, and no replicated one.</summary>
+    public static bool HasOnlySqlite(string dataDir) =>
+        File.Exists(SqliteFile(new StorageOptions(), dataDir)) && !Directory.Exists(Raft.RaftNode.FolderOf(dataDir));
+
     /// <summary>A server that has a region in one storage must not begin an empty one in another.</summary>
     /// <exception cref="StorageException">It would.</exception>
     public static void ThrowIfElsewhere(StorageOptions storage, string dataDir)
     {
         var (file, raft) = (Path.Combine(dataDir, "server", "region.db"), Raft.RaftNode.FolderOf(dataDir));
-        if (storage.Kind == StorageKind.Raft && File.Exists(file) && !Directory.Exists(raft))
+        if (storage.Kind == StorageKind.Raft && HasOnlySqlite(dataDir))
         {
             throw new StorageException(
                 $"""

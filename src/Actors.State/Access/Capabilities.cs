@@ -52,6 +52,7 @@ public static class Capabilities
     public const string ReadFs = "read-fs";
     public const string AllocExec = "alloc-exec";
     public const string AllocNodeExec = "alloc-node-exec";
+    public const string AllocForward = "alloc-forward";
     public const string AllocLifecycle = "alloc-lifecycle";
     public const string GcAllocation = "gc-allocation";
     public const string FailDeployment = "fail-deployment";
@@ -106,7 +107,7 @@ public static class Capabilities
             .. WriteNamespace, AllocNodeExec, "csi-register-plugin", "sentinel-override", HostVolumeRegister, HostVolumeWrite, HostVolumeDelete,
             RegisterJob, RevertJob, DeregisterJob, PurgeJob, EvaluateJob, PlanJob, TagJobVersion, StableJob,
             FailDeployment, PauseDeployment, PromoteDeployment, "unblock-deployment", "cancel-deployment", SetAllocHealthDeployment,
-            GcAllocation, "pause-allocation", ForcePeriodicJob, DeleteServiceRegistration, Deny,
+            GcAllocation, "pause-allocation", ForcePeriodicJob, DeleteServiceRegistration, AllocForward, Deny,
         ],
         [AccessKinds.Variable] = [List, Read, Write, Destroy, Deny],
         [AccessKinds.NodePool] = [Read, Write, Delete, Deny],

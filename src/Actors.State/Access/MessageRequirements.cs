@@ -84,8 +84,13 @@ public static class MessageRequirements
         yield return InNamespaceOf(command, Capabilities.SubmitJob, Capabilities.RegisterJob);
         if (command.Job is not { } job) yield break;
         if (job.Namespace is { Length: > 0 } other && other != command.JobId.Namespace) yield return Requirement.InNamespace(other, Capabilities.SubmitJob, Capabilities.RegisterJob);
-        foreach (var requirement in OfImages(command.JobId, job))
+        foreach (var requirement in OfImages(command.JobId, job).Concat(OfVolumes(job)))
             yield return requirement;
+    }
+
+    /// <summary>What it takes to mount the host volumes of a job.</summary>
+    public static IEnumerable<Requirement> OfVolumes(Job job)
+    {
         foreach (var volume in job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.IsHost()))
         {
             string[] anyOf = volume.ReadOnly ? [Capabilities.MountReadOnly, Capabilities.MountReadWrite] : [Capabilities.MountReadWrite];

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Agent.Security;
-using Actors.Cli.Http;
+using Actors.Connection;
 using Actors.Machine;
 using Actors.Testing;
 using Microsoft.Data.Sqlite;

@@ -16,6 +16,21 @@ public sealed class SourceAppSpecs : TestSource
 
     private readonly MemoryVariables _region = new();
 
+    [Theory]
+    [InlineData("docker", "dotnet /app/Import.dll")]
+    [InlineData("exec", "${NOMAD_TASK_DIR}/app/import")]
+    public void A_console_program_with_a_schedule_runs_only_at_its_times(string driver, string expected)
+    {
+        var target = Target("service \"import\" {\n schedule \"hourly\" { cron = \"0 * * * *\" }\n}", driver);
+
+        var task = Map(target, Worker("import", new() { IsHost = false, Command = ["dotnet", "/app/Import.dll"] })).TaskGroups[0].Tasks[0];
+
+        var (name, schedule) = Assert.Single(Contracts.Jobs.ScheduledCommand.Of(task));
+        Assert.Equal(("hourly", "0 * * * *", expected), (name, schedule.Cron, string.Join(' ', schedule.Command)));
+        Assert.Equal(AppMapper.ListOf([$"{int.MaxValue}"]), task.Config["args"]);
+        Assert.Contains("needs a command", Assert.Throws<DeployException>(() => Map(target, Web("import"))).Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_container_with_an_HTTP_client_reaches_the_others_by_name()
     {

@@ -4,6 +4,7 @@ using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Connection;
 
 namespace Actors.Cli.Commands.Access;
 
@@ -18,7 +19,7 @@ internal static class LoginCommand
     public static Command Make() => new(
         "login",
         "",
-        "Sign in with an account of another system and print an access token.\n\nAn auth method of type OIDC opens a browser. One of type JWT needs -login-token.",
+        "Sign in with an account of another system and print an access token. A context stores it.\n\nAn auth method of type OIDC opens a browser. One of type JWT needs -login-token.",
         [
             Flag.Text("method", "name", "Auth method. Default: the default method of the region."),
             Flag.Text("login-token", "jwt", "JWT to sign in with. Use NOMAD_LOGIN_TOKEN to keep it out of the process list."),
@@ -43,6 +44,8 @@ internal static class LoginCommand
         else if (loginToken is null) throw new UsageException($"auth method \"{method.Text("Name")}\" needs a JWT. Set -login-token or NOMAD_LOGIN_TOKEN");
         else token = (await api.PutAsync("/v1/acl/login", json => Write(json, ("AuthMethodName", method.Text("Name")), ("LoginToken", loginToken)), invocation.Cancellation).ConfigureAwait(false)).Body;
 
+        if (invocation.Context is { } context)
+            new ContextStore(invocation.Cli.Variable).Save(context with { Token = token.Text("SecretID") });
         if (invocation.Flags.Text("t") is null && !invocation.Flags.IsOn("json"))
             await invocation.Cli.Out.WriteLineAsync($"Successfully logged in via {method.Text("Type")} and {method.Text("Name")}\n").ConfigureAwait(false);
         await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);

@@ -56,6 +56,19 @@ internal static class AgentCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
+        using var manager = new ServiceManager(invocation.Cli.Variable(ServiceManager.SocketVariable));
+        try
+        {
+            return await RunAsync(invocation, manager).ConfigureAwait(false);
+        }
+        catch (Exception e) when (manager.IsPresent && e is UsageException or CommandFailedException or AgentException { IsMisconfiguration: true })
+        {
+            throw new CommandFailedException(e.Message, manager.ReportMisconfiguration(e.Message), e);
+        }
+    }
+
+    private static async Task<int> RunAsync(Invocation invocation, ServiceManager manager)
+    {
         InlineSockets.Avoid();
         AgentSettings settings;
         var warnings = new List<string>();
@@ -76,6 +89,9 @@ internal static class AgentCommand
         // The process may have begun anew until here.
         foreach (var warning in warnings.Concat(IneffectiveSettings.Find(settings)))
             await invocation.Cli.Error.WriteLineAsync($"Warning: {warning}").ConfigureAwait(false);
+        manager.LimitWait(settings, invocation.Cli.Time);
+        var hasJoinToken = invocation.Setting("join-token") is not null;
+        await UnusedRegion.SetAsideAsync(settings, hasJoinToken, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
         var (advertise, bind) = (settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress));
         await AddressWait.WaitAsync(settings, () => AgentAddresses.Advertise(advertise, bind), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
         settings = await AutomaticTls.PrepareAsync(settings, invocation.Setting("join-token"), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
@@ -83,8 +99,9 @@ internal static class AgentCommand
         settings = FirstToken.Prepare(settings);
 
         // Programs that the agent starts inherit what is left.
-        foreach (var secret in (string[])["ACTORS_JOIN_TOKEN", "NOMAD_TOKEN"]) Environment.SetEnvironmentVariable(secret, null);
-        return await AgentHost.RunAsync(settings, invocation.Flags.List("config"), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
+        foreach (var secret in (string[])["ACTORS_JOIN_TOKEN", "NOMAD_TOKEN", ServiceManager.SocketVariable]) Environment.SetEnvironmentVariable(secret, null);
+        var files = invocation.Flags.List("config");
+        return await AgentHost.RunAsync(settings, files, invocation.Cli.Out, manager.ReportReady, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The settings: defaults, then the files in order, then the flags.</summary>

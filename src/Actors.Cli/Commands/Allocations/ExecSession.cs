@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Runtime.InteropServices;
 using System.Text.Json;
@@ -17,6 +18,9 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
     private static readonly TimeSpan CloseWithin = TimeSpan.FromSeconds(2);
 
     private readonly SemaphoreSlim _sending = new(1, 1);
+
+    /// <summary>A forwarded connection that takes the place of standard input and output, or null.</summary>
+    public Socket? Connection { get; init; }
 
     /// <summary>Runs the session until the command has ended.</summary>
     /// <param name="input">Standard input goes to the command.</param>
@@ -57,7 +61,7 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
 
     private async Task<int> ShowAsync(CancellationToken cancellation)
     {
-        await using var output = cli.OpenOutput();
+        await using var output = Connection is null ? cli.OpenOutput() : new NetworkStream(Connection);
         await using var error = cli.OpenError();
         var buffer = new byte[16 * 1024];
         var message = new MemoryStream();
@@ -75,6 +79,8 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
             message.SetLength(0);
             await CopyAsync(frame.RootElement, "stdout", output, cancellation).ConfigureAwait(false);
             await CopyAsync(frame.RootElement, "stderr", error, cancellation).ConfigureAwait(false);
+            if (frame.RootElement.Child("stdout")?.Flag("close") == true)
+                Connection?.Shutdown(SocketShutdown.Send);
             if (frame.RootElement.Flag("exited") && frame.RootElement.Child("result") is { } result)
                 return (int)result.Number("exit_code");
         }
@@ -90,10 +96,10 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
 
     private async Task TypeAsync(CancellationTokenSource over)
     {
+        await using var input = Connection is null ? cli.OpenInput() : new NetworkStream(Connection);
         await Task.Yield();
-        await using var input = cli.OpenInput();
         var buffer = new byte[8 * 1024];
-        while (await input.ReadAsync(buffer, over.Token).ConfigureAwait(false) is var read and > 0)
+        while (await ReadAsync(input, buffer, over.Token).ConfigureAwait(false) is var read and > 0)
         {
             var (passed, ends) = escape.Read(buffer.AsSpan(0, read));
             if (passed.Length > 0)
@@ -105,6 +111,19 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
         }
 
         await SendAsync(CloseInput, over.Token).ConfigureAwait(false);
+    }
+
+    // A connection that was reset has ended too.
+    private async Task<int> ReadAsync(Stream input, byte[] buffer, CancellationToken cancellation)
+    {
+        try
+        {
+            return await input.ReadAsync(buffer, cancellation).ConfigureAwait(false);
+        }
+        catch (IOException) when (Connection is not null)
+        {
+            return 0;
+        }
     }
 
     private async Task BeatAsync(CancellationToken cancellation)

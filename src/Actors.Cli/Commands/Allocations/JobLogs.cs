@@ -26,7 +26,10 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     public async Task<int> ShowAsync()
     {
         var id = await LatestRunAsync().ConfigureAwait(false);
-        var sources = Sources((await AllocationsAsync(id, 0).ConfigureAwait(false)).Body);
+        var allocations = (await AllocationsAsync(id, 0).ConfigureAwait(false)).Body;
+        foreach (var node in allocations.Entries().Where(IsLost).Select(allocation => allocation.Text("NodeName")).Distinct())
+            invocation.Cli.Error.WriteLine($"Node {node} went down with instances of this job. Their logs are gone, unless it returns.");
+        var sources = Sources(allocations);
         if (sources.Count == 0 && !invocation.Flags.IsOn("f"))
             throw new CommandFailedException($"job \"{id}\" has no logs");
         if (!invocation.Flags.IsOn("f"))
@@ -67,12 +70,13 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
         while (true)
         {
             var answer = await AllocationsAsync(id, index).ConfigureAwait(false);
+            var isShown = index == 0 && LogHistory.IsAskedFor(invocation.Flags);
             index = Math.Max(answer.Index, 1);
             foreach (var source in Sources(answer.Body).Where(source => !open.ContainsKey(source)))
             {
                 var isFirst = seen.Add(source);
                 if (isFirst || IsRunning(answer.Body, source.Allocation))
-                    open[source] = FollowAsync(source, isFirst).ContinueWith(_ => open.TryRemove(source, out var _), TaskScheduler.Default);
+                    open[source] = FollowAsync(source, isFirst && !isShown).ContinueWith(_ => open.TryRemove(source, out var _), TaskScheduler.Default);
             }
         }
     }
@@ -125,6 +129,8 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
         ? api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns))
         : api.GetAfterAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", index, Wait, invocation.Cancellation, ("namespace", ns));
 
+    private static bool IsLost(JsonElement allocation) => allocation.Text("ClientStatus") is "lost" or "unknown";
+
     private static bool IsRunning(JsonElement allocations, string id) => allocations.EnumerateArray().Any(allocation => allocation.Text("ID") == id && allocation.Text("ClientStatus") == "running");
 
     // The instances that run; when none does, the last of each name.
@@ -158,11 +164,14 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
 
     private void Write(Source source, string line)
     {
+        if (!line.Contains(invocation.Flags.Text("search") ?? "", StringComparison.OrdinalIgnoreCase))
+            return;
+        var stamp = LogHistory.Stamp(invocation, invocation.Cli.Time.GetUtcNow());
         lock (_output)
         {
             _width = Math.Max(_width, source.Name.Length);
             var color = _colors.GetOrAdd(source.Name, _ => Colors[_colors.Count % Colors.Length]);
-            invocation.Cli.Out.WriteLine($"{invocation.Cli.Paint(color, source.Name.PadRight(_width))} | {line}");
+            invocation.Cli.Out.WriteLine($"{stamp}{invocation.Cli.Paint(color, source.Name.PadRight(_width))} | {line}");
             invocation.Cli.Out.Flush();
         }
     }

@@ -10,7 +10,10 @@ internal static class LogsCommand
     {
         Name = "logs",
         ArgumentNames = "<job|allocation> [task]",
-        Help = "Show the latest output of all instances of a job, with the name of the instance on each line. With -f, also show new output and new instances. For a periodic or parameterized job, the latest run is shown.\n\nFor an allocation, show the output of a task, like \"pbm alloc logs\".",
+        Help = "Show the latest output of all instances of a job, with the name of the instance on each line. With -f, also show new output and new instances. For a periodic or parameterized job, the latest run is shown.\n\n"
+            + "With -since, -until, -search or -timestamps, the lines of all instances and runs are shown in the order of time, also of those that have ended.\n\n"
+            + "For an allocation, show the output of a task, like \"pbm alloc logs\".",
+        Flags = [.. AllocLogsCommand.Make().Flags, .. LogHistory.Flags],
         RunAsync = RunAsync,
     };
 
@@ -20,6 +23,13 @@ internal static class LogsCommand
         using (var api = new ApiClient(invocation))
         {
             var written = invocation.Arguments[0];
+            if (LogHistory.IsAskedFor(invocation.Flags))
+            {
+                var (job, place) = await Lookup.JobAsync(api, written, invocation.Cancellation).ConfigureAwait(false);
+                await LogHistory.ShowAsync(invocation, api, job, place).ConfigureAwait(false);
+                return invocation.Flags.IsOn("f") ? await new JobLogs(invocation, api, job, place).ShowAsync().ConfigureAwait(false) : 0;
+            }
+
             if (!invocation.Flags.IsOn("job")
                 && !Guid.TryParseExact(written, "D", out _)
                 && (await Lookup.MatchesAsync(api, ThingKind.Allocation, written, invocation.Cancellation).ConfigureAwait(false)).Count == 0

@@ -83,7 +83,7 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
             if (listener is null && !runsService) return null;
 
             var bound = BoundAddress(listener);
-            var ip = bound?.ToString() ?? node.Ip;
+            var ip = bound?.ToString() ?? PublicAddressOf(facts) ?? node.Ip;
             var address = onNode.Host.Length > 0 ? onNode : onNode with { Host = HostText.Bracket(ip) };
             if (listener?.Text("Problem") is { Length: > 0 } problem)
                 return new AddressAnswer(address.ToString(), Reach.Fails, $"Node {node.Name}: {problem}") { IsPortClosed = true };
@@ -103,6 +103,10 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
             await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         }
     }
+
+    // The node's own address may be in a private network.
+    private static string? PublicAddressOf(JsonElement? node) =>
+        IPAddress.TryParse(node?.Child("Meta")?.Text(Machines.RegionLayout.PublicAddressKey), out var ip) ? ip.ToString() : null;
 
     private static IPAddress? BoundAddress(JsonElement? listener) =>
         IPAddress.TryParse(listener?.Child("Address")?.Text("Address"), out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) ? ip : null;

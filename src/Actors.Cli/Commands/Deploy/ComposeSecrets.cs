@@ -76,7 +76,7 @@ internal sealed class ComposeSecrets(Invocation invocation, ApiClient api, strin
         }
     }
 
-    private ILookup<string, ComposeSecret> Changes(IReadOnlyList<ComposeSecret> secrets) =>
+    public ILookup<string, ComposeSecret> Changes(IReadOnlyList<ComposeSecret> secrets) =>
         secrets.Where(secret => StoredValue(secret) is not { } value || (secret.Origin == ValueOrigin.Given && value != secret.Value)).ToLookup(secret => secret.Path);
 
     private string? StoredValue(ComposeSecret secret) => _stored.GetValueOrDefault(secret.Path).Items?.GetValueOrDefault(secret.Key);

@@ -140,9 +140,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
             [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), .. paths])
         {
             Download = home is { Length: > 0 } ? $"{home}/releases/download/v{AgentVersion.Current.Split('+')[0]}/pbm-linux-x64.tar.gz" : null,
-
-            // Only the certificates: the file may have a key too.
-            Authority = invocation.Setting("ca-cert") is { } file ? string.Join('\n', PemFiles.LoadAll(invocation.Cli.FullPath(file)).Select(certificate => certificate.ExportCertificatePem())) : "",
+            Authority = invocation.Setting("ca-cert") is { } file ? PemFiles.ReadCertificates(invocation.Cli.FullPath(file)) : "",
         };
     }
 

@@ -37,12 +37,13 @@ internal static class UpCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
-        using var api = new ApiClient(invocation);
         var folder = Directory.CreateTempSubdirectory("pbm-up-").FullName;
         try
         {
             var app = ComposeProject.FindApp(invocation);
             var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
+            invocation = invocation.ChooseContext(settings.Values.Context);
+            using var api = new ApiClient(invocation);
             if (app.Kind != AppKind.Compose && ComposeProject.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } misplaced)
                 throw new UsageException($"-{misplaced.Name} needs a compose file, found {Path.GetFileName(app.Path)}");
             if (!invocation.Flags.Has("ci") && UpCi.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } alone)
@@ -74,6 +75,7 @@ internal static class UpCommand
         var loaded = await JobSource.LoadAsync(run, app.Path).ConfigureAwait(false);
         var place = settings.Namespace(invocation) ?? (loaded.Job.Namespace is { Length: > 0 } own ? own : JobId.DefaultNamespace);
         loaded = loaded with { Job = settings.Apply(loaded.Job with { Namespace = place }, invocation.Cli) };
+        await new UpRights(invocation, api, loaded.Job.Id, place).CheckJobAsync(loaded.Job).ConfigureAwait(false);
         await UpSteps.CheckVariablesAsync(invocation, api, loaded.Job.Id, place, RequiredVariables.Of(loaded.Job)).ConfigureAwait(false);
         var guard = await VersionGuard.BeginAsync(invocation, api, loaded.Job.Id, place, app.Folder).ConfigureAwait(false);
         var tasks = loaded.Job.TaskGroups.SelectMany(group => group.Tasks).Where(task => task.Meta.ContainsKey(ServiceJob.SourceKey)).ToList();

@@ -47,6 +47,7 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         await secrets.ReadAsync(result.Secrets).ConfigureAwait(false);
         Check([.. result.Problems, .. secrets.Problems(result.Secrets)]);
         settings.CheckServices(result.Services);
+        await RightsFor(target).CheckChangesAsync(result, secrets.Changes(result.Secrets).Select(changed => changed.Key)).ConfigureAwait(false);
         await UpSteps.CheckVariablesAsync(invocation, api, target.JobId, _place, SourceApp.VariablesOf(target.JobId, settings.Values)).ConfigureAwait(false);
 
         // The images tell further ports and volumes.
@@ -98,10 +99,13 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         }
     }
 
+    private UpRights RightsFor(ComposeTarget target) => new(invocation, api, target.JobId, _place);
+
     private async Task<RegionNodes> ExamineNodesAsync(ComposeTarget target)
     {
         try
         {
+            await RightsFor(target).CheckComposeAsync(ComposeJob.Create(_file, target)).ConfigureAwait(false);
             return await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false);
         }
         catch (Exception e) when (e is CommandFailedException or ApiException)

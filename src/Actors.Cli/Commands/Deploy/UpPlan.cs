@@ -36,13 +36,8 @@ internal static class UpPlan
             cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
         foreach (var line in Failures(plan, unplaced ?? []))
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
-        if (invocation.Flags.IsOn("yes") || (diff.Text("Type") == "None" && unplaced is not { Count: > 0 }))
-            return (true, hasPrevious);
-        if (!cli.IsInteractive)
-            throw new CommandFailedException("Nothing was changed. To skip the confirmation, use -yes.");
-        cli.Out.Write("Run it? [Y/n] ");
-        cli.Out.Flush();
-        return (cli.In.ReadLine()?.Trim() is "" or "y" or "Y" or "yes", hasPrevious);
+        var isUnchanged = diff.Text("Type") == "None" && unplaced is not { Count: > 0 };
+        return (isUnchanged || Confirmation.Ask(invocation), hasPrevious);
     }
 
     private static IEnumerable<string> Failures(JsonElement plan, IReadOnlyCollection<string> unplaced)

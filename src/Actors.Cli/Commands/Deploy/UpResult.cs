@@ -122,7 +122,10 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
         var ports = group.Healthy.SelectMany(PortsOf).Where(port => !ClusterRules.IsMemberPort(port.Text("Label"))).ToList();
         if (ports.Count == 0) return [];
         if (await FindInstanceAsync(ports.Select(AddressOf)).ConfigureAwait(false) is { } found) return [found];
-        var silent = new AddressAnswer($"{AddressOf(ports[0])} (no HTTP response)", Reach.Works);
+
+        // The firewall admits only nodes to this port, so a first deployment without an address ends here.
+        var forward = $"pbm forward {Output.JobArgument(place, $"{job.Id}/{group.Definition.Name}")} {ShellWord.Quote(ports[0].Text("Label"))}";
+        var silent = new AddressAnswer($"{AddressOf(ports[0])} (no HTTP response). It has no public address. To reach it: {forward}", Reach.Works);
         return [(await probing.ConfigureAwait(false)).Confirm(silent, group.Definition.Name, ports[0].Text("Label"))];
 
         static string AddressOf(JsonElement port) => $"{HostText.Bracket(port.Text("HostIP"))}:{port.Text("Value")}";

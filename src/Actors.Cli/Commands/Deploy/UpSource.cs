@@ -25,6 +25,7 @@ internal sealed class UpSource(Invocation invocation, ApiClient api, App app, Up
 
     public async Task<int> RunAsync()
     {
+        await new UpRights(invocation, api, _id, _place).CheckSourceAsync(settings.Values).ConfigureAwait(false);
         await UpSteps.CheckVariablesAsync(invocation, api, _id, _place, SourceApp.VariablesOf(_id, settings.Values)).ConfigureAwait(false);
         var guard = await VersionGuard.BeginAsync(invocation, api, _id, _place, app.Folder).ConfigureAwait(false);
         var nodes = await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false);

@@ -38,7 +38,7 @@ internal static class JobStatusCommand
         using var api = new ApiClient(invocation);
         if (invocation.Arguments.Count == 0)
         {
-            var code = await ListAsync(invocation, api).ConfigureAwait(false);
+            var code = await ListReadableAsync(invocation, api).ConfigureAwait(false);
             if (!Output.IsRaw(invocation))
                 await RegionWarnings.WriteHealthAsync(api, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
             return code;
@@ -108,6 +108,26 @@ internal static class JobStatusCommand
     private static string Count(JsonElement summary, string name) => summary.Child("Children") is { } children ? children.Text(name) : "0";
 
     private static string Listed(IEnumerable<JsonElement> keys) => string.Join(", ", keys.Select(key => key.Show())) is { Length: > 0 } list ? list : "<none>";
+
+    /// <summary>A token that may not read the default namespace gets the jobs of those that it may read.</summary>
+    private static async Task<int> ListReadableAsync(Invocation invocation, ApiClient api)
+    {
+        try
+        {
+            return await ListAsync(invocation, api).ConfigureAwait(false);
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden && api.Namespace is null && !Output.IsRaw(invocation))
+        {
+            var readable = await OtherNamespaces.ListAsync(api, invocation.Cancellation).ConfigureAwait(false);
+            if (readable.Count == 0)
+                throw;
+            var everywhere = invocation with { Flags = invocation.Flags.With("namespace", ["*"]) };
+            using var all = new ApiClient(everywhere);
+            var code = await ListAsync(everywhere, all).ConfigureAwait(false);
+            invocation.Cli.Error.WriteLine($"\nNamespaces of this token: {string.Join(", ", readable)}. Choose one with -namespace.");
+            return code;
+        }
+    }
 
     private static async Task<int> ListAsync(Invocation invocation, ApiClient api)
     {

@@ -35,7 +35,7 @@ internal sealed class CommandRunner(Invocation mcp, TimeSpan timeout)
             OpenInput = () => new MemoryStream(Encoding.UTF8.GetBytes(call.Input)),
             OpenOutput = () => output,
             OpenError = () => output,
-            Variable = name => name == "NOMAD_NAMESPACE" && !string.IsNullOrEmpty(call.Namespace) ? call.Namespace : SettingOf(name),
+            Variable = name => name == "NOMAD_NAMESPACE" && !string.IsNullOrEmpty(call.Namespace) ? call.Namespace : mcp.Variable(name),
             TokenFile = mcp.Cli.TokenFile,
             WorkingDirectory = mcp.Cli.WorkingDirectory,
             TrustsJobFiles = false,
@@ -50,8 +50,4 @@ internal sealed class CommandRunner(Invocation mcp, TimeSpan timeout)
             return Result($"{text}\nNo result after {timeout.TotalSeconds:0.###}s. A change that the region has accepted continues: follow it with status and why.".TrimStart(), isError: text.Length == 0);
         return Result(text.Length > 0 ? text : "No output.", failed);
     }
-
-    /// <summary>The flags of <c>pbm mcp</c> reach a command as their environment variables.</summary>
-    private string? SettingOf(string variable) =>
-        mcp.Command.GeneralFlags.FirstOrDefault(flag => flag.Variable == variable) is { } flag ? mcp.Setting(flag.Name) : mcp.Cli.Variable(variable);
 }

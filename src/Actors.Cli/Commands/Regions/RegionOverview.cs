@@ -13,9 +13,7 @@ internal static class RegionOverview
 
     public static async Task<int> RunAsync(Invocation invocation)
     {
-        using var api = new ApiClient(invocation.Setting("address") ?? ApiClient.DefaultAddress, null, invocation.Setting("namespace"), invocation.Setting("token"), AgentTrust.Of(invocation));
-        if (invocation.Setting("token") is null)
-            api.UseTokenOf(invocation.Cli);
+        using var api = new ApiClient(invocation, region: "");
         var regions = (await api.GetAsync("/v1/regions/health", invocation.Cancellation).ConfigureAwait(false)).Body;
         if (Output.TryRaw(invocation, regions))
             return 0;

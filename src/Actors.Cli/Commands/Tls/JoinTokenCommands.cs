@@ -36,16 +36,8 @@ internal static class JoinTokenCommands
         if (lifetime <= TimeSpan.Zero || lifetime > LongestLifetime)
             throw new UsageException($"-ttl: found {GoDuration.Format(lifetime)}, expected up to {GoDuration.Format(LongestLifetime)}");
         var agents = invocation.Flags.Number("uses", otherwise: 1, least: 1, most: MaxAgents);
-        var folder = invocation.Flags.Text("data-dir") is { } given ? invocation.Cli.FullPath(given) : null;
-        var region = invocation.Setting("region");
-        if (folder is null || region is null)
-        {
-            using var api = new ApiClient(invocation);
-            var config = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).Body.Child("config");
-            folder ??= config?.Text("DataDir") ?? "";
-            region ??= config?.Text("Region") ?? "global";
-        }
-
+        var folder = invocation.Flags.Text("data-dir") is { } given ? invocation.Cli.FullPath(given) : await FindFolderAsync(invocation).ConfigureAwait(false);
+        var region = invocation.Setting("region") ?? OwnCertificates.FindRegion(folder) ?? "global";
         try
         {
             var (text, token) = new OwnCertificates(folder, region, invocation.Cli.Time).CreateToken(role, lifetime, agents);
@@ -56,6 +48,27 @@ internal static class JoinTokenCommands
         catch (Exception e) when (e is TlsException or IOException or UnauthorizedAccessException)
         {
             throw new CommandFailedException(e.Message, 1, e);
+        }
+    }
+
+    private static async Task<string> FindFolderAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        try
+        {
+            var folder = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).Body.Child("config")?.Text("DataDir") ?? "";
+            return api.Address.IsLoopback || Directory.Exists(OwnCertificates.FolderIn(folder))
+                ? folder
+                : throw new CommandFailedException($"Join tokens are made on a server: ssh {api.Address.Host} sudo pbm {invocation.Command.Name}\n"
+                    + "\"pbm machine add\" needs no token.");
+        }
+        catch (ApiException e) when (api.Address.IsLoopback)
+        {
+            // Until a region has a leader, it has no access tokens.
+            var packaged = Path.GetDirectoryName(invocation.Cli.TokenFile)!;
+            return invocation.Setting("address") is null && OwnCertificates.FindRegion(packaged) is not null
+                ? packaged
+                : throw new CommandFailedException($"{e.Message}. With -data-dir, the command needs neither a leader nor an access token.", 1, e);
         }
     }
 }

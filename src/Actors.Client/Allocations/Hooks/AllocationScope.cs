@@ -39,6 +39,9 @@ internal sealed class AllocationFacts
     /// <summary>The allocation had a directory already: something of it may still run.</summary>
     public bool Existed { get; set; }
 
+    /// <summary>The allocation as the servers last sent it; null: unchanged.</summary>
+    public Allocation? Updated { get; set; }
+
     /// <summary>What the hooks have to say before there are tasks to tell it.</summary>
     public List<TaskEvent> Notes { get; } = [];
 

@@ -1,3 +1,5 @@
+using Actors.Client.Streams;
+
 namespace Actors.Client.Allocations.Hooks;
 
 /// <summary>Puts the logs of an allocation aside when its directory goes: they are kept by time and by size.</summary>
@@ -7,7 +9,8 @@ internal sealed class KeepLogsHook : IAllocationHook
 
     public Task DestroyAsync(AllocationScope scope, CancellationToken cancellationToken)
     {
-        if (scope.Facts.KeepLogs) scope.Client.KeptLogs.Keep(scope.Allocation.Id, Path.Combine(scope.Directory, "alloc", "logs"));
+        var place = LogPlace.Of(scope.Allocation, scope.Directory);
+        if (scope.Facts.KeepLogs) scope.Client.KeptLogs.Keep(place.Allocation, place.Logs, place);
         return Task.CompletedTask;
     }
 }

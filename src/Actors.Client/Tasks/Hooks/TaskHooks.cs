@@ -23,6 +23,7 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new VolumeHook(),
         new TemplateHook(),
         new HostsHook(),
+        new ScheduleHook(),
     ]);
 
     /// <summary>Adds to what the task is started as.</summary>

@@ -1,10 +1,10 @@
 using System.Net;
 using Actors.Machine;
 
-namespace Actors.Cli.Http;
+namespace Actors.Connection;
 
 /// <summary>The management token that a server keeps for the administrators of its machine (<c>acl.token-file</c>).</summary>
-internal static class MachineToken
+public static class MachineToken
 {
     /// <summary>As in the configuration of the Debian package.</summary>
     public const string DefaultFile = "/var/lib/actors/management-token";

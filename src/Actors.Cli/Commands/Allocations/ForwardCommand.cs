@@ -1,0 +1,127 @@
+using System.Globalization;
+using System.Net;
+using System.Net.Sockets;
+using System.Text.Json;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Access;
+using Actors.Cli.Http;
+using Actors.Cli.Terminal;
+using Actors.State.Access;
+
+namespace Actors.Cli.Commands.Allocations;
+
+/// <summary><c>pbm forward</c>: passes connections to a local port on to a service, through the servers.</summary>
+internal sealed class ForwardCommand(Invocation invocation, ApiClient api, string job, string place, string? group, string port)
+{
+    private readonly TextWriter _errors = TextWriter.Synchronized(invocation.Cli.Error);
+
+    public static Command Make() => new(
+        "forward",
+        "<job>[/<group>] [<local port>:]<port>",
+        "Reach a service from this machine without publishing it, until Ctrl-C. Each connection to the local port leads to a running instance.\n\n"
+            + "The port is a number or a label. With the local port 0, a free one is chosen. The token needs the capability alloc-forward.\n\n"
+            + "  pbm forward shop/db 15432:5432",
+        [],
+        2,
+        2,
+        RunAsync);
+
+    private static async Task<int> RunAsync(Invocation invocation)
+    {
+        var (local, port) = ParsePorts(invocation.Arguments[1]);
+        var names = invocation.Arguments[0].Split('/', 2);
+        using var api = new ApiClient(invocation);
+        var (job, place) = await Lookup.JobAsync(api, names[0], invocation.Cancellation).ConfigureAwait(false);
+        await MissingRights.CheckAsync(api, [Requirement.InNamespace(place, Capabilities.AllocForward)], [], invocation.Cancellation).ConfigureAwait(false);
+        await new ForwardCommand(invocation, api, job, place, names.ElementAtOrDefault(1), port).ListenAsync(local).ConfigureAwait(false);
+        return 0;
+    }
+
+    private static (int Local, string Port) ParsePorts(string text) => text.Split(':') switch
+    {
+        [{ Length: > 0 } port] => (ushort.TryParse(port, NumberStyles.None, CultureInfo.InvariantCulture, out var same) ? same : 0, port),
+        [var first, { Length: > 0 } port] when ushort.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var local) => (local, port),
+        _ => throw new UsageException($"found \"{text}\", expected ports such as 15432:5432"),
+    };
+
+    private async Task ListenAsync(int local)
+    {
+        await ChooseInstanceAsync().ConfigureAwait(false);
+        using var listener = new TcpListener(IPAddress.Loopback, local);
+        var connections = new List<Task>();
+        try
+        {
+            listener.Start();
+            Output.Say(invocation.Cli, $"Forwarding {listener.LocalEndpoint} to port {port} of {invocation.Arguments[0]}. Ctrl-C ends it.");
+            while (true)
+            {
+                connections.Add(ForwardAsync(await listener.AcceptSocketAsync(invocation.Cancellation).ConfigureAwait(false)));
+                connections.RemoveAll(connection => connection.IsCompleted);
+            }
+        }
+        catch (SocketException e)
+        {
+            throw new CommandFailedException($"Cannot listen on port {local}: {e.Message}. Choose another local port, or any with 0:{port}.", 1, e);
+        }
+        catch (OperationCanceledException)
+        {
+            await Task.WhenAll(connections).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+    }
+
+    private async Task ForwardAsync(Socket accepted)
+    {
+        using var caller = accepted;
+        try
+        {
+            caller.NoDelay = true;
+            var (allocation, label) = await ChooseInstanceAsync().ConfigureAwait(false);
+            var path = $"/v1/client/allocation/{allocation}/forward";
+            using var socket = await api.OpenSocketAsync(path, invocation.Cancellation, ("port", label), ("namespace", place)).ConfigureAwait(false);
+            using var session = new ExecSession(socket, invocation.Cli, new EscapeReader(null)) { Connection = caller };
+            await session.RunAsync(input: true, tty: false, invocation.Cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is CommandFailedException or ApiException or IOException or SocketException)
+        {
+            // A reset tells the caller that what it has received is incomplete.
+            caller.Close(0);
+            await _errors.WriteLineAsync($"A connection ended: {e.Message}").ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Prefers instances that are ready. Others are used too, because people connect to find out what is wrong.</summary>
+    private async Task<(string Allocation, string Label)> ChooseInstanceAsync()
+    {
+        var ready = (await ListAsync("services").ConfigureAwait(false)).Where(service => service.Flag("Ready")).Select(service => service.Text("AllocID")).ToHashSet();
+        var instances = (await ListAsync("allocations").ConfigureAwait(false))
+            .Where(allocation => allocation.Text("ClientStatus") == "running" && (group is null || allocation.Text("TaskGroup") == group))
+            .Shuffle()
+            .OrderByDescending(allocation => ready.Contains(allocation.Text("ID")))
+            .DistinctBy(allocation => allocation.Text("TaskGroup"))
+            .ToList();
+        if (instances.Count == 0)
+            throw new CommandFailedException($"No instance of {invocation.Arguments[0]} is running. See: pbm status {Output.JobArgument(place, job)}");
+
+        var ports = new List<(string Allocation, string Group, string Label, string Number)>();
+        foreach (var id in instances.Select(instance => instance.Text("ID")))
+        {
+            var allocation = (await api.GetAsync($"/v1/allocation/{id}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
+            foreach (var held in allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports") ?? [])
+                ports.Add((id, allocation.Text("TaskGroup"), held.Text("Label"), held.Text(held.Number("To") > 0 ? "To" : "Value")));
+        }
+
+        var known = ports.Count == 0 ? "none" : string.Join(", ", ports.Select(held => $"{job}/{held.Group} {held.Number} ({held.Label})").Order());
+        return ports.Where(held => held.Label == port || held.Number == port).DistinctBy(held => held.Group).ToList() switch
+        {
+            [var found] => (found.Allocation, found.Label),
+            [] => throw new CommandFailedException($"{invocation.Arguments[0]} has no port {port}. Its ports: {known}."),
+            _ => throw new CommandFailedException($"Several groups have port {port}. Name one of them: {known}."),
+        };
+    }
+
+    private async Task<List<JsonElement>> ListAsync(string part)
+    {
+        var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/{part}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
+        return [.. answer.Body.Entries()];
+    }
+}

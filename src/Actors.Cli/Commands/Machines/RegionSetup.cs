@@ -1,0 +1,137 @@
+using System.Net;
+using Actors.Cli.CommandLine;
+using Actors.Cli.Http;
+using Actors.Connection;
+using Actors.Tls;
+using static Actors.Cli.Commands.Machines.RemoteShell;
+
+namespace Actors.Cli.Commands.Machines;
+
+/// <summary>Brings machines to a <see cref="RegionLayout"/> from whatever state they are in, so an interrupted command can be repeated.</summary>
+internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, SiteFiles site)
+{
+    private PlannedMachine First => layout.Machines[0];
+
+    /// <summary>Names the ports of servers that a firewall closes to another machine.</summary>
+    public async Task<IEnumerable<string>> FindClosedPortsAsync()
+    {
+        var problems = await Task.WhenAll(layout.Machines.Select(async machine =>
+        {
+            var probes =
+                from server in layout.Servers.Except([machine])
+                where machine.NeedsToken || server.NeedsToken
+                from port in machine.IsServer ? (string[])["4646", "4647", "4648", "4649"] : ["4646", "4647"]
+                select Step("reaches", server.Link.Address.ToString(), port) + " &";
+            var closed = await ShellOf(machine).RunAsync([.. probes, "wait"]).ConfigureAwait(false);
+            return closed.Length == 0 ? null : $"{machine.Facts.Destination} cannot reach {string.Join(", ", closed.Split('\n').Order())}. "
+                + $"Open the firewall there (ufw allow from {machine.Link.Address}), or choose another network with -interface.";
+        })).ConfigureAwait(false);
+        return problems.OfType<string>();
+    }
+
+    public async Task ApplyAsync()
+    {
+        await InstallAsync().ConfigureAwait(false);
+
+        // The first server creates the CA. All others join with a token, so that nobody trusts a first contact.
+        await StartAsync(First, needsToken: false).ConfigureAwait(false);
+        foreach (var machine in layout.Servers.Skip(1))
+            await StartAsync(machine, machine.NeedsToken).ConfigureAwait(false);
+        await WaitAsync(layout.Servers).ConfigureAwait(false);
+        var clients = layout.Machines.Except(layout.Servers).ToList();
+        foreach (var machine in clients)
+            await StartAsync(machine, machine.NeedsToken).ConfigureAwait(false);
+        await WaitAsync(clients).ConfigureAwait(false);
+    }
+
+    /// <summary>Saves the servers and machines in a context.</summary>
+    public RegionContext Save(RegionContext context)
+    {
+        var machines = layout.Machines.ToDictionary(machine => machine.Facts.Name, machine => machine.Facts.Destination);
+        var saved = context with { Servers = layout.ServerUrls, Machines = machines };
+        new ContextStore(invocation.Cli.Variable).Save(saved);
+        return saved;
+    }
+
+    /// <summary>A context with a personal token.</summary>
+    /// <param name="known">What an earlier run has saved, or null.</param>
+    public async Task<RegionContext> CreateContextAsync(string name, RegionContext? known)
+    {
+        if (known is not null && await IsAcceptedAsync(known with { Servers = layout.ServerUrls }).ConfigureAwait(false))
+            return known;
+        var person = $"{Environment.UserName}@{Environment.MachineName}";
+        return new RegionContext(name, layout.ServerUrls)
+        {
+            Authority = await ShellOf(First).RunAsync("cat $data/tls/ca.pem").ConfigureAwait(false),
+            ServerName = CertificateNames.Of("server", site.Settings.Region),
+            Token = await ShellOf(First).RunAsync(Step("pbm acl token create -type management -t '{{.SecretID}}' -name", person)).ConfigureAwait(false),
+        };
+    }
+
+    public async Task<string> ReadMasterKeyAsync() =>
+        await ShellOf(First).RunAsync(Step("cat", site.Settings.Server.Keyring.MasterKeyFile ?? "/var/lib/actors.master-key")).ConfigureAwait(false) + "\n";
+
+    private async Task<bool> IsAcceptedAsync(RegionContext context)
+    {
+        using var api = new ApiClient(context, invocation.Cli);
+        try
+        {
+            await api.GetAsync("/v1/acl/tokens", invocation.Cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            return false;
+        }
+    }
+
+    private async Task InstallAsync()
+    {
+        var fresh = layout.Machines.Where(machine => !machine.Facts.HasData || !machine.Facts.IsInstalled).ToList();
+        var packages = await DebianPackage.ProvideAsync(invocation, fresh.Select(machine => machine.Facts)).ConfigureAwait(false);
+        if (fresh.Count > 0)
+            invocation.Cli.Out.WriteLine($"Install  {string.Join(", ", fresh.Select(machine => machine.Facts.Name))}");
+        await Task.WhenAll(fresh.Select(async machine =>
+        {
+            var package = packages[machine.Facts.Architecture];
+            await ShellOf(machine).RunAsync("install_dependencies").ConfigureAwait(false);
+            if (!machine.Facts.IsInstalled || machine.Facts.Package != package.Sha256)
+                await ShellOf(machine).InstallAsync(package).ConfigureAwait(false);
+        })).ConfigureAwait(false);
+    }
+
+    // A running agent learns of other servers from the region, so its new list needs no restart. Its own settings are left to "machine upgrade".
+    private async Task StartAsync(PlannedMachine machine, bool needsToken)
+    {
+        List<string> steps = [Step("configure", RegionLayout.SetupFile, Encode(layout.SetupOf(machine)))];
+        if (machine.NeedsToken || !machine.Facts.IsRunning)
+        {
+            invocation.Cli.Out.WriteLine($"Start    {machine.Facts.Name} as a {(machine.IsServer ? "server" : "client")}");
+            steps.AddRange(site.Or(machine.Facts).Or(First.Facts).StepsFor(machine.IsServer));
+        }
+
+        if (machine.IsServer && layout.Servers.Count > 1)
+            steps.Add("prepare_replication");
+        if (needsToken)
+            steps.Add(Step("use_token", await ShellOf(First).RunAsync(Step("create_token", machine.IsServer ? "server" : "node")).ConfigureAwait(false)));
+        await ShellOf(machine).RunAsync([.. steps, "start"]).ConfigureAwait(false);
+    }
+
+    private async Task WaitAsync(IEnumerable<PlannedMachine> machines)
+    {
+        // The first failure is the cause, and the other servers would wait for it in vain.
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(invocation.Cancellation);
+        var shells = machines.Select(machine => new RemoteShell(invocation with { Cancellation = stop.Token }, machine.Facts.Destination));
+        try
+        {
+            await foreach (var wait in Task.WhenEach(shells.Select(shell => shell.RunAsync("wait_ready", "forget_token"))).ConfigureAwait(false))
+                await wait.ConfigureAwait(false);
+        }
+        finally
+        {
+            await stop.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    private RemoteShell ShellOf(PlannedMachine machine) => new(invocation, machine.Facts.Destination);
+}

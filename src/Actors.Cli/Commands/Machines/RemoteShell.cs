@@ -1,0 +1,115 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Net;
+using System.Text;
+using Actors.Cli.CommandLine;
+using Actors.Contracts.Text;
+using Actors.Tls;
+
+namespace Actors.Cli.Commands.Machines;
+
+/// <summary>Runs the steps of <c>steps.sh</c> as root on a machine. The system's <c>ssh</c> brings the user's keys, jump hosts and known hosts.</summary>
+internal sealed class RemoteShell(Invocation invocation, string destination)
+{
+    private const int SshFailed = 255;
+    private const int MaxCharacters = 1024 * 1024;
+    private const int ShownLines = 15;
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(30);
+
+    public static string Steps { get; } = ReadSteps();
+
+    public string Destination => destination;
+
+    /// <summary>A line of a script that calls a step.</summary>
+    public static string Step(string name, params IEnumerable<string> arguments) => string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(name));
+
+    public static string Encode(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
+
+    /// <summary>Runs a script. It travels on standard input, so that its tokens appear in no list of processes.</summary>
+    /// <returns>Its standard output.</returns>
+    /// <exception cref="CommandFailedException">It failed, or the machine cannot be reached.</exception>
+    public async Task<string> RunAsync(params IEnumerable<string> lines)
+    {
+        using var script = new MemoryStream(Encoding.UTF8.GetBytes($"{Steps}\n{{\n{string.Join('\n', lines)}\n}} </dev/null\n"));
+        return await RunAsRootAsync("sh -s", script).ConfigureAwait(false);
+    }
+
+    public async Task InstallAsync(DebianPackage package)
+    {
+        await using var content = File.OpenRead(package.Path);
+        await RunAsRootAsync("sh -c \"mkdir -p /var/cache/actors && cat >/var/cache/actors/actors.deb\"", content).ConfigureAwait(false);
+        await RunAsync(Step("install_package", package.Sha256)).ConfigureAwait(false);
+    }
+
+    /// <exception cref="CommandFailedException">The machine cannot be reached, or the user cannot become root.</exception>
+    public async Task<MachineFacts> ExamineAsync()
+    {
+        var (text, now) = (await RunAsync("facts").ConfigureAwait(false), invocation.Cli.Time.GetUtcNow());
+        var settings = await SshAsync(["-G", "--", destination], Stream.Null).ConfigureAwait(false);
+        var host = settings.Split('\n').Select(line => line.Trim().Split(' ', 2)).First(words => words[0] == "hostname")[1];
+        var addresses = await FirstServers.AddressesOfAsync(host, invocation.Cancellation).ConfigureAwait(false);
+        var outside = addresses.Where(address => address.AddressFamily == IPAddress.Any.AddressFamily && !IPAddress.IsLoopback(address));
+        return new MachineFacts(destination, text, now) { Host = host, PublicAddress = outside.Select(address => address.ToString()).Min(StringComparer.Ordinal) };
+    }
+
+    private Task<string> RunAsRootAsync(string command, Stream input)
+    {
+        string[] options = ["-T", "-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=15", "-o", $"BatchMode={(invocation.Cli.IsInteractive ? "no" : "yes")}"];
+        return SshAsync([.. options, "--", destination, $"sh -c '$([ $(id -u) = 0 ] || echo sudo -n) {command}'"], input);
+    }
+
+    private async Task<string> SshAsync(string[] arguments, Stream input)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(invocation.Cancellation);
+        deadline.CancelAfter(Deadline);
+        using var process = Start(arguments);
+        await using var kill = deadline.Token.Register(() => process.Kill(entireProcessTree: true));
+        var (output, errors) = (ReadEndAsync(process.StandardOutput), ReadEndAsync(process.StandardError));
+        try
+        {
+            await input.CopyToAsync(process.StandardInput.BaseStream).ConfigureAwait(false);
+            process.StandardInput.Close();
+        }
+        catch (IOException)
+        {
+            // ssh has ended, and its output says why.
+        }
+
+        await process.WaitForExitAsync().ConfigureAwait(false);
+        invocation.Cancellation.ThrowIfCancellationRequested();
+        if (process.ExitCode == 0)
+            return await output.ConfigureAwait(false);
+        var reason = string.Join("\n  ", (await errors.ConfigureAwait(false)).Split('\n', StringSplitOptions.TrimEntries).TakeLast(ShownLines));
+        var summary = deadline.IsCancellationRequested ? $"A step on {destination} did not end within {Deadline.TotalMinutes} minutes."
+            : process.ExitCode == SshFailed ? $"Cannot connect to {destination}. Check that \"ssh {destination}\" works."
+            : reason.Contains("sudo:", StringComparison.Ordinal) ? $"{destination} must be root, or have sudo without a password."
+            : $"A step on {destination} failed. Correct the cause, and repeat the command.";
+        throw new CommandFailedException($"{summary}\n  {reason}".TrimEnd());
+    }
+
+    private static Process Start(string[] arguments)
+    {
+        try
+        {
+            return Process.Start(new ProcessStartInfo("ssh", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!;
+        }
+        catch (Win32Exception e)
+        {
+            throw new CommandFailedException("Cannot run ssh. Install the client of OpenSSH.", 1, e);
+        }
+    }
+
+    private static async Task<string> ReadEndAsync(StreamReader reader)
+    {
+        var (text, buffer) = (new StringBuilder(), new char[4096]);
+        while (await reader.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var read)
+            text.Append(buffer, 0, read).Remove(0, Math.Max(0, text.Length - MaxCharacters));
+        return text.ToString().Trim();
+    }
+
+    private static string ReadSteps()
+    {
+        using var reader = new StreamReader(typeof(RemoteShell).Assembly.GetManifestResourceStream("machine-steps.sh")!);
+        return reader.ReadToEnd().ReplaceLineEndings("\n");
+    }
+}

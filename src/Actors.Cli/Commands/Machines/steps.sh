@@ -1,0 +1,187 @@
+# The steps of "pbm machine" that run on a machine, as root. Each looks before it acts, so it can be repeated.
+set -eu
+export LC_ALL=C DEBIAN_FRONTEND=noninteractive PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
+export NOMAD_ADDR=http://127.0.0.1:4646
+unset NOMAD_TOKEN
+data=/var/lib/actors
+work=/var/cache/actors
+
+has() { command -v "$1" >/dev/null; }
+
+fail() {
+  echo "$*" >&2
+  exit 1
+}
+
+# Prints name=value lines. Files are in base64.
+facts() {
+  (. /etc/os-release && echo "system=$ID" && echo "title=$NAME ${VERSION_ID:-}")
+  echo "name=$(uname -n | cut -d. -f1)"
+  echo "architecture=$(dpkg --print-architecture 2>/dev/null)"
+  echo "memory=$(awk '/^MemTotal/ { print int($2 / 1024) }' /proc/meminfo)"
+  echo "disk=$(df -Pm /var/lib | awk 'NR == 2 { print $4 }')"
+  [ ! -d /run/systemd/system ] || echo "systemd=yes"
+  if has docker || has podman; then echo "engine=yes"; fi
+  if [ "$(dpkg-query -W -f '${db:Status-Status}' actors 2>/dev/null)" = installed ]; then echo "installed=yes"; fi
+  [ ! -e $work/installed ] || echo "package=$(cat $work/installed)"
+  [ ! -d $data/server ] || echo "data=yes"
+  [ ! -e $data/tls/cert.pem ] || echo "certificate=yes"
+  [ ! -e $data/tls/ca-key.pem ] || echo "signs=yes"
+  if systemctl is-active --quiet actors 2>/dev/null; then echo "running=yes"; fi
+  for file in $data/tls/ca.pem /etc/actors/setup.hocon /etc/actors/site.hocon /etc/actors/site_servers.hocon; do
+    [ ! -e "$file" ] || echo "${file##*/}=$(base64 -w 0 "$file")"
+  done
+  ip -o -4 address show scope global | awk '!seen[$2]++ && $4 ~ /\// { print "address=" $2 " " $4 }'
+  ss -Hltn | awk '{ sub(/.*:/, "", $4); print "port=" $4 }'
+  echo "time=$(date +%s)"
+}
+
+# reaches ADDRESS PORT: a refused connection has arrived too.
+reaches() {
+  answer=$(timeout 5 bash -c ": </dev/tcp/$1/$2" 2>&1) || case $answer in *refused*) ;; *) echo "$1:$2" ;; esac
+}
+
+# A new machine may still be installing its updates.
+apt_install() {
+  [ -z "$(ls /var/lib/dpkg/updates)" ] || dpkg --force-confold --configure --pending || true
+  apt-get install -y -q --no-install-recommends --no-remove -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold "$@"
+}
+
+# install_dependencies [without-engine]
+install_dependencies() {
+  without_engine=${1:-}
+  set --
+  has iptables || set -- "$@" iptables
+  has nft || set -- "$@" nftables
+  has restic || set -- "$@" restic
+  has update-ca-certificates || set -- "$@" ca-certificates
+  [ -x /usr/lib/cni/bridge ] || [ -x /opt/cni/bin/bridge ] || set -- "$@" containernetworking-plugins
+  [ -n "$without_engine" ] || has docker || has podman || set -- "$@" docker.io
+  [ $# -gt 0 ] || return 0
+
+  # "update" has no option to wait for its lock. If it fails otherwise, the lists may still be good enough.
+  for _ in $(seq 120); do
+    answer=$(apt-get update -q -o Acquire::Retries=1 2>&1) && break
+    case $answer in *"Could not get lock"*) sleep 5 ;; *) break ;; esac
+  done
+  case $* in *docker.io)
+    if apt-cache policy docker-cli 2>/dev/null | grep -q 'Candidate: [0-9]'; then set -- "$@" docker-cli; fi
+    if grep -qs Y /sys/module/apparmor/parameters/enabled; then set -- "$@" apparmor; fi ;;
+  esac
+  apt_install "$@"
+}
+
+# install_package SHA256: installs the uploaded package, which restarts a running agent.
+install_package() {
+  echo "$1  $work/actors.deb" | sha256sum --check --status || fail "The package did not arrive whole."
+  if has pbm; then
+    rm -rf $work/trial
+    dpkg-deb --extract $work/actors.deb $work/trial
+    $work/trial/usr/lib/actors/pbm version || fail "The program in the package does not start. The installed one stays."
+    rm -r $work/trial
+  fi
+  rm -f $work/installed
+  apt_install --reinstall --allow-downgrades $work/actors.deb
+  echo "$1" >$work/installed
+  rm $work/actors.deb
+}
+
+# configure FILE BASE64 [restart]: with "restart", a change takes effect at the next step "start".
+configure() {
+  mkdir -p $work
+  (umask 077 && echo "$2" | base64 -d >"/etc/actors/$1.new")
+  if cmp -s "/etc/actors/$1.new" "/etc/actors/$1"; then
+    rm "/etc/actors/$1.new"
+  else
+    [ -z "${3:-}" ] || touch $work/restart
+    mv "/etc/actors/$1.new" "/etc/actors/$1"
+  fi
+}
+
+# Lets the log of a single server be replicated.
+prepare_replication() {
+  [ -e $data/server/region.db ] && [ ! -d $data/server/raft ] || return 0
+  systemctl stop actors
+  pbm operator storage migrate -data-dir $data
+}
+
+# create_token server|node OPTION...
+create_token() {
+  for _ in $(seq 120); do
+    [ ! -e $data/tls/address ] || break
+    check_unit
+    sleep 1
+  done
+  role=$1
+  shift
+  pbm "$role" token -data-dir $data "$@"
+}
+
+# use_token TOKEN: a client that becomes a server needs another certificate.
+use_token() {
+  forget_token
+  systemctl stop actors
+  (umask 077 && echo "ACTORS_JOIN_TOKEN=$1" >>/etc/default/actors)
+  rm -f $data/tls/cert.pem
+}
+
+forget_token() {
+  if grep -qs '^ACTORS_JOIN_TOKEN=' /etc/default/actors; then sed -i '/^ACTORS_JOIN_TOKEN=/d' /etc/default/actors; fi
+}
+
+start() {
+  systemctl is-enabled --quiet actors || systemctl enable --quiet actors
+  [ ! -e $work/restart ] || systemctl stop actors
+  rm -f $work/restart
+  systemctl reset-failed actors 2>/dev/null || true
+  systemctl start --no-block actors
+}
+
+check_unit() {
+  if systemctl is-failed --quiet actors || [ "$(systemctl show --value -p NRestarts actors)" -gt 2 ]; then
+    fail_with_log "The agent does not start."
+  fi
+}
+
+fail_with_log() {
+  journalctl --unit actors --lines 12 --output cat --no-pager >&2
+  fail "$1"
+}
+
+# Agents of earlier releases report no status.
+wait_ready() {
+  for _ in $(seq 300); do
+    check_unit
+    if systemctl is-active --quiet actors; then
+      case $(systemctl show --value -p StatusText actors) in Ready | "") return 0 ;; esac
+    fi
+    sleep 1
+  done
+  fail_with_log "The agent was not ready within 5 minutes."
+}
+
+# Ends the agent and its proxy, and keeps its files under other names.
+retire() {
+  systemctl disable --quiet --now actors
+  systemctl kill actors 2>/dev/null || true
+  for table in $(nft list tables | awk '$3 ~ /^actors_/ { print $2 ":" $3 }'); do nft delete table "${table%:*}" "${table#*:}"; done
+  suffix=removed-$(date -u +%Y%m%d-%H%M%S)
+  for path in $data.master-key $data /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/setup.hocon; do
+    [ ! -e "$path" ] || mv "$path" "$path.$suffix"
+  done
+}
+
+# join_from URL SERVER BASE64 TOKEN: all steps for a client that nobody reaches over SSH. BASE64 is its setup.hocon, with placeholders.
+join_from() {
+  [ ! -d $data/server ] || fail "This machine belongs to a region already."
+  install_dependencies
+  mkdir -p $work
+  has curl || apt_install curl
+  curl -fsSL --retry 5 --max-time 1800 -o $work/actors.deb "$1"
+  install_package "$(sha256sum <$work/actors.deb | cut -d' ' -f1)"
+  route=$(ip -o -4 route get "$2")
+  interface=$(echo "$route" | sed 's/.* dev \([^ ]*\).*/\1/')
+  address=$(echo "$route" | sed 's/.* src \([^ ]*\).*/\1/')
+  configure setup.hocon "$(echo "$3" | base64 -d | sed "s/@NAME@/$(uname -n | cut -d. -f1)/; s/@INTERFACE@/$interface/; s/@ADDRESS@/$address/" | base64 -w 0)"
+  use_token "$4"
+}

@@ -1,0 +1,91 @@
+using System.Text;
+using Actors.Client.Allocations;
+using Actors.Contracts.Jobs;
+using Actors.Drivers;
+using Actors.Machine;
+
+namespace Actors.Client.Tasks.Hooks;
+
+/// <summary>Runs the <see cref="ScheduledCommand"/>s of a task. Their output is the log <c>&lt;task&gt;-&lt;name&gt;</c> of the allocation.</summary>
+internal sealed class ScheduleHook : ITaskHook
+{
+    /// <summary>The clock may be set while a command waits for its time.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
+
+    private static readonly LogLimits LogSize = new(MaxFiles: 2, MaxFileBytes: 5 * 1024 * 1024);
+
+    private CancellationTokenSource? _running;
+
+    public string Name => "schedules";
+
+    public Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
+    {
+        foreach (var (name, command) in start.Origin.Allocation.NameIndex == 0 ? ScheduledCommand.Of(start.Origin.Task) : [])
+        {
+            var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
+            _ = Task.Run(() => KeepAsync(start, task, name, command, stop), stop);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public ValueTask DisposeAsync()
+    {
+        using var running = Interlocked.Exchange(ref _running, null);
+        running?.Cancel();
+        return ValueTask.CompletedTask;
+    }
+
+    private static async Task KeepAsync(TaskStart start, IDriverTask task, string name, ScheduledCommand command, CancellationToken stop)
+    {
+        if (command.FindProblem(name) is { } problem)
+        {
+            Report(start, name, problem);
+            return;
+        }
+
+        var (time, schedule) = (start.Client.Time, command.ToSchedule()!);
+        string? reported = null;
+        while (schedule.Next(time.GetUtcNow()) is { } due)
+        {
+            while (due - time.GetUtcNow() is { Ticks: > 0 } left)
+                await Task.Delay(left < LongestPause ? left : LongestPause, time, stop).ConfigureAwait(false);
+
+            // During an update, two allocations have the first index.
+            if ((start.Scope.Facts.Updated ?? start.Origin.Allocation) is { Canary: true } or { ServerTerminal: true }) continue;
+            var failure = await RunAsync(start, task, name, command, stop).ConfigureAwait(false);
+            stop.ThrowIfCancellationRequested();
+
+            // A task keeps few events, and one for each run would displace the others.
+            if (failure != reported) Report(start, name, reported = failure);
+        }
+    }
+
+    /// <returns>Why it failed, or "".</returns>
+    private static async Task<string> RunAsync(TaskStart start, IDriverTask task, string name, ScheduledCommand command, CancellationToken stop)
+    {
+        try
+        {
+            var logName = $"{start.Origin.Task.Name}-{name}";
+            var control = Directory.CreateDirectory(Path.Combine(start.Scope.Directory, AllocationDirectory.ControlName, logName)).FullName;
+            using var log = new RotatedLog(start.Paths.Logs, $"{logName}.stdout", LogSize, Path.Combine(control, "schedule.position"));
+            await using var run = await task.ExecAsync(new ExecRequest([.. command.Command.Select(start.Replace)]), stop).ConfigureAwait(false);
+            await run.CloseInputAsync(stop).ConfigureAwait(false);
+            await foreach (var piece in run.ReadAsync(stop).ConfigureAwait(false)) log.Write(piece.Data.Span);
+            var code = await run.Exited.WaitAsync(stop).ConfigureAwait(false);
+            log.Write(Encoding.UTF8.GetBytes($"Scheduled command \"{name}\" ended with exit code {code}\n"));
+            return code == 0 ? "" : $"exit code {code}";
+        }
+        catch (Exception e) when (e is DriverException or IOException or UnauthorizedAccessException)
+        {
+            return e.Message;
+        }
+    }
+
+    private static void Report(TaskStart start, string name, string failure) => start.Control.Tell(
+        ScheduledCommand.EventType,
+        $"Scheduled command \"{name}\" {(failure.Length == 0 ? "succeeded" : $"failed: {failure}")}",
+        new Dictionary<string, string> { [ScheduledCommand.NameDetail] = name, [ScheduledCommand.FailedDetail] = failure.Length > 0 ? "true" : "false" });
+}

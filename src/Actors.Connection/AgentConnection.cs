@@ -1,0 +1,132 @@
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Sockets;
+
+namespace Actors.Connection;
+
+/// <summary>The HTTP client with which <c>pbm</c> and Aspire reach a region: its servers, certificates and token.</summary>
+public sealed class AgentConnection : IDisposable
+{
+    public const string DefaultAddress = "http://127.0.0.1:4646";
+    public const string AddressVariable = "NOMAD_ADDR";
+    public const string TokenHeader = "X-Nomad-Token";
+
+    private const string UnixScheme = "unix";
+
+    /// <summary>A machine that is off does not refuse a connection, so the next server is tried beside it after this time.</summary>
+    private static readonly TimeSpan NextServerAfter = TimeSpan.FromMilliseconds(300);
+
+    private readonly Uri[] _servers;
+    private readonly AgentTrust _trust;
+
+    /// <param name="variable">Reads a <c>NOMAD_*</c> variable. These win over the context.</param>
+    /// <param name="context">The result of <see cref="ContextStore.Choose"/>.</param>
+    /// <param name="folder">Where relative paths start.</param>
+    /// <exception cref="ConnectionException">A setting is invalid.</exception>
+    public AgentConnection(Func<string, string?> variable, RegionContext? context, string folder, TimeProvider time)
+    {
+        _servers = context is null ? [ParseAddress(Setting(AddressVariable) ?? DefaultAddress)] : [.. context.Servers.Select(ParseAddress)];
+        _trust = AgentTrust.Read(Setting, context, folder, time);
+        Address = _servers[0];
+        var isSocket = Address.Scheme == UnixScheme;
+        Handler = new SocketsHttpHandler
+        {
+            AutomaticDecompression = DecompressionMethods.GZip,
+            ConnectTimeout = TimeSpan.FromSeconds(10),
+            UseProxy = false,
+            SslOptions = _trust.Options(_servers),
+            ConnectCallback = isSocket ? ConnectToSocketAsync : _servers.Length > 1 ? ConnectToAnyAsync : null,
+        };
+        Http = new HttpClient(Handler) { BaseAddress = isSocket ? new Uri("http://localhost") : Address };
+
+        // Agents take a caller without a name for an earlier pbm, and send it backups in the earlier form.
+        Http.DefaultRequestHeaders.UserAgent.Add(new ProductInfoHeaderValue("pbm", null));
+
+        // A token that was read from a file of Windows ends with a carriage return.
+        if ((Setting("NOMAD_TOKEN") ?? context?.Token)?.Trim() is { Length: > 0 } token)
+            Http.DefaultRequestHeaders.Add(TokenHeader, token);
+
+        string? Setting(string name) => variable(name) is { Length: > 0 } value ? value : null;
+    }
+
+    public HttpClient Http { get; }
+
+    /// <summary>Can be changed until the first request.</summary>
+    public SocketsHttpHandler Handler { get; }
+
+    /// <summary>The server that accepted the latest connection, or else the first one.</summary>
+    public Uri Address { get; private set; }
+
+    /// <summary>Why the latest certificate was refused, or null.</summary>
+    public string? CertificateProblem => _trust.Problem;
+
+    /// <exception cref="ConnectionException">The text is neither a URL nor <c>host:port</c>.</exception>
+    public static Uri ParseAddress(string address)
+    {
+        var text = address.Contains("://", StringComparison.Ordinal) ? address : "http://" + address;
+        return Uri.TryCreate(text, UriKind.Absolute, out var uri) && uri.Scheme is "http" or "https" or UnixScheme
+            ? uri
+            : throw new ConnectionException($"found address \"{address}\", expected a URL such as {DefaultAddress}");
+    }
+
+    /// <summary>Without another token, uses that of the machine's administrators, if the agent runs on this machine and the user may read it.</summary>
+    /// <returns>Advice for a user whom the agent rejects, or null.</returns>
+    public string? UseMachineToken(string file)
+    {
+        if (_servers.Length > 1 || Http.DefaultRequestHeaders.Contains(TokenHeader))
+            return null;
+        var token = MachineToken.Find(file, Address);
+        if (token is not null)
+            Http.DefaultRequestHeaders.Add(TokenHeader, token);
+        return MachineToken.Advice(file, Address, isUsed: token is not null);
+    }
+
+    public void Dispose() => Http.Dispose();
+
+    private async ValueTask<Stream> ConnectToAnyAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    {
+        using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var (latest, winner) = (Address, (Stream?)null);
+        var attempts = Task.WhenAll(_servers.OrderBy(server => server != latest).Select(AttemptAsync));
+        await attempts.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (winner is null)
+            await attempts.ConfigureAwait(false);
+        return winner!;
+
+        async Task AttemptAsync(Uri server, int turn)
+        {
+            await Task.Delay(NextServerAfter * turn, decided.Token).ConfigureAwait(false);
+            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+            var stream = await ConnectAsync(socket, new DnsEndPoint(server.IdnHost, server.Port), decided.Token).ConfigureAwait(false);
+            if (Interlocked.CompareExchange(ref winner, stream, null) is not null)
+            {
+                await stream.DisposeAsync().ConfigureAwait(false);
+                return;
+            }
+
+            Address = server;
+            await decided.CancelAsync().ConfigureAwait(false);
+        }
+    }
+
+    // The socket of a task, or one of a proxy.
+    private ValueTask<Stream> ConnectToSocketAsync(SocketsHttpConnectionContext context, CancellationToken cancellation) =>
+        ConnectAsync(new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified), new UnixDomainSocketEndPoint(Address.LocalPath), cancellation);
+
+    private static async ValueTask<Stream> ConnectAsync(Socket socket, EndPoint target, CancellationToken cancellation)
+    {
+        try
+        {
+            await socket.ConnectAsync(target, cancellation).ConfigureAwait(false);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
+}
+
+/// <summary>The settings that lead to a region are invalid. The message says what to do.</summary>
+public sealed class ConnectionException(string message, Exception? inner = null) : Exception(message, inner);

@@ -1,0 +1,99 @@
+using Actors.Agent.Configuration;
+using Actors.Cli.Commands.Machines;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Machines;
+
+/// <summary>What <c>pbm machine</c> decides from the facts of machines.</summary>
+public sealed class LayoutSpecs
+{
+    private const string Bridge = "172.26.64.0/20";
+
+    [Theory]
+    [InlineData(1, 1)]
+    [InlineData(2, 1)]
+    [InlineData(3, 3)]
+    [InlineData(5, 3)]
+    public void A_region_has_one_server_or_three(int machines, int servers) => Assert.Equal(servers, Plan(machines).Servers.Count);
+
+    [Theory]
+    [InlineData("eth0 203.0.113.#/24,eth1 10.0.0.#/24", null, "10.0.0.1", true)]
+    [InlineData("eth0 203.0.113.#/32,enp7s0 10.0.0.#/32", null, "10.0.0.1", true)]
+    [InlineData("eth0 10.0.2.15/24,eth1 192.168.56.#/24", null, "192.168.56.1", true)]
+    [InlineData("eth0 10.0.0.#/24,tailscale0 100.64.0.#/32", "tailscale0", "100.64.0.1", true)]
+    [InlineData("docker0 172.17.0.1/16,eth0 203.0.113.#/24", null, "203.0.113.1", false)]
+    public void Machines_talk_over_the_network_that_they_share(string addresses, string? wanted, string expected, bool isPrivate)
+    {
+        var layout = RegionLayout.Of([Facts(1, addresses: addresses), Facts(2, addresses: addresses)], wanted);
+
+        Assert.Equal((expected, isPrivate), (layout.Machines[0].Link.Address.ToString(), layout.IsPrivate));
+    }
+
+    [Fact]
+    public void The_agent_reads_the_configuration_as_planned()
+    {
+        using var folder = new TemporaryFolder();
+        var layout = Plan(3);
+        File.WriteAllText(folder.At("setup.hocon"), layout.SetupOf(layout.Machines[1]));
+
+        var settings = SettingsReader.Read(new AgentSettings(), [folder.Path], path => path, _ => null, Assert.Fail);
+
+        Assert.Equal(("m2", "10.0.0.2"), (settings.Name, settings.AdvertiseAddress));
+        Assert.Equal(["10.0.0.1:4648", "10.0.0.2:4648", "10.0.0.3:4648"], settings.Server.Seeds);
+        Assert.Equal("203.0.113.2", settings.Client.Meta[RegionLayout.PublicAddressKey]);
+    }
+
+    [Theory]
+    [InlineData("system=fedora", "Use Debian or Ubuntu")]
+    [InlineData("architecture=armhf", "amd64 and arm64")]
+    [InlineData("memory=256", "256 MiB of memory")]
+    [InlineData("disk=100", "100 MiB free")]
+    [InlineData("time=300", "by 300 s")]
+    [InlineData("port=4647", "another program on port 4647")]
+    [InlineData("name=M1", "have the same name")]
+    [InlineData("name=a\"b", "Give it one of its own")]
+    [InlineData("address=eth1 172.26.0.9/16", "client.bridge.subnet")]
+    public void An_unsuitable_machine_is_named(string fact, string expected) =>
+        Assert.Contains(expected, Assert.Single(MachineChecks.OfMachines([Facts(1), Facts(2, fact)], null, Bridge)), StringComparison.Ordinal);
+
+    [Fact]
+    public void An_interrupted_setup_continues_but_no_region_is_replaced()
+    {
+        var planned = Plan(3);
+
+        Assert.Empty(MachineChecks.OfNewRegion(RegionLayout.Of([Member(planned, 1, "ours"), Member(planned, 2, "ours"), Facts(3)], null)));
+        Assert.Single(MachineChecks.OfNewRegion(RegionLayout.Of([Member(planned, 1, "ours"), Member(planned, 2, "theirs"), Facts(3)], null)));
+        Assert.Single(MachineChecks.OfNewRegion(RegionLayout.Of([Facts(1), Member(planned, 2, "ours"), Facts(3)], null)));
+        Assert.Single(MachineChecks.OfNewRegion(RegionLayout.Of([Facts(1, "data=yes")], null)));
+    }
+
+    [Fact]
+    public void Servers_stay_servers_in_whatever_order_they_are_named()
+    {
+        var planned = Plan(3);
+
+        var layout = RegionLayout.Of([Facts(4), .. Enumerable.Range(1, 3).Select(number => Member(planned, number, "ours"))], null);
+
+        Assert.Equal(["m1", "m2", "m3"], layout.Servers.Select(server => server.Facts.Name));
+    }
+
+    [Theory]
+    [InlineData(3, 2, true)]
+    [InlineData(3, 1, false)]
+    [InlineData(2, 1, false)]
+    [InlineData(1, 0, false)]
+    public void A_server_leaves_only_if_a_majority_remains(int servers, int othersAlive, bool mayLeave) =>
+        Assert.Equal(mayLeave, MachineRemoval.FindMajorityProblem("m1", servers, othersAlive) is null);
+
+    private static RegionLayout Plan(int machines) => RegionLayout.Of([.. Enumerable.Range(1, machines).Select(number => Facts(number))], null);
+
+    private static MachineFacts Member(RegionLayout layout, int number, string authority) =>
+        Facts(number, $"data=yes\nca.pem={RemoteShell.Encode(authority)}\nsetup.hocon={RemoteShell.Encode(layout.SetupOf(layout.Machines[number - 1]))}");
+
+    private static MachineFacts Facts(int number, string more = "", string addresses = "eth0 10.0.0.#/24")
+    {
+        var links = string.Concat(addresses.Replace("#", $"{number}", StringComparison.Ordinal).Split(',').Select(address => $"address={address}\n"));
+        var text = $"Welcome!\nsystem=debian\nname=m{number}\narchitecture=amd64\nmemory=2000\ndisk=9000\nsystemd=yes\ntime=0\n{links}{more}";
+        return new MachineFacts($"root@m{number}", text, DateTimeOffset.UnixEpoch) { Host = $"m{number}", PublicAddress = $"203.0.113.{number}" };
+    }
+}
