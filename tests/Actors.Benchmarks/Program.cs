@@ -1,6 +1,7 @@
 using Actors.Agent.Runtime;
 using Actors.Benchmarks;
 using Actors.Benchmarks.Clusters;
+using Actors.Benchmarks.Machines;
 using Actors.Benchmarks.Drivers;
 using Actors.Benchmarks.Volumes;
 using Actors.Benchmarks.Web;
@@ -23,6 +24,8 @@ if (args is [RegionsCommand.Name, ..])
     return await RegionsCommand.RunAsync(args[1..]);
 if (args is [AkkaClusterCommand.Name, ..])
     return await AkkaClusterCommand.RunAsync(args[1..]);
+if (args is [MachinesCommand.Name, ..])
+    return await MachinesCommand.RunAsync(args[1..]);
 if (args is [WebTabs.Name, .. var tabs])
     return await WebTabs.RunAsync(tabs);
 
@@ -52,6 +55,7 @@ if (unknown.Length > 0 || chosen.Length == 0)
     Console.Error.WriteLine($"  {FuzzCommand.Name,-16} {FuzzCommand.What}");
     Console.Error.WriteLine($"  {RegionsCommand.Name,-16} {RegionsCommand.What}");
     Console.Error.WriteLine($"  {AkkaClusterCommand.Name,-16} {AkkaClusterCommand.What}");
+    Console.Error.WriteLine($"  {MachinesCommand.Name,-16} {MachinesCommand.What}");
     Console.Error.WriteLine($"  {UpgradeCommand.Name,-16} {UpgradeCommand.What}");
     return 1;
 }

@@ -15,6 +15,31 @@ public sealed class Machine(string name, string address, string root, string net
 
     public bool IsOn => _container is not null;
 
+    public string Destination => $"root@{address}";
+
+    /// <summary>The machines a, b, c and so on, one on each host.</summary>
+    public static List<Machine> On(TestHosts hosts, string folder) =>
+        [.. "abcde".Take(hosts.Count).Select((letter, i) => new Machine($"{letter}", hosts.Address(i), Path.Combine(folder, $"{letter}"), hosts.Namespace(i)))];
+
+    /// <summary>Installs and boots machines that know each other's names, and admit a laptop as root.</summary>
+    public static async Task StartAllAsync(IReadOnlyList<Machine> machines, Laptop laptop)
+    {
+        var system = (await Programs.RunAsync("bash", Programs.Script("debian"))).TrimEnd().Split('\n')[^1];
+        await Task.WhenAll(machines.Select(async machine =>
+        {
+            await machine.InstallAsync(system, string.Concat(machines.Select(other => $"{other.Address} {other.Name}\n")));
+            await machine.BootAsync();
+            await machine.RunAsync($"mkdir -p /root/.ssh; echo '{laptop.PublicKey}' >/root/.ssh/authorized_keys; systemctl start ssh");
+        }));
+    }
+
+    /// <summary>The end of each agent's log.</summary>
+    public static async Task<string> ReadLogsAsync(IEnumerable<Machine> machines)
+    {
+        var logs = await Task.WhenAll(machines.Where(machine => machine.IsOn).Select(machine => machine.TryRunAsync("journalctl -u actors -n 40 --no-pager")));
+        return string.Join('\n', logs.Select(log => log.Output));
+    }
+
     /// <summary>Where a file of the machine is on this one.</summary>
     public string PathOf(string file) => root + file;
 
@@ -27,6 +52,7 @@ public sealed class Machine(string name, string address, string root, string net
         await File.WriteAllTextAsync(PathOf("/etc/machine-id"), $"{Guid.NewGuid():N}\n");
         await File.WriteAllTextAsync(PathOf("/etc/hosts"), $"127.0.0.1 localhost\n{hosts}");
         await File.WriteAllTextAsync(PathOf("/etc/resolv.conf"), "nameserver 127.0.0.1\n");
+        await File.WriteAllTextAsync(PathOf("/etc/dpkg/dpkg.cfg.d/tests"), "force-unsafe-io\n");
     }
 
     /// <summary>Switches the machine on, and waits until Docker runs.</summary>
@@ -36,7 +62,8 @@ public sealed class Machine(string name, string address, string root, string net
         await Eventually.BecomesAsync(
             async () =>
             {
-                Assert.True(container.Running, $"Machine {name} did not boot:\n{container.Output}");
+                if (!container.Running)
+                    return $"It did not boot:\n{container.Output}";
                 _init = (await Programs.RunAsync("pgrep", "--parent", container.Id.ToString(CultureInfo.InvariantCulture), "--exact", "systemd")).Trim();
                 return (await TryRunAsync("systemctl is-active docker")).Output.Trim();
             },

@@ -33,7 +33,7 @@ public sealed class OutageJourney(ThreeMachines machines, ITestOutputHelper outp
         await Machines.Web.RunAsync($"nft 'table ip provider {{ chain drops {{ type filter hook prerouting priority raw; {rule}; }}; }}'");
         try
         {
-            var (exitCode, output) = await Machines.A.TryRunAsync("cd /root/shop; pbm up -yes");
+            var (exitCode, output) = await Machines.Laptop.TryRunAsync("up", "-yes", Machines.A.PathOf("/root/shop"));
 
             Output.WriteLine(output);
             Assert.Equal(1, exitCode);

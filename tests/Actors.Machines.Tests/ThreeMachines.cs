@@ -4,22 +4,11 @@ using Actors.Testing;
 namespace Actors.Machines.Tests;
 
 /// <summary>
-/// A region as <c>team.md</c> sets it up: three machines with the Debian package, each a server and a client. <c>pbm up</c> has deployed
+/// A region as <c>pbm machine init</c> sets it up: three machines with the Debian package, each a server and a client. <c>pbm up</c> has deployed
 /// the web service of <c>Shop</c> to machine b, and its PostgreSQL to machine c. The test itself is a fourth machine, outside the region.
 /// </summary>
 public sealed class ThreeMachines : IAsyncLifetime
 {
-    private const string Configuration = """
-        actors {
-          data-dir  = /var/lib/actors
-          bind-addr = "0.0.0.0"
-          tls.auto  = true
-          acl { enabled = true, token-file = /var/lib/actors/management-token }
-          server { enabled = true, bootstrap-expect = 3, join = ["a:4648", "b:4648", "c:4648"] }
-          client { enabled = true, cloud-metadata = "" }
-        }
-        """;
-
     private readonly TemporaryFolder _folder = new("actors-machines-");
     private TestHosts? _hosts;
 
@@ -37,23 +26,32 @@ public sealed class ThreeMachines : IAsyncLifetime
 
     public AlertReceiver Alerts { get; private set; } = null!;
 
+    public Laptop Laptop { get; private set; } = null!;
+
+    /// <summary>What <c>pbm machine init</c> printed.</summary>
+    public string InitOutput { get; private set; } = "";
+
     /// <summary>What the first <c>pbm up</c> printed.</summary>
     public string UpOutput { get; private set; } = "";
 
     public async Task InitializeAsync()
     {
         var package = Environment.GetEnvironmentVariable("ACTORS_DEB") ?? throw new InvalidOperationException("ACTORS_DEB names no Debian package. Run: tests/run Machines");
-        var system = (await Programs.RunAsync("bash", Programs.Script("debian"))).TrimEnd().Split('\n')[^1];
-        var hosts = _hosts = await TestHosts.CreateAsync(3);
-        All = [.. ((string[])["a", "b", "c"]).Select((name, i) => new Machine(name, hosts.Address(i), _folder.At(name), hosts.Namespace(i)))];
+        _hosts = await TestHosts.CreateAsync(3);
+        (All, Laptop) = (Machine.On(_hosts, _folder.Path), await Laptop.CreateAsync(_folder.At("laptop")));
         Alerts = new AlertReceiver(OutsideAddress);
-        await Task.WhenAll(All.Select(machine => SetUpAsync(machine, system, package)));
-        await Task.WhenAll(All.Select(machine => machine.RunAsync("systemctl enable --now actors")));
-        await WaitForNodesAsync();
+        await Machine.StartAllAsync(All, Laptop);
+
+        // Machine c has no Docker yet, and admits a user with sudo.
+        await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io; nft flush ruleset; sysctl net.ipv4.ip_forward=0");
+        await Database.RunAsync("useradd -m admin; cp -r /root/.ssh ~admin; chown -R admin ~admin; echo 'admin ALL=NOPASSWD: ALL' >/etc/sudoers.d/admin");
+        InitOutput = await Laptop.RunAsync(
+            "machine", "init", "-yes", "-package", package, "-config", Laptop.SiteFile, A.Destination, Web.Destination, $"admin@{Database.Address}");
 
         await A.RunAsync($"echo {Alerts.Url} | pbm alert set -url-file -");
         await Programs.RunAsync("bash", Programs.Script("shop"), A.PathOf("/root/shop"));
-        UpOutput = await A.RunAsync("cd /root/shop; pbm up -yes");
+        Laptop.BuildOn(A);
+        UpOutput = await Laptop.RunAsync("up", "-yes", A.PathOf("/root/shop"));
         await Visitor.QueryAsync(A, "create table orders as select 'first order' as name");
     }
 
@@ -82,11 +80,7 @@ public sealed class ThreeMachines : IAsyncLifetime
     }
 
     /// <summary>The end of each agent's log, for the output of a test.</summary>
-    public async Task<string> ReadLogsAsync()
-    {
-        var logs = await Task.WhenAll(All.Where(machine => machine.IsOn).Select(machine => machine.TryRunAsync("journalctl --unit actors --lines 40 --no-pager")));
-        return string.Join('\n', logs.Select(log => log.Output));
-    }
+    public Task<string> ReadLogsAsync() => Machine.ReadLogsAsync(All);
 
     public async Task DisposeAsync()
     {
@@ -99,13 +93,4 @@ public sealed class ThreeMachines : IAsyncLifetime
 
     private string Curl =>
         $"""curl -fsSL -m 20 --cacert /var/lib/actors/tls/ca.pem -H "X-Nomad-Token: $(cat /var/lib/actors/management-token)" https://{A.Address}:4646""";
-
-    private async Task SetUpAsync(Machine machine, string system, string package)
-    {
-        await machine.InstallAsync(system, string.Concat(All.Select(other => $"{other.Address} {other.Name}\n")));
-        File.Copy(package, machine.PathOf("/root/actors.deb"));
-        await machine.BootAsync();
-        await machine.RunAsync("dpkg --force-unsafe-io --install /root/actors.deb");
-        await File.WriteAllTextAsync(machine.PathOf("/etc/actors/agent.hocon"), Configuration);
-    }
 }
