@@ -6,8 +6,8 @@ using Xunit.Abstractions;
 namespace Actors.Aspire.Tests;
 
 /// <summary>The Aspire CLI deploys <c>samples/aspire</c> to an encrypted region of three machines.</summary>
-public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, PackedSample sample, ITestOutputHelper log)
-    : IClassFixture<BaseImage>, IClassFixture<ContainerRegion>, IClassFixture<PackedSample>, IDisposable
+[Collection(RegionCollection.Name)]
+public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, PackedSample sample, ITestOutputHelper log) : IDisposable
 {
     private const string Job = "visits-prod";
     private const string AdminKey = "key with \"quotes\" & ${HOME}";

@@ -68,7 +68,7 @@ internal sealed class JobMapper
             Constraints = Settings.Constraints,
             Environment = Settings.Environment,
             Running = Running,
-            VolumeAdvice = _ => "Give its folder a volume, or use a database server.",
+            VolumeAdvice = _ => "Give its folder a volume with WithVolume, or use a database server.",
         };
         var job = AppMapper.ToJob(app, new AppReport());
         if (problems.Count == 0)

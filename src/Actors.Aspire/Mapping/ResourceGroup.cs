@@ -105,6 +105,10 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             Config = EquatableMap.Of([.. lists.Where(list => list.Values.Count > 0).Select(list => (list.Key, AppMapper.ListOf(list.Values)))])
                 .SetItem("image", ConfigValue.Of(image)),
             Env = _values.Env,
+
+            // A project may bring its first data, as the Identity template brings its database.
+            Meta = EquatableMap.Of([.. _volumes.Index().Where(mount => resource is ProjectResource && !mount.Item.IsReadOnly)
+                .Select(mount => (TaskMeta.Seed(mount.Index), "image"))]),
             Templates = [.. _values.ToTemplates(), .. files.Templates],
             VolumeMounts = [.. _volumes.Select(mount => new VolumeMount { Volume = NameOf(resource, mount), Destination = mount.Target, ReadOnly = mount.IsReadOnly ? true : null })],
             Resources = new Resources { MemoryMb = resource.TryGetLastAnnotation<MemoryAnnotation>(out var memory) ? memory.Megabytes : MemoryMb },

@@ -16,6 +16,9 @@ public sealed class BaseImage : IAsyncLifetime
         mkdir -p "$1/usr/share/dotnet" "$1/usr/bin" "$1/tmp" "$1/etc"
         cp -r "$home/dotnet" "$home/host" "$home/shared" "$1/usr/share/dotnet"
         ln -s ../share/dotnet/dotnet "$1/usr/bin/dotnet"
+        chmod 1777 "$1/tmp"
+        cp /bin/busybox "$1/usr/bin"
+        for tool in sh ls cp sleep; do ln -s busybox "$1/usr/bin/$tool"; done
         echo 'root:x:0:0::/:/' > "$1/etc/passwd"
         { ldd "$home/dotnet"; ldconfig -p | grep -E 'lib(ssl|crypto)\.so\.3 '; find "$home/shared" -name '*.so' -exec ldd {} + 2>/dev/null; } | grep -o '/[^ :]*\.so[^ :)]*' | grep -v "^$home" | sort -u | while read -r library; do
           mkdir -p "$1$(dirname "$library")"
