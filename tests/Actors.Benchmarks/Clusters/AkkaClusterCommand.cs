@@ -67,7 +67,9 @@ internal sealed partial class AkkaClusterCommand(ClusterRegion region, ClusterVi
         var terms = SingletonTerms(logs);
         report.AtMost("clusters that were founded", logs.Split("Founded the cluster").Length - 1, "", 1);
         report.AtMost("moments with two clusters", visitors.Splits, "", 0);
-        report.AtLeast("singletons, one after the other", terms.Count, "", 7);
+
+        // Five phases must move the singleton. A node that still reaches the server may win the resolver's lease, and keep it.
+        report.AtLeast("singletons, one after the other", terms.Count, "", 6);
         var overlaps = Enumerable.Range(1, Math.Max(0, terms.Count - 1)).Count(next => terms[next].Start < terms[next - 1].End);
         report.AtMost("singletons that started before the last one had stopped", overlaps, "", 0);
     }
