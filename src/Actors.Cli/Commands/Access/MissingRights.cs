@@ -22,7 +22,7 @@ internal static class MissingRights
             return;
         rules.AddRange(await FindRulesAsync(api, likely, cancellation).ConfigureAwait(false));
         var block = string.Join('\n', rules.Distinct().Order(StringComparer.Ordinal).Select(rule => $"  {rule}"));
-        throw new CommandFailedException($"Permission denied. Nothing was changed. A policy of this token needs these rules:\n\n{block}");
+        throw new CommandFailedException($"Permission denied (403). Nothing was changed. A policy of this token needs these rules:\n\n{block}");
     }
 
     private static async Task<List<string>> FindRulesAsync(ApiClient api, IEnumerable<Requirement> rights, CancellationToken cancellation)
