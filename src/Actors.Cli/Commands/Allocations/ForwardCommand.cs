@@ -92,7 +92,8 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
     /// <summary>Prefers instances that are ready. Others are used too, because people connect to find out what is wrong.</summary>
     private async Task<(string Allocation, string Label)> ChooseInstanceAsync()
     {
-        var ready = (await ListAsync("services").ConfigureAwait(false)).Where(service => service.Flag("Ready")).Select(service => service.Text("AllocID")).ToHashSet();
+        var services = await ListAsync("services").ConfigureAwait(false);
+        var ready = services.Where(service => service.Flag("Ready")).Select(service => service.Text("AllocID")).ToHashSet();
         var instances = (await ListAsync("allocations").ConfigureAwait(false))
             .Where(allocation => allocation.Text("ClientStatus") == "running" && (group is null || allocation.Text("TaskGroup") == group))
             .Shuffle()

@@ -60,7 +60,8 @@ internal sealed class UpRights(Invocation invocation, ApiClient api, string id, 
         }
     }
 
-    private IEnumerable<Requirement> Variables(IEnumerable<string> paths, string capability) => paths.Select(path => Requirement.OfVariable(place, path, capability));
+    private IEnumerable<Requirement> Variables(IEnumerable<string> paths, string capability) =>
+        paths.Select(path => Requirement.OfVariable(place, path, capability));
 
     private Task CheckAsync(IEnumerable<Requirement> required, IEnumerable<Requirement> likely) =>
         MissingRights.CheckAsync(api, required, likely.Append(Requirement.InNamespace(place, Capabilities.ReadJob)), invocation.Cancellation);

@@ -7,7 +7,8 @@ namespace Actors.Cli.Commands.Machines;
 internal sealed record MachineAddress(string Interface, IPAddress Address, IPNetwork Network)
 {
     /// <summary>RFC 1918, and the range of carriers, which Tailscale uses.</summary>
-    private static readonly IPNetwork[] PrivateRanges = [.. "10.0.0.0/8 172.16.0.0/12 192.168.0.0/16 100.64.0.0/10".Split(' ').Select(range => IPNetwork.Parse(range))];
+    private static readonly IPNetwork[] PrivateRanges =
+        [IPNetwork.Parse("10.0.0.0/8"), IPNetwork.Parse("172.16.0.0/12"), IPNetwork.Parse("192.168.0.0/16"), IPNetwork.Parse("100.64.0.0/10")];
 
     public bool IsPrivate => Array.Exists(PrivateRanges, range => range.Contains(Address));
 }

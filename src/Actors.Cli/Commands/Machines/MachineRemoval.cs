@@ -31,8 +31,9 @@ internal sealed class MachineRemoval(Invocation invocation, ApiClient api, Regio
     private static async Task<int> StartAsync(Invocation invocation)
     {
         var (context, given) = (invocation.RequireContext(), invocation.Arguments[0]);
+        var known = string.Join(", ", context.Machines.Keys.DefaultIfEmpty("none"));
         var name = context.Machines.FirstOrDefault(machine => machine.Key == given || machine.Value == given).Key
-            ?? throw new CommandFailedException($"Context \"{context.Name}\" has no machine {given}. It has: {string.Join(", ", context.Machines.Keys.DefaultIfEmpty("none"))}.");
+            ?? throw new CommandFailedException($"Context \"{context.Name}\" has no machine {given}. It has: {known}.");
         using var api = new ApiClient(invocation);
         return await new MachineRemoval(invocation, api, context, name).RunAsync().ConfigureAwait(false);
     }

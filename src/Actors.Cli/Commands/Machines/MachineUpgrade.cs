@@ -49,7 +49,8 @@ internal static class MachineUpgrade
         var proof = new RegionProof(invocation, api);
         await proof.WaitForServersAsync(1).ConfigureAwait(false);
         var servers = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).Body.Items("Servers").ToList();
-        var nodes = (await api.GetAsync("/v1/nodes", invocation.Cancellation).ConfigureAwait(false)).Body.Entries().Where(node => node.Text("Status") == "ready").ToList();
+        var listed = await api.GetAsync("/v1/nodes", invocation.Cancellation).ConfigureAwait(false);
+        var nodes = listed.Body.Entries().Where(node => node.Text("Status") == "ready").ToList();
         var turns = machines.Select(machine => new Turn(machine, Find(servers, "ID", machine), Find(nodes, "Name", machine)))
             .OrderBy(turn => turn.Server is null).ThenBy(turn => turn.Server?.Flag("Leader")).ToList();
         await invocation.RunAsync(UpgradeCheckCommand.Make()).ConfigureAwait(false);
@@ -83,7 +84,8 @@ internal static class MachineUpgrade
         .FirstOrDefault();
 
     /// <returns>The version that runs.</returns>
-    private static async Task<string> ApplyAsync(Invocation invocation, MachineFacts machine, Dictionary<string, DebianPackage> packages, IEnumerable<string> settings)
+    private static async Task<string> ApplyAsync(
+        Invocation invocation, MachineFacts machine, Dictionary<string, DebianPackage> packages, IEnumerable<string> settings)
     {
         var shell = new RemoteShell(invocation, machine.Destination);
         if (packages.TryGetValue(machine.Architecture, out var package) && machine.Package != package.Sha256)

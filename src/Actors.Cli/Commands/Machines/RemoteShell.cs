@@ -91,7 +91,8 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
     {
         try
         {
-            return Process.Start(new ProcessStartInfo("ssh", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })!;
+            var start = new ProcessStartInfo("ssh", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
+            return Process.Start(start)!;
         }
         catch (Win32Exception e)
         {

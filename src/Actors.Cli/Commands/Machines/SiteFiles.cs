@@ -39,7 +39,8 @@ internal sealed record SiteFiles(string? ForAll, string? ForServers)
     }
 
     /// <summary>With the files of a machine in the place of those that are not given.</summary>
-    public SiteFiles Or(MachineFacts machine) => this with { ForAll = ForAll ?? machine.ReadFile(AllFile), ForServers = ForServers ?? machine.ReadFile(ServersFile) };
+    public SiteFiles Or(MachineFacts machine) =>
+        this with { ForAll = ForAll ?? machine.ReadFile(AllFile), ForServers = ForServers ?? machine.ReadFile(ServersFile) };
 
     public IEnumerable<string> StepsFor(bool isServer)
     {
