@@ -51,21 +51,10 @@ public sealed class LaptopJourney(ThreeMachines machines, ITestOutputHelper outp
     }
 
     [Fact]
-    public async Task A_scheduled_command_reaches_the_database_and_its_failure_is_reported()
+    public async Task A_scheduled_command_reaches_the_database()
     {
         var begun = DateTimeOffset.UtcNow.ToString("O");
         await Eventually.BecomesAsync(ReadAsync, text => text.Contains("reached the database", StringComparison.Ordinal), "the command has run");
-        Machines.Alerts.Clear();
-        await Machines.Web.RunAsync("docker exec $(docker ps --quiet --filter name=^web) touch /state/no-report");
-        try
-        {
-            const string Failure = "Scheduled command \"report\" failed: exit code 1";
-            await Eventually.BecomesAsync(() => Task.FromResult(Machines.Alerts.Text), text => text.Contains(Failure, StringComparison.Ordinal), "an alert arrives");
-        }
-        finally
-        {
-            await Machines.Web.RunAsync("rm /var/lib/actors/host_volumes/*/no-report");
-        }
 
         async Task<string> ReadAsync()
         {

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Actors.Cli.Tests.Agents;
+using Actors.Cli.Tests.Following;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Machines;
@@ -193,6 +194,22 @@ public sealed class TeamJourney(TeamRegion region) : IClassFixture<TeamRegion>
         Assert.All((string[])["submit-job", "node {", "host-volume-create", "mount-readwrite", "nomad/jobs/shop/db"], right => Assert.Contains(right, refused));
         await region.AdminAsync("acl", "policy", "apply", "developer", region.Write("more.hcl", Policy + refused.Split("\n\n")[^1]));
         Assert.Contains("To skip the confirmation", (await region.RunAsync("developer", up)).Error);
+    }
+
+    [Fact]
+    public async Task A_scheduled_command_that_fails_raises_an_alert()
+    {
+        const string Schedule = """meta { schedule_report = jsonencode({ cron = "*/2 * * * * * *", command = ["/bin/false"] }) }""";
+        await using var receiver = new AlertReceiver();
+        await receiver.StartAsync();
+        await region.AdminAsync("alert", "set", "-interval", "1s", "-url-file", region.Write("webhook.txt", receiver.Url));
+        var job = Job("nightly", "exec sleep 600").Replace("config {", $"{Schedule}\nconfig {{", StringComparison.Ordinal);
+
+        await region.AdminAsync("run", "-detach", region.Write("nightly.nomad.hcl", job));
+
+        var alert = await receiver.WaitForAsync("periodic-job-failed", "nightly");
+        Assert.Contains("Scheduled command \"report\" failed: exit code 1", (string?)alert["reason"]);
+        await region.AdminAsync("alert", "remove");
     }
 
     private static Task<TcpClient> ConnectAsync(int port) =>

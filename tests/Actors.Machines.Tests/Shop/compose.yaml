@@ -14,7 +14,7 @@ services:
     x-schedule:
       report:
         cron: "*/15 * * * * * *"
-        command: [sh, -c, "test ! -e /state/no-report && nc -w 5 db 5432 </dev/null && echo reached the database"]
+        command: [sh, -c, "nc -w 5 db 5432 </dev/null && echo reached the database; true"]
     healthcheck:
       test: test ! -e /state/unhealthy && wget -q -O /dev/null http://localhost:8080/
       interval: 5s
