@@ -55,7 +55,7 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
 
     public async IAsyncEnumerable<TAnswer> WatchAsync<TAnswer>(RegionQuery<TAnswer> query, [EnumeratorCancellation] CancellationToken cancellationToken = default) where TAnswer : class, IQueryAnswer
     {
-        var index = 0UL;
+        var (index, wasEmpty) = (0UL, false);
         while (true)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -73,7 +73,12 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
             if (answer.Index <= index)
                 continue;
             index = answer.Index;
-            yield return answer;
+
+            // What does not exist has the index of its whole table, which the changes of other jobs raise.
+            var isEmpty = answer is JobFound { Report: null } or EvaluationFound { Evaluation: null } or AllocationsListed { Allocations.Count: 0 };
+            if (!isEmpty || !wasEmpty)
+                yield return answer;
+            wasEmpty = isEmpty;
         }
     }
 

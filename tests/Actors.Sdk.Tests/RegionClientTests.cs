@@ -68,7 +68,11 @@ public sealed class RegionClientTests(AgentFixture agent) : IDisposable
         Assert.True(await changes.MoveNextAsync());
         Assert.Null(changes.Current.Report);
 
-        var next = changes.MoveNextAsync();
+        await region.RegisterJobAsync(Batch(id with { Id = $"unwatched-{transport}" }), Patience);
+        var next = changes.MoveNextAsync().AsTask();
+        await Task.WhenAny(next, Task.Delay(TimeSpan.FromSeconds(1)));
+        Assert.False(next.IsCompleted, "Another job's change was reported.");
+
         await region.RegisterJobAsync(Batch(id), Patience);
         Assert.True(await next);
         Assert.Equal(0UL, changes.Current.Report!.Job.Version);
