@@ -28,6 +28,25 @@ public sealed class SchedulingJourney
     }
 
     [Fact]
+    public async Task No_evaluation_waits_for_a_job_that_was_purged_before_while_or_after_it_found_no_room()
+    {
+        await using var server = await TestServer.StartAsync();
+
+        await Task.WhenAll(Enumerable.Range(0, 60).Select(async number =>
+        {
+            var job = Samples.Id($"purged-{number}");
+            await server.SendAsync<JobChanged>(c => new RegisterJob(c, job, Samples.Service(job.Id)));
+            if (number % 3 > 0)
+                await server.EventuallyAsync(s => s.EvaluationsOfJob(job).FirstOrDefault(e => e.Status == EvaluationStatus.Blocked), "an evaluation waits");
+            if (number % 3 > 1)
+                await server.SendAsync<JobChanged>(c => new RegisterJob(c, job, Samples.Service(job.Id, memory: 200)));
+            await server.SendAsync<JobChanged>(c => new DeregisterJob(c, job, Purge: true));
+        }));
+
+        await server.EventuallyAsync(s => s.Evaluations.All(e => e.Terminal) ? "all" : null, "every evaluation has ended");
+    }
+
+    [Fact]
     public async Task Room_that_an_ended_job_leaves_is_given_to_the_one_that_waits()
     {
         await using var server = await TestServer.StartAsync();
