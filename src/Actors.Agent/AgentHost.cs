@@ -86,7 +86,9 @@ internal sealed class AgentHost : IAsyncDisposable
             await output.WriteLineAsync("==> Actors agent started! Log data will stream in below:\n").ConfigureAwait(false);
             await output.FlushAsync(stop).ConfigureAwait(false);
             onReady();
-            await Task.WhenAll(IdleMemory.KeepAsync(time, stopped.Token), Standstills.WatchAsync(time, agent.Log, stopped.Token)).ConfigureAwait(false);
+            var region = agent.Settings.ServerEnabled ? agent._app.Services.GetRequiredService<IRegion>() : null;
+            var tidying = IdleMemory.KeepAsync(() => region?.State.Index ?? 0, time, stopped.Token);
+            await Task.WhenAll(tidying, Standstills.WatchAsync(time, agent.Log, stopped.Token)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {

@@ -17,11 +17,18 @@ internal readonly record struct MemorySample(long AllocatedBytes, long Committed
     }
 }
 
+[Flags]
+internal enum Tidying
+{
+    None = 0,
+    YoungObjects = 1,
+    WholeHeap = 2,
+    Code = 4,
+}
+
 /// <summary>
-/// When to give back what a burst of work left in memory. The collector looks at the heap when something is allocated; after a burst hardly anything is, and so
-/// several times what is in use would stay taken, and so would the code that only the burst ran through. So an agent that has been idle for some looks collects the
-/// heap as a whole and packs it, if it has grown by half since the last time, and lets the code go, if much of it was run through since. The first burst is
-/// the start: it is over when the agent is idle for the first time, not when it is ready, for then it may have hundreds of tasks to find again.
+/// Returns the memory that a burst of work has left. The runtime collects only when something is allocated, so a resting agent would keep it.
+/// Compacting the whole heap pauses the agent, so that is done only at rest: after the start, and when the heap has grown much.
 /// </summary>
 internal sealed class IdleMemory
 {
@@ -34,13 +41,16 @@ internal sealed class IdleMemory
     /// <summary>How often to look.</summary>
     public static readonly TimeSpan LookEvery = TimeSpan.FromSeconds(2);
 
-    /// <summary>Less garbage is not worth a collection of 0.05 s. An idle server of three with 50 nodes has so much after 20 s.</summary>
-    private const long LeastGarbage = 12L << 20;
+    /// <summary>Less growth is not worth a collection of the whole heap.</summary>
+    private const long LeastGarbage = 40L << 20;
+
+    /// <summary>Without a short collection after this much, the garbage of heartbeats would make the heap grow.</summary>
+    private const long LeastYoungGarbage = 8L << 20;
 
     /// <summary>The code that an idle agent needs after all is half of this.</summary>
     private const long LeastCode = 24L << 20;
 
-    /// <summary>Who allocates less between two looks is idle: heartbeats of thousands of clients, and people who look on.</summary>
+    /// <summary>More between two looks is work, also without writes. Heartbeats of thousands of clients allocate less.</summary>
     private const long IdleBytes = 32L << 20;
 
     private const int IdleLooks = 3;
@@ -48,12 +58,13 @@ internal sealed class IdleMemory
     private MemorySample _last;
     private MemorySample? _given;
     private long? _code;
+    private ulong _logIndex;
+    private long _youngSince;
     private int _idle;
 
     /// <summary>Gives back now and then until asked to stop.</summary>
-    /// <param name="time">The clock of the looks.</param>
-    /// <param name="stop">Ends it.</param>
-    public static async Task KeepAsync(TimeProvider time, CancellationToken stop)
+    /// <param name="logIndex">Reads the index of the region's log. A server on a busy machine allocates slowly, but this shows that it works.</param>
+    public static async Task KeepAsync(Func<ulong> logIndex, TimeProvider time, CancellationToken stop)
     {
         var memory = new IdleMemory { _last = MemorySample.Take() };
         using var timer = new PeriodicTimer(LookEvery, time);
@@ -62,24 +73,15 @@ internal sealed class IdleMemory
             while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
             {
                 var now = MemorySample.Take();
-                if (!memory.IsDue(now))
-                    continue;
-
-                if (!IsPacked(now))
-                {
-                    // Most of it may be garbage.
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false, compacting: false);
-                    await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);
-                    now = MemorySample.Take();
-                }
-
-                if (IsPacked(now))
-                    GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
-                NativeHeap.GiveBack();
-                var hasLibraryPages = memory.HasLibraryPages(now);
-                if (hasLibraryPages)
+                var due = memory.Decide(now, logIndex());
+                if (due.HasFlag(Tidying.YoungObjects))
+                    GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
+                if (due.HasFlag(Tidying.WholeHeap))
+                    await CollectAllAsync(now, timer, stop).ConfigureAwait(false);
+                if (due.HasFlag(Tidying.Code))
                     LibraryPages.GiveBack();
-                memory.GivenBack(MemorySample.Take(), hasLibraryPages);
+                if (due != Tidying.None)
+                    memory.Record(due, MemorySample.Take());
             }
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
@@ -91,25 +93,43 @@ internal sealed class IdleMemory
     /// <summary>So little is in use that the heap can be packed while nothing else runs.</summary>
     public static bool IsPacked(MemorySample now) => now.UsedBytes <= MostPackedBytes;
 
-    /// <summary>Looks again.</summary>
-    /// <returns>It is to be given back now.</returns>
-    public bool IsDue(MemorySample now)
+    public Tidying Decide(MemorySample now, ulong logIndex)
     {
-        _idle = now.AllocatedBytes - _last.AllocatedBytes < IdleBytes ? _idle + 1 : 0;
-        _last = now;
-        return _idle >= IdleLooks && (HasGarbage(now) || HasLibraryPages(now));
+        var isResting = logIndex == _logIndex && now.AllocatedBytes - _last.AllocatedBytes < IdleBytes;
+        (_last, _logIndex, _idle) = (now, logIndex, isResting ? _idle + 1 : 0);
+        if (_idle < IdleLooks)
+            return Tidying.None;
+
+        var code = _code is null || now.CodeBytes >= _code + LeastCode ? Tidying.Code : Tidying.None;
+        if (HasGarbage(now))
+            return code | Tidying.WholeHeap;
+        return IsPacked(now) && now.AllocatedBytes - _youngSince >= LeastYoungGarbage ? code | Tidying.YoungObjects : code;
     }
 
-    /// <summary>Much more code is in memory than when it was given back.</summary>
-    public bool HasLibraryPages(MemorySample now) => _code is not { } code || now.CodeBytes >= code + LeastCode;
-
-    /// <param name="after">What the agent has now.</param>
-    /// <param name="code">Code was given back too.</param>
-    public void GivenBack(MemorySample after, bool code)
+    public void Record(Tidying done, MemorySample after)
     {
-        (_last, _given, _idle) = (after, after, 0);
-        if (code)
+        (_last, _idle) = (after, 0);
+        if (done.HasFlag(Tidying.WholeHeap))
+            _given = after;
+        if (done.HasFlag(Tidying.Code))
             _code = after.CodeBytes;
+        if (done != Tidying.Code)
+            _youngSince = after.AllocatedBytes;
+    }
+
+    private static async Task CollectAllAsync(MemorySample now, PeriodicTimer timer, CancellationToken stop)
+    {
+        if (!IsPacked(now))
+        {
+            // Most of it may be garbage.
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false, compacting: false);
+            await timer.WaitForNextTickAsync(stop).ConfigureAwait(false);
+            now = MemorySample.Take();
+        }
+
+        if (IsPacked(now))
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+        NativeHeap.GiveBack();
     }
 
     private bool HasGarbage(MemorySample now) => _given is not { } given || now.DataBytes >= given.DataBytes + Math.Max(LeastGarbage, given.CommittedBytes / 2);

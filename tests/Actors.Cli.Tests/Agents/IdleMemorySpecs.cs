@@ -46,30 +46,43 @@ public sealed class IdleMemorySpecs
     {
         GivenBack(heap: 20 * MiB);
 
-        Assert.DoesNotContain(true, Looks(10, allocating: MiB, heap: 31 * MiB));
-        Assert.Contains(true, Looks(3, allocating: MiB, heap: 32 * MiB));
+        Assert.DoesNotContain(true, Looks(10, allocating: MiB, heap: 59 * MiB));
+        Assert.Contains(true, Looks(3, allocating: MiB, heap: 60 * MiB));
     }
 
     [Fact]
-    public void Code_that_only_the_work_needed_is_given_back_too()
+    public void The_garbage_of_a_resting_agent_needs_only_short_collections()
     {
         GivenBack(heap: 20 * MiB);
-        Assert.DoesNotContain(true, Looks(5, allocating: MiB, heap: 20 * MiB, code: Code + (23 * MiB)));
 
-        Assert.Contains(true, Looks(1, allocating: MiB, heap: 20 * MiB, code: Code + (24 * MiB)));
-        Assert.True(_memory.HasLibraryPages(Sample(20 * MiB, Code + (24 * MiB))));
+        Assert.Equal([.. new Tidying[7], Tidying.YoungObjects], Decide(8, allocating: MiB, heap: 28 * MiB));
+
+        _memory.Record(Tidying.YoungObjects, Sample(28 * MiB, Code));
+        Assert.Equal(new Tidying[7], Decide(7, allocating: MiB, heap: 28 * MiB));
+    }
+
+    [Fact]
+    public void A_server_whose_log_grows_is_not_paused_however_slowly_it_allocates() =>
+        Assert.All(Enumerable.Range(1, 20), index => Assert.Equal(Tidying.None, _memory.Decide(Sample(200 * MiB, Code), (ulong)index)));
+
+    [Fact]
+    public void Code_that_only_the_work_needed_is_given_back_without_a_collection()
+    {
+        GivenBack(heap: 20 * MiB);
+        Assert.Equal(new Tidying[5], Decide(5, allocating: MiB, heap: 20 * MiB, code: Code + (23 * MiB)));
+
+        Assert.Equal([Tidying.Code], Decide(1, allocating: MiB, heap: 20 * MiB, code: Code + (24 * MiB)));
     }
 
     [Fact]
     public void Code_that_is_needed_again_stays_when_garbage_is_collected()
     {
         GivenBack(heap: 20 * MiB);
-        Assert.Contains(true, Looks(3, allocating: MiB, heap: 32 * MiB, code: Code + (12 * MiB)));
-        Assert.False(_memory.HasLibraryPages(Sample(32 * MiB, Code + (12 * MiB))));
+        Assert.Equal(Tidying.WholeHeap, Decide(3, allocating: MiB, heap: 60 * MiB, code: Code + (12 * MiB))[^1]);
 
         // What it is compared with is what it was when code was given back last.
-        _memory.GivenBack(Sample(20 * MiB, Code + (12 * MiB)), code: false);
-        Assert.Contains(true, Looks(3, allocating: 0, heap: 20 * MiB, code: Code + (24 * MiB)));
+        _memory.Record(Tidying.WholeHeap, Sample(20 * MiB, Code + (12 * MiB)));
+        Assert.Equal(Tidying.Code, Decide(3, allocating: 0, heap: 20 * MiB, code: Code + (24 * MiB))[^1]);
     }
 
     [Fact]
@@ -83,13 +96,15 @@ public sealed class IdleMemorySpecs
         Assert.False(IdleMemory.IsPacked(new MemorySample(0, 1_000 * MiB, 1_000 * MiB, Code, UsedBytes: 900 * MiB)));
     }
 
-    private void GivenBack(long heap) => _memory.GivenBack(Sample(heap, Code), code: true);
+    private void GivenBack(long heap) => _memory.Record(Tidying.WholeHeap | Tidying.Code, Sample(heap, Code));
 
-    private List<bool> Looks(int count, long allocating, long heap, long code = Code) =>
+    private List<bool> Looks(int count, long allocating, long heap) => Decide(count, allocating, heap).ConvertAll(due => due.HasFlag(Tidying.WholeHeap));
+
+    private List<Tidying> Decide(int count, long allocating, long heap, long code = Code) =>
         [.. Enumerable.Range(0, count).Select(_ =>
         {
             _allocated += allocating;
-            return _memory.IsDue(Sample(heap, code));
+            return _memory.Decide(Sample(heap, code), logIndex: 0);
         })];
 
     private MemorySample Sample(long heap, long code) => new(_allocated, heap, heap, code, heap);
