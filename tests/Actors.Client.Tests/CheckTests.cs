@@ -251,7 +251,14 @@ public sealed class CheckTests
         Assert.False(restarts.Exceeds(check, new ProbeAnswer(false, 0, ""), start.AddSeconds(21)));
     }
 
-    /// <summary>The verdict on an allocation of a deployment whose service has a check.</summary>
+    [Theory]
+    [InlineData(0, 2000, 100)]
+    [InlineData(2500, 1500, 500)]
+    [InlineData(60_000, 2000, 2000)]
+    [InlineData(0, 20, 20)]
+    public void A_starting_program_is_asked_often_at_first_and_later_once_per_interval(int waitedMs, int restMs, int pauseMs) =>
+        Assert.Equal(pauseMs, CheckMonitor.PauseWhileStarting(TimeSpan.FromMilliseconds(waitedMs), TimeSpan.FromMilliseconds(restMs)).TotalMilliseconds);
+
     [Fact]
     public async Task What_is_stopped_with_its_job_is_not_judged_later()
     {
@@ -273,6 +280,7 @@ public sealed class CheckTests
         Assert.Null(client.Server.Latest[allocation.Id].Health);
     }
 
+    /// <summary>The verdict on an allocation of a deployment whose service has a check.</summary>
     private static async Task<bool> HealthAsync(TestClient client, ServiceCheck check, bool expected, params AllocatedPort[] ports)
     {
         // A busy machine takes its time to become healthy; what never does need not be waited for.

@@ -27,8 +27,7 @@ internal sealed class CheckMonitor : IDisposable
     /// <summary>Characters that are kept of what a check was answered.</summary>
     public const int MaxOutput = 1024;
 
-    /// <summary>How soon a program is asked again that does not listen yet when its task has just started. The pause doubles each time.</summary>
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
@@ -121,6 +120,10 @@ internal sealed class CheckMonitor : IDisposable
         _stop.Dispose();
     }
 
+    /// <summary>A deployment waits for the first success of a check, which is noticed at most a fifth of the program's start time late.</summary>
+    internal static TimeSpan PauseWhileStarting(TimeSpan waited, TimeSpan restOfInterval) =>
+        TimeSpan.FromTicks(Math.Min(restOfInterval.Ticks, Math.Max(ShortestPause.Ticks, waited.Ticks / 5)));
+
     private static string Problem(ServiceCheck check, ProbeAnswer answer)
     {
         var status = (answer.StatusCode, check.Type) switch
@@ -138,7 +141,8 @@ internal sealed class CheckMonitor : IDisposable
         var interval = check.Check.Interval > TimeSpan.Zero ? check.Check.Interval : TimeSpan.FromSeconds(10);
         var (successes, failures, hasPassed) = (0, 0, false);
         var answer = await ProbeAsync(check, stop).ConfigureAwait(false);
-        for (var isFirst = true; !stop.IsCancellationRequested; isFirst = false)
+        var isStarting = check.Check.Type != "script";
+        while (!stop.IsCancellationRequested)
         {
             (successes, failures) = answer.Passes ? (successes + 1, 0) : (0, failures + 1);
             lock (_gate)
@@ -160,20 +164,23 @@ internal sealed class CheckMonitor : IDisposable
                 if (beginsToFail && check.Counts) _failing(Problem(check.Check, answer));
             }
 
-            answer = await ProbeNextAsync(check, interval, isStarting: isFirst && !answer.Passes && check.Check.Type != "script", stop).ConfigureAwait(false);
+            isStarting &= !answer.Passes;
+            answer = await ProbeNextAsync(check, interval, isStarting ? interval * (failures - 1) : null, stop).ConfigureAwait(false);
         }
     }
 
-    // Most programs listen long before an interval is over. A deployment need not wait for its end.
-    private async Task<ProbeAnswer> ProbeNextAsync(ResolvedCheck check, TimeSpan interval, bool isStarting, CancellationToken stop)
+    private async Task<ProbeAnswer> ProbeNextAsync(ResolvedCheck check, TimeSpan interval, TimeSpan? startingFor, CancellationToken stop)
     {
-        var rest = interval;
-        for (var pause = isStarting && FirstPause < interval ? FirstPause : interval; ; pause = pause * 2 < rest ? pause * 2 : rest)
+        var (rest, begun) = (interval, _time.GetTimestamp());
+        while (true)
         {
+            var pause = startingFor is { } before ? PauseWhileStarting(before + interval - rest, rest) : rest;
             await Task.Delay(pause, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rest -= pause;
             var answer = await ProbeAsync(check, stop).ConfigureAwait(false);
-            if (answer.Passes || rest <= TimeSpan.Zero || stop.IsCancellationRequested)
+
+            // Probes that run into their timeout must not delay the verdict, or "check_restart".
+            if (answer.Passes || rest <= TimeSpan.Zero || _time.GetElapsedTime(begun) >= interval || stop.IsCancellationRequested)
                 return answer;
         }
     }

@@ -114,8 +114,8 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
         SafePaths.MakeDirectory(directory, Path.GetDirectoryName(path)!).Dispose();
         // A later entry of the same name wins, and must not write through a link of an earlier one.
         if (new FileInfo(path) is { LinkTarget: not null } or { Exists: true }) File.Delete(path);
-        await using var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, _buffer.Length);
-        while (await content.ReadAsync(_buffer, cancellationToken).ConfigureAwait(false) is var read and > 0)
+        await using var file = new FileStream(path, FileMode.CreateNew, FileAccess.Write, FileShare.None, bufferSize: 0);
+        while (await content.ReadAtLeastAsync(_buffer, _buffer.Length, throwOnEndOfStream: false, cancellationToken).ConfigureAwait(false) is var read and > 0)
         {
             _bytes += read;
             if (_bytes > limits.MaxUnpackedBytes) throw new ArtifactException($"it unpacks to more than {ByteText.Format(limits.MaxUnpackedBytes)}, the most that this node unpacks");
