@@ -49,6 +49,8 @@ internal sealed class ComparedAgent : IAsyncDisposable
 
     public string ClusterAddress { get; }
 
+    public long DataBytes => new DirectoryInfo(_folder.At("data")).EnumerateFiles("*", SearchOption.AllDirectories).Sum(file => file.Length);
+
     public static string NameOf(string program) => program == Nomad ? "Nomad" : "Actors";
 
     /// <summary>Waits until the agent knows a leader and so many ready nodes.</summary>

@@ -9,50 +9,48 @@ using Actors.Testing;
 
 namespace Actors.Benchmarks;
 
-/// <summary>The proxy of a node beside nginx as a proxy, in the same run, in front of the same server.</summary>
+/// <summary>The proxy of a node beside nginx and Traefik, in the same run, in front of the same server.</summary>
 internal sealed class IngressBenchmark : IBenchmark
 {
     private const int Connections = 32;
-    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(5);
+    private const int Rounds = 3;
+    private static readonly TimeSpan Duration = TimeSpan.FromSeconds(3);
 
     // Until then, the runtime compiles the most used code of the proxy a second time.
     private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
 
     public string Name => "ingress";
 
-    public string What => "requests and bytes per second through a node's proxy, beside nginx (needs nginx and wrk)";
+    public string What => "requests and bytes per second through a node's proxy, beside nginx and Traefik (needs both, wrk, h2load and openssl)";
 
     public async Task RunAsync(Report report, CancellationToken cancellationToken)
     {
         report.Title($"ingress: {Connections} connections, a server that answers 100 bytes");
         using var folder = new TemporaryFolder("bench-ingress-");
-        var ports = FreePorts.Take(4);
-        var (server, nginx) = (ports[0], ports[1]);
-        await using var servers = await StartNginxAsync(folder, server, nginx);
-        try
-        {
-            await RunAsync(report, folder, ports, cancellationToken);
-        }
-        finally
-        {
-            // Killed, it would leave its workers.
-            await servers.StopAsync();
-        }
-    }
-
-    private static async Task RunAsync(Report report, TemporaryFolder folder, int[] ports, CancellationToken cancellationToken)
-    {
-        var (server, nginx, http, tcp) = (ports[0], ports[1], ports[2], ports[3]);
+        var create = "openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=shop.test -keyout shop.test.key -out shop.test.crt";
+        await Shell.RunAsync($"cd '{folder.Path}' && {create}", cancellationToken);
+        await using var peers = new PeerProxies(folder.At("shop.test.crt"));
+        var ports = FreePorts.Take(3);
+        var (server, nginx, http, https, tcp) = (peers.Server, peers.Nginx.Http, ports[0], ports[1], ports[2]);
         await using var proxy = PbmProcess.Start(["proxy", "-dir", folder.Path], new Dictionary<string, string> { ["DOTNET_TieredPGO"] = "1" });
         using var sink = new Sink();
-        await Eventually.IsSoAsync(() => TellAsync(folder.At(ProxyChannel.SocketName), http, [Instance("web", server, "ingress", "http://shop.test"), Instance("sink", sink.Port, "ingress_port", $"{tcp}")]), "the proxy runs");
+        var settings = new ProxySettings { Address = "127.0.0.1", HttpPort = http, HttpsPort = https, Certificates = folder.Path };
+        ServiceRegistration[] instances =
+        [
+            Instance("web", server, "ingress", "http://shop.test"),
+            Instance("secured", server, "ingress", "https://shop.test"),
+            Instance("sink", sink.Port, "ingress_port", $"{tcp}"),
+        ];
+        await Eventually.IsSoAsync(() => TellAsync(folder.At(ProxyChannel.SocketName), settings, instances), "the proxy runs");
 
-        await MeasureAsync(http, WarmUp, cancellationToken);
-        await MeasureAsync(nginx, Duration, cancellationToken);
+        var secured = (https, peers.Nginx.Https, peers.Traefik.Https);
+        await CompareAsync(report, "HTTP/1.1 requests", "http://shop.test/", isHttp2: false, (http, nginx, peers.Traefik.Http));
+        await CompareAsync(report, "HTTP/1.1 requests with TLS", "https://shop.test/", isHttp2: false, secured);
+        await CompareAsync(report, "HTTP/2 requests with TLS", "https://shop.test/", isHttp2: true, secured);
+
         var direct = await MeasureAsync(server, Duration, cancellationToken);
         var baseline = await MeasureAsync(nginx, Duration, cancellationToken);
         var own = await MeasureAsync(http, Duration, cancellationToken);
-        report.AtLeast("HTTP/1.1 requests per second", own.Rate, "1/s", baseline.Rate / 2, ("nginx", baseline.Rate));
         report.AtMost("the slowest of a hundred at full load", own.SlowestMs, "ms", baseline: ("nginx", baseline.SlowestMs));
         report.Note($"without a proxy: {direct.Rate:0} requests per second");
 
@@ -69,43 +67,28 @@ internal sealed class IngressBenchmark : IBenchmark
             Meta = new Dictionary<string, string> { [key] = value }.ToEquatableMap(),
         });
 
-    private static async Task<bool> TellAsync(string path, int port, ServiceRegistration[] instances)
+    private static async Task<bool> TellAsync(string path, ProxySettings settings, ServiceRegistration[] instances)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));
         using var stream = new NetworkStream(socket);
-        var update = new ProxyUpdate(IsWhole: true, [.. instances.Select(i => new OfferedService(i.Service.Name, [i]))], new ProxySettings { Address = "127.0.0.1", HttpPort = port }, []);
+        var update = new ProxyUpdate(IsWhole: true, [.. instances.Select(i => new OfferedService(i.Service.Name, [i]))], settings, []);
         await ProxyChannel.WriteAsync(stream, new ProxyRequest { Update = update }, ProxyJson.Default.ProxyRequest, default);
         return (await ProxyChannel.ReadAsync(stream, ProxyJson.Default.ProxyReply, default)).Error.Length == 0;
     }
 
-    /// <summary>One nginx is the server, another the proxy that everybody knows.</summary>
-    private static async Task<PbmProcess> StartNginxAsync(TemporaryFolder folder, int server, int proxy)
+    private static async Task CompareAsync(Report report, string name, string url, bool isHttp2, (int Own, int Nginx, int Traefik) ports)
     {
-        await File.WriteAllTextAsync(folder.At("nginx.conf"), $$"""
-            worker_processes auto;
-            pid {{folder.At("nginx.pid")}};
-            error_log {{folder.At("nginx.log")}};
-            events { worker_connections 1024; }
-            http {
-              access_log off;
-              keepalive_requests 1000000000;
-              upstream web { server 127.0.0.1:{{server}}; keepalive 64; keepalive_requests 1000000000; }
-              server { listen 127.0.0.1:{{server}}; location / { return 200 "{{new string('x', 100)}}"; } }
-              server {
-                listen 127.0.0.1:{{proxy}};
-                location / {
-                  proxy_pass http://web;
-                  proxy_http_version 1.1;
-                  proxy_set_header Connection "";
-                  proxy_set_header Host $http_host;
-                  proxy_set_header X-Forwarded-For $proxy_add_x_forwarded_for;
-                  proxy_set_header X-Forwarded-Proto $scheme;
-                }
-              }
-            }
-            """);
-        return PbmProcess.StartProgram("/usr/sbin/nginx", ["-c", folder.At("nginx.conf"), "-g", "daemon off;"]);
+        await H2Load.MeasureAsync(url, ports.Own, isHttp2, Connections, WarmUp);
+        var (own, nginx, traefik) = (new Samples(), new Samples(), new Samples());
+        for (var round = 0; round < Rounds; round++)
+        {
+            foreach (var (rates, port) in ((Samples, int)[])[(own, ports.Own), (nginx, ports.Nginx), (traefik, ports.Traefik)])
+                rates.Add(await H2Load.MeasureAsync(url, port, isHttp2, Connections, Duration));
+        }
+
+        report.AtLeast($"{name}, beside nginx", own.Median, "1/s", 0.75 * nginx.Median, ("nginx", nginx.Median));
+        report.AtLeast($"{name}, beside Traefik", own.Median, "1/s", 2 * traefik.Median, ("Traefik", traefik.Median));
     }
 
     private static Task<(double Rate, double SlowestMs)> MeasureAsync(int port, TimeSpan time, CancellationToken cancellationToken) =>
