@@ -1,3 +1,4 @@
+using Actors.ActorSystems;
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Dns;
@@ -19,7 +20,6 @@ using Actors.Client.Volumes;
 using Actors.Contracts;
 using Actors.Drivers;
 using Actors.Drivers.Plugins;
-using Actors.Server.Hosting;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Hosting;

@@ -1,5 +1,5 @@
+using Actors.ActorSystems;
 using Actors.Contracts.Serialization;
-using Actors.Server.Serialization;
 using Akka.Configuration;
 
 namespace Actors.Sdk.Transport;

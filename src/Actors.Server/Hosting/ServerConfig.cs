@@ -1,3 +1,4 @@
+using Actors.ActorSystems;
 using Actors.Contracts.Serialization;
 using System.Globalization;
 using Actors.Server.Entities;

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Actors.Server.Hosting;
+using Actors.ActorSystems;
 using Actors.Testing;
 using Akka.Actor;
 using Akka.Configuration;

@@ -7,7 +7,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
-namespace Actors.Server.Remoting;
+namespace Actors.ActorSystems;
 
 /// <summary>One connection between two actor systems. Each frame is its length in four bytes, the most significant first, and then its bytes.</summary>
 internal sealed class TlsAssociation : AssociationHandle
