@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Drivers;
 using Actors.Drivers.Config;
 using Actors.Drivers.Docker;

@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Actors.Api.Http;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
@@ -25,11 +24,11 @@ internal sealed partial class RegistryEndpoints
     {
         await ThrowIfHomelessAsync(request, path);
         var json = await ReadBodyAsync(request);
-        var digest = $"sha256:{Convert.ToHexStringLower(SHA256.HashData(json))}";
+        var digest = ImageDigest.Of(json);
         var isTag = !RegionImage.IsDigest(path.Item);
         if (!isTag && path.Item != digest)
             throw new RegistryException(400, "DIGEST_INVALID", $"The manifest has the digest {digest}, not {path.Item}");
-        var manifest = ImageManifest.Read(json, request.Http.Request.ContentType ?? "");
+        var manifest = ParseManifest(json, request.Http.Request.ContentType ?? "");
         var image = await DescribeAsync(request, path, manifest, digest, json.Length);
         if (!IsVisible(region.State, path.Namespace, digest))
             store.ThrowIfExceeded(path.Namespace, region.State.Operator.Images, usage => usage with { LooseBytes = usage.LooseBytes + json.Length });
@@ -69,6 +68,18 @@ internal sealed partial class RegistryEndpoints
         return all <= store.Options.MaxNamespaceBytes
             ? image
             : throw new RegistryException(413, "SIZE_INVALID", $"With image {path.Repository}, namespace {path.Namespace} would have {all >> 20} MiB of images. The limit is {store.Options.MaxNamespaceBytes >> 20} MiB");
+    }
+
+    private static ImageManifest ParseManifest(ReadOnlyMemory<byte> json, string contentType)
+    {
+        try
+        {
+            return ImageManifest.Read(json, contentType);
+        }
+        catch (InvalidDataException e)
+        {
+            throw new RegistryException(400, "MANIFEST_INVALID", e.Message);
+        }
     }
 
     private static RegistryException Missing(RegistryPath path, string digest) =>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Api.Http;
+using Actors.Contracts.Images;
 
 namespace Actors.Api.Images;
 
@@ -7,8 +8,6 @@ namespace Actors.Api.Images;
 internal sealed partial class RegistryEndpoints
 {
     private const string ReferrersFeature = "image-referrers";
-    private const string IndexType = "application/vnd.oci.image.index.v1+json";
-
     // Clients accept pages of 4 MiB. A descriptor is at most a few bytes larger than its manifest.
     private const int MaxPageBytes = 1 << 20;
     private const int MaxPageItems = 100;
@@ -30,7 +29,7 @@ internal sealed partial class RegistryEndpoints
             if (page.Count > 0 && page.Sum(referrer => referrer.Size) + file.Length > MaxPageBytes)
                 break;
             var bytes = await File.ReadAllBytesAsync(file.FullName, request.Aborted);
-            page.Add(new Referrer(image.Digest, bytes.Length, ImageManifest.Read(bytes, image.MediaType)));
+            page.Add(new Referrer(image.Digest, bytes.Length, ParseManifest(bytes, image.MediaType)));
         }
 
         var headers = request.Http.Response.Headers;
@@ -43,13 +42,13 @@ internal sealed partial class RegistryEndpoints
         // A "+" that is not escaped, as in application/spdx+json, arrives as a blank.
         var wanted = page.Where(referrer => referrer.Manifest.Subject == path.Item)
             .Where(referrer => type.Length == 0 || referrer.Manifest.ArtifactType == type.Replace(' ', '+'));
-        await WriteJsonAsync(request, json => WriteIndex(json, wanted), IndexType);
+        await WriteJsonAsync(request, json => WriteIndex(json, wanted), ImageManifest.OciIndex);
     }
 
     private static void WriteIndex(Utf8JsonWriter json, IEnumerable<Referrer> referrers)
     {
         json.WriteNumber("schemaVersion", 2);
-        json.WriteString("mediaType", IndexType);
+        json.WriteString("mediaType", ImageManifest.OciIndex);
         json.WriteStartArray("manifests");
         foreach (var (digest, size, manifest) in referrers)
         {

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Contracts.Images;
 using Actors.Deploy.Images;
 
 namespace Actors.Deploy.Building;
@@ -83,7 +84,7 @@ internal static class ProgramImage
         }
 
         await using var written = File.OpenRead(path);
-        return new LocalLayer(await Digest.OfAsync(written, cancellation).ConfigureAwait(false), false, () => File.OpenRead(path));
+        return new LocalLayer(await ImageDigest.OfAsync(written, cancellation).ConfigureAwait(false), false, () => File.OpenRead(path));
     }
 
     // Windows has no such modes, and packages come with any.

@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Actors.Contracts.Images;
 
 namespace Actors.Deploy.Building;
 
@@ -45,8 +46,7 @@ internal sealed class RegistryProbe(string output)
     }
 
     /// <summary>The host of an image's registry, with the port if it names one.</summary>
-    public static string RegistryOf(string image) =>
-        image.Split('/', 2) is [var first, _] && (first.Contains('.') || first.Contains(':') || first == "localhost") ? first : "registry-1.docker.io";
+    public static string RegistryOf(string image) => ImageReference.Parse(image).ApiHost;
 
     private List<string> Registries() => !Directory.Exists(output) ? [] :
         [.. Directory.EnumerateFiles(output, "*.project").SelectMany(Lines).Where(line => line.StartsWith(BaseKey, StringComparison.Ordinal) && line.Length > BaseKey.Length).Select(line => RegistryOf(line[BaseKey.Length..])).Distinct()];

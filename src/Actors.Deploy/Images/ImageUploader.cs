@@ -4,6 +4,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Contracts.Images;
 using Actors.Deploy.Building;
 
 namespace Actors.Deploy.Images;
@@ -33,7 +34,6 @@ public sealed class ImageUploader(SendToAgent send, string folder)
     private const int Attempts = 5;
     private const int MaxManifestBytes = 8 * 1024 * 1024;
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-    private static readonly string[] ManifestTypes = [ImageManifest.MediaType, "application/vnd.docker.distribution.manifest.v2+json"];
 
     // Where this process has stored a layer: others with the same base need not upload it.
     private readonly Dictionary<string, string> _homes = new(StringComparer.Ordinal);
@@ -53,13 +53,13 @@ public sealed class ImageUploader(SendToAgent send, string folder)
             reused += layer.Size - bytes;
         }
 
-        var configuration = ImageManifest.WriteConfiguration(image.Configuration, layers);
-        var manifest = ImageManifest.Write(configuration, layers);
-        var digest = Digest.Of(manifest);
+        var configuration = ManifestWriter.WriteConfiguration(image.Configuration, layers);
+        var manifest = ManifestWriter.Write(configuration, layers);
+        var digest = ImageDigest.Of(manifest);
         if (digest != stored.Digest)
         {
-            uploaded += await UploadAsync(repository, Digest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
-            using var answer = await SendAsync(() => new HttpRequestMessage(HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.MediaType) }, cancellation).ConfigureAwait(false);
+            uploaded += await UploadAsync(repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
+            using var answer = await SendAsync(() => new HttpRequestMessage(HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.OciImage) }, cancellation).ConfigureAwait(false);
             await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
         }
 
@@ -87,9 +87,9 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         string digest;
         long size;
         await using (var stream = compressed.Open())
-            (digest, size) = (await Digest.OfAsync(stream, cancellation).ConfigureAwait(false), stream.Length);
+            (digest, size) = (await ImageDigest.OfAsync(stream, cancellation).ConfigureAwait(false), stream.Length);
         var sent = await UploadAsync(repository, digest, size, compressed.Open, cancellation).ConfigureAwait(false);
-        return (new ManifestLayer(digest, size, ImageManifest.LayerMediaType, local.DiffId, content), sent);
+        return (new ManifestLayer(digest, size, ManifestWriter.LayerMediaType, local.DiffId, content), sent);
     }
 
     private async Task<LocalLayer> CompressAsync(LocalLayer layer, CancellationToken cancellation)
@@ -112,7 +112,7 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         {
             var node = JsonNode.Parse(manifest)!;
             return await ReadAsync($"/v2/{repository}/blobs/{(string?)node["config"]?["digest"]}", cancellation).ConfigureAwait(false) is { } bytes && JsonNode.Parse(bytes) is JsonObject configuration
-                ? (Digest.Of(manifest), ImageManifest.ReadLayers(node, configuration), new LocalImage(configuration, []))
+                ? (ImageDigest.Of(manifest), ManifestWriter.ReadLayers(node, configuration), new LocalImage(configuration, []))
                 : (null, [], null);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or NullReferenceException or FormatException)
@@ -127,7 +127,7 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         HttpRequestMessage Request()
         {
             var request = new HttpRequestMessage(HttpMethod.Get, path);
-            foreach (var type in ManifestTypes)
+            foreach (var type in ImageManifest.ImageTypes)
                 request.Headers.Accept.Add(new MediaTypeWithQualityHeaderValue(type));
             return request;
         }

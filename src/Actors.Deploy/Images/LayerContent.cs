@@ -3,6 +3,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Images;
 using SharpCompress.Common;
 using SharpCompress.Compressors.ZStandard;
 
@@ -44,7 +45,7 @@ internal static partial class LayerContent
         try
         {
             await using var archive = OpenArchive(layer);
-            return await Digest.OfAsync(archive, cancellation).ConfigureAwait(false) == layer.DiffId;
+            return await ImageDigest.OfAsync(archive, cancellation).ConfigureAwait(false) == layer.DiffId;
         }
         catch (Exception e) when (IsUnreadable(e))
         {
@@ -69,7 +70,7 @@ internal static partial class LayerContent
         }
 
         lines.Sort(StringComparer.Ordinal);
-        return Digest.Of(Encoding.UTF8.GetBytes(string.Concat(lines)));
+        return ImageDigest.Of(Encoding.UTF8.GetBytes(string.Concat(lines)));
     }
 
     private static async Task<string> HashAsync(TarEntry entry, CancellationToken cancellation)
@@ -79,7 +80,7 @@ internal static partial class LayerContent
         if (!entry.Name.EndsWith(StaticFiles, StringComparison.Ordinal))
             return Convert.ToHexStringLower(await SHA256.HashDataAsync(data, cancellation).ConfigureAwait(false));
         using var text = new StreamReader(data, Encoding.UTF8);
-        return Digest.Of(Encoding.UTF8.GetBytes(LastModified().Replace(await text.ReadToEndAsync(cancellation).ConfigureAwait(false), "")));
+        return ImageDigest.Of(Encoding.UTF8.GetBytes(LastModified().Replace(await text.ReadToEndAsync(cancellation).ConfigureAwait(false), "")));
     }
 
     [GeneratedRegex("""\{\s*"Name":\s*"Last-Modified",\s*"Value":\s*"[^"]*"\s*\}""")]

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Text;
+using Actors.Contracts.Images;
 using Docker.DotNet.Models;
 
 namespace Actors.Drivers.Docker;

@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Drivers.Config;
 using Actors.Machine;
 using Docker.DotNet;

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Actors.Contracts.Images;
 using Actors.Drivers.Config;
 using Actors.Drivers.Isolation;
 using Docker.DotNet.Models;

@@ -3,6 +3,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using Actors.Contracts;
+using Actors.Contracts.Images;
 using Actors.Drivers.Config;
 using Docker.DotNet;
 using Docker.DotNet.Models;

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Contracts;
+using Actors.Contracts.Images;
 
 namespace Actors.Drivers.Docker;
 

@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Images;
 using Docker.DotNet.Models;
 
 namespace Actors.Drivers.Docker;

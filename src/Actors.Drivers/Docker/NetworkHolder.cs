@@ -1,5 +1,6 @@
 using System.Net;
 using Actors.Contracts;
+using Actors.Contracts.Images;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 

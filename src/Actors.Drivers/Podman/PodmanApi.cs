@@ -1,6 +1,7 @@
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
+using Actors.Contracts.Images;
 using Actors.Drivers.Docker;
 using Docker.DotNet;
 using Docker.DotNet.Models;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Drivers.Config;
 using Actors.Drivers.Docker;
 using Docker.DotNet.Models;

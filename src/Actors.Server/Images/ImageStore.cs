@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Actors.Contracts.Images;
 using Actors.State.Images;
 
@@ -150,7 +149,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
     {
         await using (var file = Open(upload))
         {
-            var found = $"sha256:{Convert.ToHexStringLower(await SHA256.HashDataAsync(file, cancellationToken).ConfigureAwait(false))}";
+            var found = await ImageDigest.OfAsync(file, cancellationToken).ConfigureAwait(false);
             if (found != digest)
             {
                 File.Delete(PathOf(upload));

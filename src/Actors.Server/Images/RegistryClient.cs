@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Images;
@@ -13,8 +12,7 @@ internal static partial class RegistryClient
     private const int MaxAnswerBytes = 256 << 10;
     private const int MaxRedirects = 5;
 
-    private const string ManifestTypes = "application/vnd.oci.image.index.v1+json, application/vnd.docker.distribution.manifest.list.v2+json, "
-        + "application/vnd.oci.image.manifest.v1+json, application/vnd.docker.distribution.manifest.v2+json";
+    private static readonly string ManifestTypes = string.Join(", ", ImageManifest.IndexTypes.Concat(ImageManifest.ImageTypes));
 
     // The author of a job chooses the host, so each address that it leads to is checked before it is asked.
     private static readonly HttpClient Http = new(new SocketsHttpHandler { AllowAutoRedirect = false, UseCookies = false, PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
@@ -33,7 +31,7 @@ internal static partial class RegistryClient
         // A store of files, to which a registry may redirect, names no digest.
         using var whole = await AskAsync(HttpMethod.Get, image, cancellationToken).ConfigureAwait(false);
         var manifest = await whole.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
-        return IsManifest(manifest) ? $"sha256:{Convert.ToHexStringLower(SHA256.HashData(manifest))}" : throw Problem("its registry sent no digest");
+        return IsManifest(manifest) ? ImageDigest.Of(manifest) : throw Problem("its registry sent no digest");
     }
 
     /// <summary>Follows redirects, and authenticates where it is asked to.</summary>

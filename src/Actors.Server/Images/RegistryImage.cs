@@ -11,7 +11,8 @@ namespace Actors.Server.Images;
 /// <param name="Login">The task's user name and password in Base64; null: it has none for this registry.</param>
 internal sealed partial record RegistryImage(string Written, Uri ManifestAddress, string Repository, string? Login)
 {
-    private const string DockerHub = "docker.io";
+    private const string DockerHub = ImageReference.DockerHub;
+    private const string PodmanPrefix = "docker://";
 
     /// <summary>The image of a task; null: its name stays as it is.</summary>
     /// <remarks>
@@ -22,10 +23,15 @@ internal sealed partial record RegistryImage(string Written, Uri ManifestAddress
     {
         var config = task.Config;
         if (task.Driver is not ("docker" or "podman") || config.ContainsKey("load") || config.GetValueOrDefault("force_pull")?.AsBool() == true
-            || config.GetValueOrDefault("image")?.AsString() is not { } written || RegionImage.IsOfRegion(written) || Name().Match(written) is not { Success: true } name)
+            || config.GetValueOrDefault("image")?.AsString() is not { } written || RegionImage.IsOfRegion(written))
             return null;
-        var (host, repository, tag) = (name.Groups["host"].Value, name.Groups["repository"].Value, name.Groups["tag"].Value);
-        if (tag == "latest" || !(host.Contains('.') || host.Contains(':')) || !Uri.TryCreate($"https://{(host == DockerHub ? "registry-1.docker.io" : host)}", UriKind.Absolute, out var registry))
+        var text = written.StartsWith(PodmanPrefix, StringComparison.Ordinal) ? written[PodmanPrefix.Length..] : written;
+        var name = ImageReference.Parse(text);
+        if (!name.NamesRegistry || name.ToString() != text || text.Any(char.IsControl))
+            return null;
+        var (host, repository, tag) = (name.Registry, name.Repository[(name.Registry.Length + 1)..], name.Tag);
+        var isValid = Host().IsMatch(host) && host.AsSpan().ContainsAny('.', ':') && RegionImage.IsName(repository) && RegionImage.IsTag(tag);
+        if (!isValid || tag == "latest" || !Uri.TryCreate($"https://{name.ApiHost}", UriKind.Absolute, out var registry))
             return null;
         if (host == DockerHub && !repository.Contains('/'))
             repository = $"library/{repository}";
@@ -48,6 +54,6 @@ internal sealed partial record RegistryImage(string Written, Uri ManifestAddress
         return isForHost && login?.Contains("${", StringComparison.Ordinal) == false ? Convert.ToBase64String(Encoding.UTF8.GetBytes(login)) : null;
     }
 
-    [GeneratedRegex(@"^(?:docker://)?(?<host>[A-Za-z0-9.-]+(?::[0-9]{1,5})?)/(?<repository>[a-z0-9]+(?:(?:\.|_|__|-+|/)[a-z0-9]+)*):(?<tag>[A-Za-z0-9_][A-Za-z0-9._-]{0,127})\z", RegexOptions.NonBacktracking)]
-    private static partial Regex Name();
+    [GeneratedRegex(@"^[A-Za-z0-9.-]+(?::[0-9]{1,5})?\z", RegexOptions.NonBacktracking)]
+    private static partial Regex Host();
 }

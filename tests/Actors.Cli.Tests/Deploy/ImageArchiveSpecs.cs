@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.Text;
 using System.Text.Json.Nodes;
+using Actors.Contracts.Images;
 using Actors.Deploy;
 using Actors.Deploy.Images;
 using Actors.Testing;
@@ -20,11 +21,11 @@ public sealed class ImageArchiveSpecs : IDisposable
     [Fact]
     public async Task An_oci_layout_with_nested_indexes_and_a_zstd_layer_is_read()
     {
-        var layer = await ReadLayerAsync(Zstd(Layer), Digest.Of(Layer));
+        var layer = await ReadLayerAsync(Zstd(Layer), ImageDigest.Of(Layer));
 
         await using var content = layer.Open();
         Assert.False(layer.IsCompressed);
-        Assert.Equal(layer.DiffId, await Digest.OfAsync(content, default));
+        Assert.Equal(layer.DiffId, await ImageDigest.OfAsync(content, default));
         Assert.Equal(await LayerContent.IdentifyAsync(await ReadLayerAsync(Layer, layer.DiffId), default), await LayerContent.IdentifyAsync(layer, default));
     }
 
@@ -33,7 +34,7 @@ public sealed class ImageArchiveSpecs : IDisposable
     [InlineData(false)]
     public async Task A_layer_that_cannot_be_read_is_an_error_that_names_it(bool isZstd)
     {
-        var layer = await ReadLayerAsync(isZstd ? Zstd(Layer)[..20] : Encoding.ASCII.GetBytes(new string('x', 2000)), Digest.Of(Layer));
+        var layer = await ReadLayerAsync(isZstd ? Zstd(Layer)[..20] : Encoding.ASCII.GetBytes(new string('x', 2000)), ImageDigest.Of(Layer));
 
         var error = await Assert.ThrowsAsync<DeployException>(() => LayerContent.IdentifyAsync(layer, default));
         Assert.Contains(layer.DiffId, error.Message, StringComparison.Ordinal);
@@ -55,7 +56,7 @@ public sealed class ImageArchiveSpecs : IDisposable
         var files = new Dictionary<string, byte[]>();
         var config = Json(new JsonObject { ["rootfs"] = new JsonObject { ["diff_ids"] = new JsonArray(diffId) } });
         var image = Json(new JsonObject { ["config"] = config, ["layers"] = new JsonArray(Blob(stored)) });
-        var absent = new JsonObject { ["digest"] = Digest.Of([1]) };
+        var absent = new JsonObject { ["digest"] = ImageDigest.Of([1]) };
         var index = Json(new JsonObject { ["manifests"] = new JsonArray(absent, image) });
         files["index.json"] = Encoding.UTF8.GetBytes(new JsonObject { ["manifests"] = new JsonArray(index) }.ToJsonString());
         var path = _folder.At(Path.GetRandomFileName());
@@ -66,8 +67,8 @@ public sealed class ImageArchiveSpecs : IDisposable
 
         JsonObject Blob(byte[] bytes)
         {
-            files["blobs/" + Digest.Of(bytes).Replace(':', '/')] = bytes;
-            return new JsonObject { ["digest"] = Digest.Of(bytes) };
+            files["blobs/" + ImageDigest.Of(bytes).Replace(':', '/')] = bytes;
+            return new JsonObject { ["digest"] = ImageDigest.Of(bytes) };
         }
     }
 

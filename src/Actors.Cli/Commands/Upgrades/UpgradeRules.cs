@@ -1,5 +1,6 @@
 using Actors.Agent.Configuration;
 using Actors.Client.Hosting;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Ingress;
 using Actors.JobSpec;
@@ -131,7 +132,7 @@ internal static class UpgradeRules
 
     private static string ImageOf(JobTask task) => task.Driver is "docker" or "podman" ? task.Config.GetValueOrDefault("image")?.AsString() ?? "" : "";
 
-    private static bool HasLatestTag(string image) => image.Split('/')[^1].Split(':') is [{ Length: > 0 }] or [_, "latest"];
+    private static bool HasLatestTag(string image) => image.Length > 0 && ImageReference.Parse(image).Tag == "latest";
 
     // A reference in the last part of host/namespace/name can lead to no other namespace.
     private static bool HasReferenceBeforeName(string image) =>

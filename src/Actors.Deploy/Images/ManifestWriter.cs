@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Contracts.Images;
 
 namespace Actors.Deploy.Images;
 
@@ -10,9 +11,8 @@ namespace Actors.Deploy.Images;
 internal sealed record ManifestLayer(string Digest, long Size, string MediaType, string DiffId, string? Content);
 
 /// <summary>Writes and reads manifests of the OCI image specification. The same image always has the same bytes.</summary>
-internal static class ImageManifest
+internal static class ManifestWriter
 {
-    public const string MediaType = "application/vnd.oci.image.manifest.v1+json";
     public const string LayerMediaType = "application/vnd.oci.image.layer.v1.tar+gzip";
     private const string ConfigurationMediaType = "application/vnd.oci.image.config.v1+json";
     private const string ContentKey = "io.actors.content";
@@ -49,8 +49,8 @@ internal static class ImageManifest
         JsonNode manifest = new JsonObject
         {
             ["schemaVersion"] = 2,
-            ["mediaType"] = MediaType,
-            ["config"] = new JsonObject { ["mediaType"] = ConfigurationMediaType, ["digest"] = Digest.Of(configuration), ["size"] = configuration.Length },
+            ["mediaType"] = ImageManifest.OciImage,
+            ["config"] = new JsonObject { ["mediaType"] = ConfigurationMediaType, ["digest"] = ImageDigest.Of(configuration), ["size"] = configuration.Length },
             ["layers"] = new JsonArray([.. layers.Select(Write)]),
         };
         return JsonSerializer.SerializeToUtf8Bytes(manifest, NodeJson.Default.JsonNode);

@@ -1,22 +1,29 @@
 using System.Text.Json;
-using Actors.Contracts.Images;
 
-namespace Actors.Api.Images;
+namespace Actors.Contracts.Images;
 
 /// <summary>What a manifest refers to.</summary>
 /// <param name="MediaType">Its content type.</param>
 /// <param name="Blobs">Its configuration and its layers.</param>
 /// <param name="Platforms">The manifests of an image for several platforms.</param>
-internal sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> Blobs, IReadOnlyList<ImageBlob> Platforms)
+public sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> Blobs, IReadOnlyList<ImageBlob> Platforms)
 {
     /// <summary>The largest manifest that the specification expects registries to accept.</summary>
     public const int MaxBytes = 4 << 20;
 
+    /// <summary>The media type of an image in the OCI specification.</summary>
+    public const string OciImage = "application/vnd.oci.image.manifest.v1+json";
+
+    /// <summary>The media type of a list of images in the OCI specification.</summary>
+    public const string OciIndex = "application/vnd.oci.image.index.v1+json";
+
     private const int MaxParts = 1000;
 
-    private static readonly HashSet<string> Images = ["application/vnd.oci.image.manifest.v1+json", "application/vnd.docker.distribution.manifest.v2+json"];
+    /// <summary>The media types of images for one platform.</summary>
+    public static IReadOnlyList<string> ImageTypes { get; } = [OciImage, "application/vnd.docker.distribution.manifest.v2+json"];
 
-    private static readonly HashSet<string> Indexes = ["application/vnd.oci.image.index.v1+json", "application/vnd.docker.distribution.manifest.list.v2+json"];
+    /// <summary>The media types of images for several platforms.</summary>
+    public static IReadOnlyList<string> IndexTypes { get; } = [OciIndex, "application/vnd.docker.distribution.manifest.list.v2+json"];
 
     /// <summary>The digest of the manifest that it is attached to, or null.</summary>
     public string? Subject { get; private init; }
@@ -28,8 +35,9 @@ internal sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> 
     public string? Annotations { get; private init; }
 
     /// <summary>Reads a manifest.</summary>
+    /// <param name="json">Its bytes.</param>
     /// <param name="contentType">The content type with which it was sent.</param>
-    /// <exception cref="RegistryException">It is invalid, or has an unknown format.</exception>
+    /// <exception cref="InvalidDataException">It is invalid, or has an unknown format.</exception>
     public static ImageManifest Read(ReadOnlyMemory<byte> json, string contentType)
     {
         try
@@ -38,9 +46,9 @@ internal sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> 
             var root = document.RootElement;
             var own = root.TryGetProperty("mediaType", out var said) ? said.GetString() : null;
             var type = own ?? contentType.Split(';')[0].Trim();
-            var manifest = Images.Contains(type) ? new ImageManifest(type, [Descriptor(root.GetProperty("config")), .. Descriptors(root, "layers")], [])
-                : Indexes.Contains(type) ? new ImageManifest(type, [], [.. Descriptors(root, "manifests")])
-                : throw Invalid($"has the format \"{type}\". Expected {string.Join(", ", Images.Concat(Indexes))}");
+            var manifest = ImageTypes.Contains(type) ? new ImageManifest(type, [Descriptor(root.GetProperty("config")), .. Descriptors(root, "layers")], [])
+                : IndexTypes.Contains(type) ? new ImageManifest(type, [], [.. Descriptors(root, "manifests")])
+                : throw Invalid($"has the format \"{type}\". Expected {string.Join(", ", ImageTypes.Concat(IndexTypes))}");
             return manifest with
             {
                 Subject = Text(Member(root, "subject"), "digest") is { } subject && RegionImage.IsDigest(subject) ? subject : null,
@@ -73,8 +81,10 @@ internal sealed record ImageManifest(string MediaType, IReadOnlyList<ImageBlob> 
     private static ImageBlob Descriptor(JsonElement part)
     {
         var (digest, size) = (part.GetProperty("digest").GetString() ?? "", part.GetProperty("size").GetInt64());
-        return RegionImage.IsDigest(digest) && size >= 0 ? new ImageBlob(digest, size) : throw Invalid($"refers to \"{digest}\". Expected sha256: and 64 hexadecimal digits");
+        return RegionImage.IsDigest(digest) && size >= 0
+            ? new ImageBlob(digest, size)
+            : throw Invalid($"refers to \"{digest}\". Expected sha256: and 64 hexadecimal digits");
     }
 
-    private static RegistryException Invalid(string problem) => new(400, "MANIFEST_INVALID", $"The manifest {problem}");
+    private static InvalidDataException Invalid(string problem) => new($"The manifest {problem}");
 }
