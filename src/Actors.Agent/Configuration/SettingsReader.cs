@@ -86,7 +86,7 @@ internal static class SettingsReader
         return isNomads ? new ConfigFile((HoconObject)NomadConfig.WithoutLists(body), true) : new ConfigFile(body, false);
     }
 
-    private static HoconObject ReadHcl(string full, string shown) => HclReader.ReadText(TextFile.Read(full, shown, hasComments: true), shown);
+    private static HoconObject ReadHcl(string full, string shown) => HclSettings.ReadText(TextFile.Read(full, shown, hasComments: true), shown);
 
     // A file whose name does not tell what it is.
     private static HoconObject? TryReadHcl(string full, string shown)

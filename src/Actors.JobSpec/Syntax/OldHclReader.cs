@@ -1,130 +1,248 @@
+using System.Globalization;
+using System.Text;
+using System.Text.RegularExpressions;
 using Actors.JobSpec.Diagnostics;
 using Actors.JobSpec.Values;
 
 namespace Actors.JobSpec.Syntax;
 
-/// <summary>
-/// Reads the first version of HCL: blocks, texts and lists, without expressions. Several keys may stand on one line. A label of a block becomes a key:
-/// <c>namespace "a" { }</c> is <c>{"namespace": {"a": {}}}</c>.
-/// </summary>
-internal sealed class OldHclReader
+/// <summary>A number, <c>true</c> or <c>false</c>, as it is written.</summary>
+internal sealed record BareWord(TextRange Range, string Text) : JsonSyntax(Range);
+
+internal sealed class OldHclException(TextRange range, string message, string code = DiagnosticCodes.UnexpectedToken) : Exception(message)
 {
-    private readonly DiagnosticBag _diagnostics;
-    private readonly List<Token> _tokens;
-    private int _at;
+    public TextRange Range { get; } = range;
+
+    public string Code { get; } = code;
+}
+
+/// <summary>
+/// Reads the first version of HCL, which Nomad uses for agents, policies, quotas and variables. Several keys may stand on one line.
+/// A label of a block becomes a key: <c>namespace "a" { }</c> is <c>{"namespace": {"a": {}}}</c>.
+/// </summary>
+internal sealed partial class OldHclReader
+{
+    private readonly string _text;
+    private readonly bool _onlyPlainTexts;
+    private int _position;
     private int _depth;
 
-    private OldHclReader(DiagnosticBag diagnostics)
+    private OldHclReader(string text, bool onlyPlainTexts)
     {
-        _diagnostics = diagnostics;
-        _tokens = Lexer.Tokenize(diagnostics);
-        _tokens.RemoveAll(token => token.Kind is TokenKind.Newline or TokenKind.Comment);
+        (_text, _onlyPlainTexts) = (text, onlyPlainTexts);
+        _position = text.Length - text.AsSpan().TrimStart('\uFEFF').Length;
     }
 
-    private Token Next => _tokens[_at];
+    private bool IsAtEnd => _position >= _text.Length;
 
-    /// <summary>The text as an object, or null if it is none (reported).</summary>
-    public static JsonObject? Read(DiagnosticBag diagnostics)
-    {
-        var reader = new OldHclReader(diagnostics);
-        return diagnostics.ErrorCount > 0 ? null : reader.Body(TokenKind.EndOfFile, 0);
-    }
+    private TextRange Here => IsAtEnd ? new(_text.Length, 0) : new(_position, 1);
 
-    private JsonObject? Body(TokenKind end, int start)
+    private char Next => IsAtEnd ? '\0' : _text[_position];
+
+    private string Found => IsAtEnd ? $"the end of the {(_onlyPlainTexts ? "text" : "file")}" : Next == '\n' ? "the end of the line" : $"\"{Next}\"";
+
+    /// <exception cref="OldHclException">The text is not HCL.</exception>
+    public static JsonObject Read(string text) => new OldHclReader(text, onlyPlainTexts: false).Body(isRoot: true);
+
+    /// <summary>Reads a text whose values are all in quotes, without escapes and templates. Null: an error was reported.</summary>
+    public static JsonObject? ReadPlain(DiagnosticBag diagnostics)
     {
-        var members = new List<JsonMember>();
-        while (Next.Kind != end)
+        try
         {
-            if (Next.Kind == TokenKind.Comma && members.Count > 0) _at++;
-            else if (Member() is { } member) members.Add(member);
-            else return null;
+            return DamagedText.ReportConflict(diagnostics) ? null : new OldHclReader(diagnostics.Source.Text, onlyPlainTexts: true).Body(isRoot: true);
+        }
+        catch (OldHclException e)
+        {
+            diagnostics.Error(e.Code, e.Range, e.Message);
+            return null;
+        }
+    }
+
+    private JsonObject Body(bool isRoot)
+    {
+        var start = Here;
+        List<JsonMember> members = [];
+        for (Skip(); isRoot ? !IsAtEnd : Next != '}'; Skip())
+            members.Add(IsAtEnd ? throw Wrong(Found, "\"}\"") : Member());
+        _position++;
+        return new JsonObject(Since(start), members);
+    }
+
+    private JsonMember Member()
+    {
+        List<(string Name, TextRange Range)> keys = [];
+        while (Next is not ('=' or ':' or '{'))
+        {
+            if (Next != '"' && !IsWord(Next))
+                throw Wrong(Found, keys.Count == 0 ? "a key" : $"\"=\" or \"{{\" after \"{keys[^1].Name}\"");
+            var start = Here;
+            keys.Add((Next == '"' ? Quoted() : Word(), Since(start)));
+            Skip(lines: _onlyPlainTexts);
         }
 
-        var range = TextRange.Between(start, Next.End);
-        if (end != TokenKind.EndOfFile) _at++;
-        return new JsonObject(range, members);
-    }
-
-    private JsonMember? Member()
-    {
-        var keys = new List<(string Name, TextRange Range)>();
-        while (Next.Kind is TokenKind.Identifier or TokenKind.OpenQuote)
-        {
-            var range = Next.Range;
-            var name = Next.Kind == TokenKind.OpenQuote ? Text() : _diagnostics.Source.Text[range.Start.._tokens[_at++].End];
-            if (name is null) return null;
-            keys.Add((name, range));
-        }
-
-        if (keys.Count == 0) return Fail<JsonMember>("a key");
-        if (Next.Kind is TokenKind.Assign or TokenKind.Colon) _at++;
-        else if (Next.Kind != TokenKind.OpenBrace) return Fail<JsonMember>("\"=\" or \"{\"");
-        var value = Value();
-        for (var i = keys.Count - 1; value is not null && i > 0; i--)
+        if (keys.Count == 0)
+            throw Wrong(Found, "a key");
+        if (Next is '=' or ':')
+            _position++;
+        Skip();
+        var value = Nested(keys.Count);
+        for (var i = keys.Count - 1; i > 0; i--)
             value = new JsonObject(keys[i].Range, [new JsonMember(keys[i].Name, keys[i].Range, value)]);
-        return value is null ? null : new JsonMember(keys[0].Name, keys[0].Range, value);
+        return new JsonMember(keys[0].Name, keys[0].Range, value);
     }
 
-    private JsonSyntax? Value()
+    private JsonSyntax Nested(int levels)
     {
-        var start = Next.Start;
-        switch (Next.Kind)
+        _depth += levels;
+        var value = _depth > Parser.MaxDepth ? throw new OldHclException(Here, "too many blocks within each other", DiagnosticCodes.TooDeep) : Value();
+        _depth -= levels;
+        return value;
+    }
+
+    private JsonSyntax Value()
+    {
+        var start = Here;
+        switch (Next)
         {
-            case TokenKind.OpenQuote:
-                return Text() is { } text ? new JsonScalar(TextRange.Between(start, _tokens[_at - 1].End), HclValue.Of(text)) : null;
-            case TokenKind.OpenBrace or TokenKind.OpenBracket when _depth == Parser.MaxDepth:
-                _diagnostics.Error(DiagnosticCodes.TooDeep, Next.Range, "too many blocks within each other");
-                return null;
-            case TokenKind.OpenBrace:
-                _at++;
-                _depth++;
-                var body = Body(TokenKind.CloseBrace, start);
-                _depth--;
-                return body;
-            case TokenKind.OpenBracket:
-                _at++;
-                _depth++;
-                var list = Items(start);
-                _depth--;
-                return list;
+            case '"':
+                var text = Quoted();
+                return new JsonScalar(Since(start), HclValue.Of(text));
+            case '{':
+                _position++;
+                return Body(isRoot: false);
+            case '[':
+                _position++;
+                var items = Items();
+                return new JsonArray(Since(start), items);
+            case var first when _onlyPlainTexts:
+                throw Wrong(IsWord(first) ? $"\"{Word()}\"" : Found, "a text in quotes, a list or a block");
+            case '<' when _text.AsSpan(_position).StartsWith("<<"):
+                return new JsonScalar(start, HclValue.Of(Heredoc()));
+            case var first when IsWord(first):
+                var word = Word();
+                return word is "true" or "false" || double.TryParse(word, NumberStyles.Float, CultureInfo.InvariantCulture, out _)
+                    ? new BareWord(Since(start), word)
+                    : throw Wrong(word, $"a value; a text needs quotes: \"{word}\"");
             default:
-                return Fail<JsonSyntax>("a text in quotes, a list or a block");
+                throw Wrong(Found, "a value");
         }
     }
 
-    private JsonArray? Items(int start)
+    private List<JsonSyntax> Items()
     {
-        var items = new List<JsonSyntax>();
-        while (Next.Kind != TokenKind.CloseBracket)
+        List<JsonSyntax> items = [];
+        while (true)
         {
-            if (Next.Kind == TokenKind.Comma && items.Count > 0) _at++;
-            else if (Value() is { } item) items.Add(item);
-            else return null;
-        }
+            Skip();
+            if (Next == ']')
+            {
+                _position++;
+                return items;
+            }
 
-        return new JsonArray(TextRange.Between(start, _tokens[_at++].End), items);
+            items.Add(Nested(1));
+        }
     }
 
-    // A text without escapes and templates: nothing that policies name needs them.
-    private string? Text()
+    private string Quoted()
     {
-        _at++;
-        var text = "";
-        if (Next.Kind == TokenKind.QuotedText)
+        var place = Here;
+        var text = new StringBuilder();
+        for (_position++; Next != '"'; _position++)
         {
-            text = _diagnostics.Source.Text[Next.Start..Next.End];
-            _at++;
+            if (Next is '\0' or '\n')
+                throw new OldHclException(place, "the text that begins here has no closing quote");
+            if (Next != '\\')
+            {
+                text.Append(Next);
+                continue;
+            }
+
+            _position++;
+            text.Append(Next switch { 'n' => '\n', 't' => '\t', 'r' => '\r', var other => other });
         }
 
-        if (Next.Kind != TokenKind.CloseQuote || text.Contains('\\', StringComparison.Ordinal)) return Fail<string>("a text without escapes and templates");
-        _at++;
-        return text;
+        _position++;
+        var written = _text[place.Start.._position];
+        return _onlyPlainTexts && EscapeOrTemplate().IsMatch(written) ? throw Wrong(written, "a text without escapes and templates") : text.ToString();
     }
 
-    private T? Fail<T>(string expected) where T : class
+    private string Word()
     {
-        var found = Next.Kind == TokenKind.EndOfFile ? "the end of the text" : $"\"{_diagnostics.Source.Text[Next.Start..Next.End]}\"";
-        _diagnostics.Error(DiagnosticCodes.UnexpectedToken, Next.Range, $"expected {expected}, found {found}");
-        return null;
+        var start = _position;
+        while (IsWord(Next))
+            _position++;
+        return _text[start.._position];
     }
+
+    private string Heredoc()
+    {
+        var place = Here;
+        _position += 2;
+        var indented = Next == '-';
+        if (indented)
+            _position++;
+        var end = Line().Trim();
+        List<string> lines = [];
+        while (_position < _text.Length)
+        {
+            var line = Line();
+            if (line.Trim() != end)
+            {
+                lines.Add(line);
+                continue;
+            }
+
+            var margin = indented ? lines.Where(l => l.Trim().Length > 0).Select(l => l.Length - l.TrimStart().Length).DefaultIfEmpty().Min() : 0;
+            return string.Concat(lines.Select(l => l[Math.Min(margin, l.Length)..] + "\n"));
+        }
+
+        throw new OldHclException(place, $"the text that begins here has no end: expected a line \"{end}\"");
+    }
+
+    private string Line()
+    {
+        var start = _position;
+        while (Next is not ('\n' or '\0'))
+            _position++;
+        var line = _text[start.._position].TrimEnd('\r');
+        _position++;
+        return line;
+    }
+
+    // White space, commas and comments.
+    private void Skip(bool lines = true)
+    {
+        while (true)
+        {
+            if (Next == '#' || (Next == '/' && _text.AsSpan(_position).StartsWith("//")))
+            {
+                while (Next is not ('\n' or '\0'))
+                    _position++;
+            }
+            else if (_text.AsSpan(Math.Min(_position, _text.Length)).StartsWith("/*"))
+            {
+                var end = _text.IndexOf("*/", _position + 2, StringComparison.Ordinal);
+                end = end < 0 ? throw Wrong("a comment without an end", "\"*/\"") : end + 2;
+                _position = end;
+            }
+            else if (Next is ' ' or '\t' or '\r' || (lines && Next is ',' or '\n'))
+            {
+                _position++;
+            }
+            else
+            {
+                return;
+            }
+        }
+    }
+
+    private static bool IsWord(char c) => char.IsLetterOrDigit(c) || c is '_' or '-' or '.' or '+';
+
+    private TextRange Since(TextRange start) => TextRange.Between(start.Start, Here.Start);
+
+    private OldHclException Wrong(string found, string expected) => new(Here, $"found {found}, expected {expected}");
+
+    [GeneratedRegex(@"\\|(?<!\$)\$\{|(?<!%)%\{")]
+    private static partial Regex EscapeOrTemplate();
 }

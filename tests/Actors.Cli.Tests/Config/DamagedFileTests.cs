@@ -33,7 +33,7 @@ public sealed class DamagedFileTests
         ["access policies"] = (["namespace \"default\" {\n  policy = \"write\"\n  variables {\n    path \"a/*\" {\n      capabilities = [\"read\"]\n    }\n  }\n}\nnode {\n  policy = \"read\"\n}\n"], text => PolicyFile.Parse(text, "policy")),
         ["volumes"] = (["name = \"data\"\ntype = \"host\"\ncapacity_min = \"1GiB\"\ncapability {\n  access_mode = \"single-node-writer\"\n}\n"], text => HostVolumeFile.Parse(text, "volume")),
         ["HOCON"] = (Samples("hocon", "*.hocon"), text => Refusing<HoconException>(() => HoconReader.ReadText(text, "agent.hocon", _ => null))),
-        ["Nomad's agent files"] = (["data_dir = \"/tmp/x\"\nserver {\n  enabled = true\n}\nplugin \"docker\" {\n  config {\n    volumes {\n      enabled = true\n    }\n    list = [1, \"two\", <<EOF\nthree\nEOF\n]\n  }\n}\n"], text => Refusing<HoconException>(() => HclReader.ReadText(text, "agent.hcl"))),
+        ["Nomad's agent files"] = (["data_dir = \"/tmp/x\"\nserver {\n  enabled = true\n}\nplugin \"docker\" {\n  config {\n    volumes {\n      enabled = true\n    }\n    list = [1, \"two\", <<EOF\nthree\nEOF\n]\n  }\n}\n"], text => Refusing<HoconException>(() => HclSettings.ReadText(text, "agent.hcl"))),
         ["templates"] = (
             [
                 "{{range $i, $e := .list}}{{$i}}={{$e | printf \"%s\"}};{{else}}none{{end}}\n{{with .map}}{{.a}}{{end}}{{- /* note */ -}}",

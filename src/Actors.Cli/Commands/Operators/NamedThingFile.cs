@@ -48,7 +48,7 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
                 return WithName(thing.Text("Name"), JsonText.Write(thing.WriteTo), fields);
             }
 
-            var root = HclReader.ReadText(text, file);
+            var root = HclSettings.ReadText(text, file);
             var (name, content) = root.Members.GetValueOrDefault("node_pool")?.Value is HoconObject pools && pools.Members.FirstOrDefault() is { Value.Value: HoconObject pool } labeled
                 ? (labeled.Key, pool)
                 : (TextOf(root, "name"), root);

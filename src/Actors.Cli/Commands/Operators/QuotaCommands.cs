@@ -101,7 +101,7 @@ internal static class QuotaCommands
     {
         try
         {
-            var root = HclReader.ReadText(text, file);
+            var root = HclSettings.ReadText(text, file);
             var limit = Block(Block(root, "limit"), "region_limit");
             List<string> ignored = [.. QuotaKeys.FindIgnored(root), .. LimitKeys.FindIgnored(Block(root, "limit")), .. ResourceKeys.FindIgnored(limit)];
             return (Text(root, "name"), ignored, JsonText.Write(json =>

@@ -74,7 +74,7 @@ internal sealed record VariableSpec(string Path, string? Namespace, ulong Modify
 
     private static VariableSpec OfHcl(string text, string name, List<string> ignored)
     {
-        var root = HclReader.ReadText(text, name);
+        var root = HclSettings.ReadText(text, name);
         ignored.AddRange(Keys.FindIgnored(root));
         string Text(string key) => root.Members.TryGetValue(key, out var member) && member.Value is HoconScalar scalar ? scalar.Text : "";
         var items = root.Members.TryGetValue("items", out var block) && block.Value is HoconObject body ? body.Members.Select(item => (item.Key, item.Value.Value is HoconScalar scalar ? scalar.Text : "")) : [];
