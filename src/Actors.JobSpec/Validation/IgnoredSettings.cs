@@ -27,7 +27,6 @@ internal static class IgnoredSettings
 
     private static void Task(JobTask task, string at, string who, Findings found)
     {
-        Warn(!task.Actions.IsEmpty, $"{at}.Actions", $"{who}: action", "run the command with pbm alloc exec");
         Warn(task.CsiPluginConfig is not null, $"{at}.CSIPluginConfig", $"{who}: csi_plugin", "use host volumes");
         Warn(task.VolumeMounts.Any(m => m.SeLinuxLabel.Length > 0), $"{at}.VolumeMounts", $"{who}: selinux_label of a volume_mount");
         foreach (var key in DriverKeys.GetValueOrDefault(task.Driver, []).Where(key => Has(task.Config, key.Split('.'))))
