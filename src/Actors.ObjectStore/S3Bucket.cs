@@ -17,6 +17,9 @@ public sealed record S3Options
     public string AccessKeyId { get; init; } = "";
 
     public string SecretAccessKey { get; init; } = "";
+
+    /// <summary>The metadata service that has the machine's role, which applies without <see cref="AccessKeyId"/>; "": it is not asked.</summary>
+    public string CloudMetadata { get; init; } = "";
 }
 
 /// <summary>The objects below a prefix in a bucket of Amazon S3, MinIO and others. A refused request throws an <see cref="IOException"/>.</summary>
@@ -35,6 +38,7 @@ public sealed class S3Bucket
     };
 
     private readonly S3Options _options;
+    private readonly BucketCredentials _credentials;
     private readonly TimeProvider _time;
     private readonly string _prefix;
 
@@ -42,7 +46,7 @@ public sealed class S3Bucket
     /// <exception cref="ArgumentException">The target names no bucket.</exception>
     public S3Bucket(string target, S3Options options, TimeProvider time)
     {
-        (_options, _time) = (options, time);
+        (_options, _credentials, _time) = (options, new BucketCredentials(options, time), time);
         var parts = target[Scheme.Length..].Split('/', 2);
         if (parts[0].Length == 0)
             throw new ArgumentException($"\"{target}\" names no bucket: expected s3://bucket/prefix");
@@ -65,7 +69,8 @@ public sealed class S3Bucket
         do
         {
             var query = $"list-type=2&prefix={Uri.EscapeDataString(_prefix + beginning)}{(next is null ? "" : $"&continuation-token={Uri.EscapeDataString(next)}")}";
-            using var request = Signed(HttpMethod.Get, new Uri(Address, (withFolders ? "?" : "?delimiter=%2F&") + query));
+            var address = new Uri(Address, (withFolders ? "?" : "?delimiter=%2F&") + query);
+            using var request = await SignAsync(HttpMethod.Get, address, S3Signature.EmptyHash, cancellationToken).ConfigureAwait(false);
             using var response = await CheckAsync(await Http.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
             var page = await ReadXmlAsync(response, cancellationToken).ConfigureAwait(false);
             found.AddRange(page.Elements().Where(e => e.Name.LocalName == "Contents").Select(e => (Value(e, "Key")![_prefix.Length..], long.Parse(Value(e, "Size") ?? "0", CultureInfo.InvariantCulture))));
@@ -89,7 +94,7 @@ public sealed class S3Bucket
     /// <param name="sha256">The hash of the content, in hexadecimal digits. The store checks it.</param>
     public async Task PutAsync(string name, Stream content, string sha256, CancellationToken cancellationToken)
     {
-        using var request = Signed(HttpMethod.Put, AddressOf(name), sha256);
+        using var request = await SignAsync(HttpMethod.Put, AddressOf(name), sha256, cancellationToken).ConfigureAwait(false);
         request.Content = new StreamContent(content);
         request.Content.Headers.ContentLength = content.Length;
         request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
@@ -129,7 +134,7 @@ public sealed class S3Bucket
 
     private async Task<HttpResponseMessage?> AskAsync(HttpMethod method, string name, CancellationToken cancellationToken, RangeHeaderValue? range = null)
     {
-        using var request = Signed(method, AddressOf(name));
+        using var request = await SignAsync(method, AddressOf(name), S3Signature.EmptyHash, cancellationToken).ConfigureAwait(false);
         request.Headers.Range = range;
         var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
         if (response.StatusCode != HttpStatusCode.NotFound)
@@ -140,10 +145,11 @@ public sealed class S3Bucket
 
     private Uri AddressOf(string name) => new(Address, string.Join('/', (_prefix + name).Split('/').Select(Uri.EscapeDataString)));
 
-    private HttpRequestMessage Signed(HttpMethod method, Uri address, string sha256 = S3Signature.EmptyHash)
+    private async Task<HttpRequestMessage> SignAsync(HttpMethod method, Uri address, string sha256, CancellationToken cancellationToken)
     {
+        var credentials = await _credentials.GetAsync(cancellationToken).ConfigureAwait(false);
         var request = new HttpRequestMessage(method, address);
-        S3Signature.Sign(request, new S3Credentials(_options.AccessKeyId, _options.SecretAccessKey, ""), _options.Region, _time.GetUtcNow(), sha256);
+        S3Signature.Sign(request, credentials, _options.Region, _time.GetUtcNow(), sha256);
         return request;
     }
 }

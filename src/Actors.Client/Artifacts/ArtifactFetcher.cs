@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.ObjectStore;
 
 namespace Actors.Client.Artifacts;
 

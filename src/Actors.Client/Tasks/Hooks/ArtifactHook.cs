@@ -5,6 +5,7 @@ using Actors.Client.Fingerprints;
 using Actors.Client.Volumes.Seeding;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.ObjectStore;
 
 namespace Actors.Client.Tasks.Hooks;
 

@@ -1,14 +1,13 @@
 using System.Net;
 using System.Text.Json;
-using Actors.ObjectStore;
 
-namespace Actors.Client.Artifacts;
+namespace Actors.ObjectStore;
 
 /// <summary>The node's credentials for Amazon, in the order of Amazon's own tools: the agent's environment, the file of <c>aws configure</c>, the role of the machine.</summary>
 /// <param name="variables">The agent's environment.</param>
 /// <param name="metadata">Where a machine of Amazon tells of itself; "": nobody is asked.</param>
 /// <param name="within">How long its answer may take.</param>
-internal sealed class AwsCredentials(Func<string, string?> variables, string metadata, TimeSpan within)
+public sealed class AwsCredentials(Func<string, string?> variables, string metadata, TimeSpan within)
 {
     private const string Role = "/latest/meta-data/iam/security-credentials/";
 
