@@ -1,4 +1,4 @@
-using Actors.ActorSystems;
+using Actors.AkkaSupport;
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
 using Actors.Client.Dns;

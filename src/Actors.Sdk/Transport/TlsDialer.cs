@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Text;
-using Actors.ActorSystems;
+using Actors.AkkaSupport;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;

@@ -7,7 +7,7 @@ using Google.Protobuf;
 namespace Actors.Server.Gateway;
 
 /// <summary>
-/// One encrypted connection of a service, with frames as in <see cref="ActorSystems.TlsAssociation"/>. Each message goes to the gateway, and its answer back over
+/// One encrypted connection of a service, with frames as in <see cref="AkkaSupport.TlsAssociation"/>. Each message goes to the gateway, and its answer back over
 /// this connection.
 /// </summary>
 /// <param name="unknown">Disposed when a message has come from a caller with rights.</param>

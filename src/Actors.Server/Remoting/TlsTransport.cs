@@ -3,7 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Security;
 using System.Net.Sockets;
-using Actors.ActorSystems;
+using Actors.AkkaSupport;
 using Actors.Contracts.Text;
 using Actors.Tls;
 using Akka.Actor;

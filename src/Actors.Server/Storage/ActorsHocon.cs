@@ -1,4 +1,4 @@
-using Actors.ActorSystems;
+using Actors.AkkaSupport;
 using Actors.Contracts.Log;
 using Actors.Contracts.Serialization;
 using Actors.Server.Hosting;

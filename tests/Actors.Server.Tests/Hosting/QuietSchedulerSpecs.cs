@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using Actors.ActorSystems;
+using Actors.AkkaSupport;
 using Actors.Testing;
 using Akka.Actor;
 using Akka.Configuration;

@@ -3,7 +3,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
 
-namespace Actors.ActorSystems;
+namespace Actors.AkkaSupport;
 
 /// <summary>
 /// Takes the place of a serializer of Akka that would create an object of any type that a message names. Nothing here sends such messages, but anyone who

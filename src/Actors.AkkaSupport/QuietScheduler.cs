@@ -5,7 +5,7 @@ using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
 
-namespace Actors.ActorSystems;
+namespace Actors.AkkaSupport;
 
 /// <summary>
 /// Timers of an actor system. Akka's own scheduler wakes up 100 times a second to see whether something is due, which is most of what an idle agent costs.

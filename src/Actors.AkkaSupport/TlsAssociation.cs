@@ -7,7 +7,7 @@ using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
 
-namespace Actors.ActorSystems;
+namespace Actors.AkkaSupport;
 
 /// <summary>One connection between two actor systems. Each frame is its length in four bytes, the most significant first, and then its bytes.</summary>
 internal sealed class TlsAssociation : AssociationHandle
