@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Deployments;
@@ -18,7 +18,7 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
     private readonly HashSet<string> _told = [];
     private string _progress = "";
     private int _frames;
-    private JsonElement? _job;
+    private ApiJob? _job;
 
     /// <summary>Follows a deployment.</summary>
     /// <returns>How it ended: successful, failed, cancelled, or blocked.</returns>
@@ -30,9 +30,9 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
             // Allocations change without their deployment, so a terminal asks often.
             var answer = await api.GetAfterAsync($"/v1/deployment/{deploymentId}", index, cli.IsTerminal ? Frame : Wait, cancellation).ConfigureAwait(false);
             index = Math.Max(answer.Index, 1);
-            var deployment = answer.Body;
+            var deployment = answer.As<ApiDeployment>();
             var allocations = await AllocationsAsync(deploymentId, cancellation).ConfigureAwait(false);
-            var status = deployment.Text("Status");
+            var status = deployment.Status;
             if (status is "successful" or "failed" or "cancelled" or "blocked")
             {
                 ShowEnd(deployment, allocations);
@@ -47,12 +47,15 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         }
     }
 
-    private async Task<IReadOnlyList<JsonElement>> AllocationsAsync(string deploymentId, CancellationToken cancellation)
+    private async Task<IReadOnlyList<ApiAllocation>> AllocationsAsync(string deploymentId, CancellationToken cancellation)
     {
         try
         {
             var answer = await api.GetAsync($"/v1/deployment/allocations/{deploymentId}", cancellation).ConfigureAwait(false);
-            return answer.Body.ValueKind == JsonValueKind.Array ? [.. answer.Body.EnumerateArray().OrderBy(allocation => allocation.Number("CreateIndex")).ThenBy(allocation => allocation.Text("Name"), StringComparer.Ordinal)] : [];
+            return [.. answer
+                .AsList<ApiAllocation>()
+                .OrderBy(allocation => allocation.CreateIndex)
+                .ThenBy(allocation => allocation.Name, StringComparer.Ordinal)];
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -61,14 +64,15 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
     }
 
     // The job says what makes an allocation healthy: asked for once, when something keeps the deployment waiting for no known reason.
-    private async Task<IReadOnlyList<string>> WaitsAsync(JsonElement deployment, IReadOnlyList<JsonElement> allocations, CancellationToken cancellation)
+    private async Task<IReadOnlyList<string>> WaitsAsync(ApiDeployment deployment, IReadOnlyList<ApiAllocation> allocations, CancellationToken cancellation)
     {
-        if (allocations.Any(allocation => allocation.Text("Problem").Length > 0) || !allocations.Any(allocation => HealthWaits.IsWaiting(allocation, cli.Time)))
+        if (allocations.Any(allocation => allocation.Problem.Length > 0) || !allocations.Any(allocation => HealthWaits.IsWaiting(allocation, cli.Time)))
             return [];
         try
         {
-            _job ??= (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(deployment.Text("JobID"))}", cancellation, ("namespace", deployment.Text("Namespace"))).ConfigureAwait(false)).Body;
-            return [.. HealthWaits.Lines(_job.Value, deployment, allocations, cli.Time)];
+            _job ??= (await api.GetAsync(
+                $"/v1/job/{Uri.EscapeDataString(deployment.JobId)}", cancellation, ("namespace", deployment.Namespace)).ConfigureAwait(false)).As<ApiJob>();
+            return [.. HealthWaits.Lines(_job, deployment, allocations, cli.Time)];
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -76,14 +80,14 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         }
     }
 
-    private async Task<IReadOnlyList<string>> UnplacedAsync(JsonElement deployment, CancellationToken cancellation)
+    private async Task<IReadOnlyList<string>> UnplacedAsync(ApiDeployment deployment, CancellationToken cancellation)
     {
-        if (deployment.Members("TaskGroups").All(group => group.Value.Number("PlacedAllocs") >= group.Value.Number("DesiredTotal")))
+        if (deployment.TaskGroups.All(group => group.Value.PlacedAllocs >= group.Value.DesiredTotal))
             return [];
         try
         {
-            var explanation = (await api.GetAsync($"/v1/deployment/{deployment.Text("ID")}/explain", cancellation).ConfigureAwait(false)).Body;
-            return [.. explanation.Items("Unplaced").Select(line => line.Show())];
+            var explanation = (await api.GetAsync($"/v1/deployment/{deployment.Id}/explain", cancellation).ConfigureAwait(false)).As<ApiExplanation>();
+            return [.. explanation.Unplaced];
         }
         catch (ApiException)
         {
@@ -92,7 +96,7 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         }
     }
 
-    private IEnumerable<string> Live(JsonElement deployment, IReadOnlyList<JsonElement> allocations, IReadOnlyList<string> waits)
+    private IEnumerable<string> Live(ApiDeployment deployment, IReadOnlyList<ApiAllocation> allocations, IReadOnlyList<string> waits)
     {
         yield return $"{cli.Paint(Paint.Cyan, Spinner[_frames++ % Spinner.Length])} {Heading(deployment)}: {Progress(deployment)}";
         foreach (var line in Table(allocations, onlyOpen: true))
@@ -101,75 +105,82 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
             yield return "    " + wait;
     }
 
-    private void TellChanges(JsonElement deployment, IReadOnlyList<JsonElement> allocations, IReadOnlyList<string> waits)
+    private void TellChanges(ApiDeployment deployment, IReadOnlyList<ApiAllocation> allocations, IReadOnlyList<string> waits)
     {
         if (Progress(deployment) is var progress && progress != _progress)
             Output.Say(cli, $"{Heading(deployment)}: {_progress = progress}");
-        var problems = allocations.Where(allocation => allocation.Text("Problem").Length > 0)
-            .Select(allocation => $"Allocation {Id(allocation)} ({allocation.Text("TaskGroup")}) on {allocation.Text("NodeName")}: {Latest(allocation)}");
+        var problems = allocations.Where(allocation => allocation.Problem.Length > 0)
+            .Select(allocation => $"Allocation {Id(allocation)} ({allocation.TaskGroup}) on {allocation.NodeName}: {Latest(allocation)}");
         foreach (var line in problems.Concat(waits).Where(_told.Add))
             Output.Say(cli, line);
     }
 
-    private void ShowEnd(JsonElement deployment, IReadOnlyList<JsonElement> allocations)
+    private void ShowEnd(ApiDeployment deployment, IReadOnlyList<ApiAllocation> allocations)
     {
         if (cli.IsTerminal)
             _block.Clear();
-        var status = deployment.Text("Status");
+        var status = deployment.Status;
         var mark = status switch
         {
             "successful" => cli.Paint(Paint.Green, "✓"),
             "failed" => cli.Paint(Paint.Red, "✗"),
             _ => "-",
         };
-        var why = status == "successful" ? Progress(deployment) : deployment.Text("StatusDetails") is { Length: > 0 } details ? details : deployment.Text("StatusDescription");
+        var why = status == "successful" ? Progress(deployment) : deployment.StatusDetails is { Length: > 0 } details ? details : deployment.StatusDescription;
         cli.Out.WriteLine($"{mark} {Heading(deployment)} {status}: {why}");
         foreach (var line in Table(allocations, onlyOpen: status != "successful"))
             cli.Out.WriteLine(line);
-        if (DeploymentDescriptions.FindRollback(deployment.Text("StatusDescription")) is { } version)
+        if (DeploymentDescriptions.FindRollback(deployment.StatusDescription) is { } version)
             cli.Out.WriteLine($"    The job returns to version {version} (auto_revert).");
         if (status == "failed")
-            cli.Out.WriteLine($"    For details: pbm why {Output.JobArgument(deployment)}");
+            cli.Out.WriteLine($"    For details: pbm why {Output.JobArgument(deployment.Namespace, deployment.JobId)}");
         cli.Out.Flush();
     }
 
-    private string Heading(JsonElement deployment) => $"Deployment \"{Output.Id(deployment.Text("ID"), wholeIds)}\"";
+    private string Heading(ApiDeployment deployment) => $"Deployment \"{Output.Id(deployment.Id, wholeIds)}\"";
 
-    private string Id(JsonElement allocation) => Output.Id(allocation.Text("ID"), wholeIds);
+    private string Id(ApiAllocation allocation) => Output.Id(allocation.Id, wholeIds);
 
-    private static string Progress(JsonElement deployment)
+    private static string Progress(ApiDeployment deployment)
     {
-        var groups = deployment.Members("TaskGroups").Select(group => group.Value).ToList();
-        var (wanted, placed, healthy) = (groups.Sum(group => group.Number("DesiredTotal")), groups.Sum(group => group.Number("PlacedAllocs")), groups.Sum(group => group.Number("HealthyAllocs")));
-        var promotion = deployment.Text("StatusDescription").Contains("manual promotion", StringComparison.Ordinal) ? $"; {deployment.Text("StatusDescription")}: pbm deployment promote {Output.Id(deployment.Text("ID"), false)}" : "";
+        var groups = deployment.TaskGroups.Select(group => group.Value).ToList();
+        var (wanted, placed, healthy) = (groups.Sum(group => group.DesiredTotal), groups.Sum(group => group.PlacedAllocs),
+            groups.Sum(group => group.HealthyAllocs));
+        var promotion = deployment.StatusDescription.Contains("manual promotion", StringComparison.Ordinal)
+            ? $"; {deployment.StatusDescription}: pbm deployment promote {Output.Id(deployment.Id, false)}"
+            : "";
         return string.Create(CultureInfo.InvariantCulture, $"{healthy} of {wanted} healthy{(placed < wanted ? $", {wanted - placed} not placed yet" : "")}{promotion}");
     }
 
     // A thousand rows would scroll away: those that are not healthy yet matter.
-    private IEnumerable<string> Table(IReadOnlyList<JsonElement> allocations, bool onlyOpen)
+    private IEnumerable<string> Table(IReadOnlyList<ApiAllocation> allocations, bool onlyOpen)
     {
-        var open = onlyOpen ? [.. allocations.Where(allocation => allocation.Child("DeploymentStatus")?.Flag("Healthy") != true)] : allocations;
+        var open = onlyOpen ? [.. allocations.Where(allocation => allocation.DeploymentStatus?.Healthy != true)] : allocations;
         if (open.Count == 0)
             return [];
         List<IReadOnlyList<string>> rows =
         [
             ["Allocation", "Group", "Node", "Status", "Latest"],
-            .. open.TakeLast(ShownAllocations).Select(allocation => Output.Row(Id(allocation), allocation.Text("TaskGroup"), allocation.Text("NodeName"), allocation.Text("ClientStatus"), Latest(allocation))),
+            .. open.TakeLast(ShownAllocations)
+                .Select(allocation => Output.Row(Id(allocation), allocation.TaskGroup, allocation.NodeName, allocation.ClientStatus, Latest(allocation))),
         ];
         if (open.Count > ShownAllocations)
             rows.Add([string.Create(CultureInfo.InvariantCulture, $"and {open.Count - ShownAllocations} more")]);
         return Columns.Table(rows).Split('\n').Select(line => "    " + line);
     }
 
-    private static string Latest(JsonElement allocation)
+    private static string Latest(ApiAllocation allocation)
     {
-        if (allocation.Text("Problem") is { Length: > 0 } problem)
-            return allocation.Text("FollowupEvalID").Length > 0 ? problem + ". A new attempt follows" : problem;
-        var tasks = allocation.Members("TaskStates");
-        var latest = tasks.SelectMany(task => task.Value.Items("Events").Select(happened => (Task: task.Name, Event: happened))).OrderByDescending(entry => entry.Event.Number("Time")).FirstOrDefault();
+        if (allocation.Problem is { Length: > 0 } problem)
+            return allocation.FollowupEvalId.Length > 0 ? problem + ". A new attempt follows" : problem;
+        var tasks = allocation.TaskStates;
+        var latest = tasks
+            .SelectMany(task => task.Value.Events.Select(happened => (Task: task.Name, Event: happened)))
+            .OrderByDescending(entry => entry.Event.Time)
+            .FirstOrDefault();
         if (latest.Task is null)
             return "Waiting for the node to start it";
-        var message = latest.Event.Text("DisplayMessage") is { Length: > 0 } text ? text : latest.Event.Text("Type");
+        var message = latest.Event.DisplayMessage is { Length: > 0 } text ? text : latest.Event.Type;
         return (tasks.Count > 1 ? $"{latest.Task}: {message}" : message).ReplaceLineEndings(" ");
     }
 }

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Evaluations;
@@ -24,20 +24,22 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     public async Task<int> FollowAsync(string evaluationId, string done, CancellationToken cancellation)
     {
         var evaluation = await WatchAsync(evaluationId, cancellation).ConfigureAwait(false);
-        var status = evaluation.Text("Status");
+        var status = evaluation.Status;
         if (status != "complete")
         {
-            Output.Say(cli, $"Evaluation \"{Output.Id(evaluationId, wholeIds)}\" {status}{(evaluation.Text("StatusDescription") is { Length: > 0 } why ? ": " + why : "")}");
+            Output.Say(
+                cli, $"Evaluation \"{Output.Id(evaluationId, wholeIds)}\" {status}{(evaluation.StatusDescription is { Length: > 0 } why ? ": " + why : "")}");
             return status is "cancelled" or "canceled" ? 0 : 1;
         }
 
-        if (evaluation.Members("FailedTGAllocs").Count > 0)
+        if (evaluation.FailedGroups.Count > 0)
         {
             var explanations = await PlacementFailures.ExplainAsync(api, evaluation, cancellation).ConfigureAwait(false);
-            foreach (var line in PlacementFailures.Describe(evaluation, explanations))
+            foreach (var line in PlacementFailures.Describe(evaluation.FailedGroups, explanations))
                 cli.Out.WriteLine(line);
-            if (evaluation.Text("BlockedEval").Length > 0)
-                cli.Out.WriteLine($"They start as soon as resources are available. Follow the job: pbm status {Output.JobArgument(evaluation)}");
+            if (evaluation.BlockedEval.Length > 0)
+                cli.Out.WriteLine(
+                    $"They start as soon as resources are available. Follow the job: pbm status {Output.JobArgument(evaluation.Namespace, evaluation.JobId)}");
             return PlacementFailed;
         }
 
@@ -45,7 +47,7 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
         {
             // Whoever stops a job wants its deployment to be cancelled.
             var end = await new DeploymentMonitor(api, cli, wholeIds).FollowAsync(deployment, cancellation).ConfigureAwait(false);
-            var deploys = evaluation.Text("TriggeredBy") is EvaluationTriggers.JobRegister or EvaluationTriggers.Scaling;
+            var deploys = evaluation.TriggeredBy is EvaluationTriggers.JobRegister or EvaluationTriggers.Scaling;
             return end == "failed" || (end == "cancelled" && deploys) ? 1 : 0;
         }
 
@@ -54,16 +56,17 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     }
 
     // Not every evaluation names its deployment: then it is the active one of its job.
-    private async Task<string?> DeploymentAsync(JsonElement evaluation, CancellationToken cancellation)
+    private async Task<string?> DeploymentAsync(ApiEvaluation evaluation, CancellationToken cancellation)
     {
-        if (evaluation.Text("DeploymentID") is { Length: > 0 } named)
+        if (evaluation.DeploymentId is { Length: > 0 } named)
             return await IsNewsAsync(named, evaluation, cancellation).ConfigureAwait(false) ? named : null;
-        if (evaluation.Text("Type") != "service" || evaluation.Text("JobID") is not { Length: > 0 } job)
+        if (evaluation.Type != "service" || evaluation.JobId is not { Length: > 0 } job)
             return null;
         try
         {
-            var latest = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/deployment", cancellation, ("namespace", evaluation.Text("Namespace"))).ConfigureAwait(false)).Body;
-            return latest.ValueKind == JsonValueKind.Object && latest.Text("Status") is "running" or "pending" or "initializing" ? latest.Text("ID") : null;
+            var latest = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/deployment", cancellation,
+                ("namespace", evaluation.Namespace)).ConfigureAwait(false)).As<ApiDeployment>();
+            return latest.Exists && latest.Status is "running" or "pending" or "initializing" ? latest.Id : null;
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -72,17 +75,17 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     }
 
     // A stopped allocation belongs to the deployment that started it. If that ended long ago, its outcome says nothing about the replacement.
-    private async Task<bool> IsNewsAsync(string deploymentId, JsonElement evaluation, CancellationToken cancellation)
+    private async Task<bool> IsNewsAsync(string deploymentId, ApiEvaluation evaluation, CancellationToken cancellation)
     {
-        var deployment = (await api.GetAsync($"/v1/deployment/{deploymentId}", cancellation).ConfigureAwait(false)).Body;
+        var deployment = (await api.GetAsync($"/v1/deployment/{deploymentId}", cancellation).ConfigureAwait(false)).As<ApiDeployment>();
 
         // A version that failed is still a failure when it is registered again. An old success says nothing about now.
-        if (evaluation.Text("TriggeredBy") == EvaluationTriggers.JobRegister && deployment.Text("Status") == "failed")
+        if (evaluation.TriggeredBy == EvaluationTriggers.JobRegister && deployment.Status == "failed")
             return true;
-        return deployment.Text("Status") is not ("successful" or "failed" or "cancelled") || deployment.Number("ModifyIndex") >= evaluation.Number("CreateIndex");
+        return deployment.Status is not ("successful" or "failed" or "cancelled") || deployment.ModifyIndex >= evaluation.CreateIndex;
     }
 
-    private async Task<JsonElement> WatchAsync(string evaluationId, CancellationToken cancellation)
+    private async Task<ApiEvaluation> WatchAsync(string evaluationId, CancellationToken cancellation)
     {
         ulong index = 0;
         var missing = 0;
@@ -102,9 +105,9 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
             }
 
             index = Math.Max(answer.Index, 1);
-            var evaluation = answer.Body;
+            var evaluation = answer.As<ApiEvaluation>();
             await TellAllocationsAsync(evaluationId, cancellation).ConfigureAwait(false);
-            var status = evaluation.Text("Status");
+            var status = evaluation.Status;
             if (status is "complete" or "failed" or "canceled" or "cancelled")
                 return evaluation;
             // Most are complete at once; one that is not deserves a word, once.
@@ -117,14 +120,17 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
     private async Task TellAllocationsAsync(string evaluationId, CancellationToken cancellation)
     {
         var answer = await api.GetAsync($"/v1/evaluation/{evaluationId}/allocations", cancellation).ConfigureAwait(false);
-        if (answer.Body.ValueKind != JsonValueKind.Array)
-            return;
-        var changed = answer.Body.EnumerateArray().Where(allocation => _known.Add(allocation.Text("ID"))).OrderBy(allocation => allocation.Text("Name"), StringComparer.Ordinal).ToList();
+        var changed = answer
+            .AsList<ApiAllocation>()
+            .Where(allocation => _known.Add(allocation.Id))
+            .OrderBy(allocation => allocation.Name, StringComparer.Ordinal).ToList();
         foreach (var allocation in changed.Take(ShownAllocations))
         {
-            var replaces = allocation.Text("PreviousAllocation") is { Length: > 0 } previous ? $", replaces \"{Output.Id(previous, wholeIds)}\"" : "";
-            var what = allocation.Text("DesiredStatus") == "run" ? $"placed on node \"{allocation.Text("NodeName")}\"{replaces}" : $"is being stopped on node \"{allocation.Text("NodeName")}\"";
-            Output.Say(cli, $"Allocation \"{Output.Id(allocation.Text("ID"), wholeIds)}\" of group \"{allocation.Text("TaskGroup")}\" {what}");
+            var replaces = allocation.PreviousAllocation is { Length: > 0 } previous ? $", replaces \"{Output.Id(previous, wholeIds)}\"" : "";
+            var what = allocation.DesiredStatus == "run"
+                ? $"placed on node \"{allocation.NodeName}\"{replaces}"
+                : $"is being stopped on node \"{allocation.NodeName}\"";
+            Output.Say(cli, $"Allocation \"{Output.Id(allocation.Id, wholeIds)}\" of group \"{allocation.TaskGroup}\" {what}");
         }
 
         if (changed.Count > ShownAllocations)

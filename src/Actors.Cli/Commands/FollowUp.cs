@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -15,24 +15,24 @@ internal static class FollowUp
     /// <param name="answer">The API's answer.</param>
     /// <param name="done">Printed when there is nothing to follow.</param>
     /// <param name="shown">Warnings that the caller shows itself: the server repeats them.</param>
-    public static async Task<int> RunAsync(Invocation invocation, ApiClient api, JsonElement answer, string done, IReadOnlyList<Diagnostic>? shown = null)
+    public static async Task<int> RunAsync(Invocation invocation, ApiClient api, ApiChange answer, string done, IReadOnlyList<Diagnostic>? shown = null)
     {
         var code = await FollowAsync(invocation, api, answer, done).ConfigureAwait(false);
-        foreach (var warning in Warnings(answer, shown))
+        foreach (var warning in Warnings(answer.Warnings, shown))
             await invocation.Cli.Out.WriteLineAsync($"{invocation.Cli.Paint(Paint.Yellow, "Warning:")} {warning}").ConfigureAwait(false);
         return code;
     }
 
     /// <summary>The answer's warnings, without those that the caller shows itself.</summary>
-    public static IEnumerable<string> Warnings(JsonElement answer, IReadOnlyList<Diagnostic>? shown = null) =>
-        answer.Text("Warnings").Split('\n').Where(line => line.StartsWith("* ", StringComparison.Ordinal)).Select(line => line[2..])
+    public static IEnumerable<string> Warnings(string warnings, IReadOnlyList<Diagnostic>? shown = null) =>
+        warnings.Split('\n').Where(line => line.StartsWith("* ", StringComparison.Ordinal)).Select(line => line[2..])
             .Where(warning => shown?.Any(diagnostic => warning.Contains(diagnostic.Message, StringComparison.Ordinal)) != true);
 
-    private static async Task<int> FollowAsync(Invocation invocation, ApiClient api, JsonElement answer, string done)
+    private static async Task<int> FollowAsync(Invocation invocation, ApiClient api, ApiChange answer, string done)
     {
-        if (answer.Text("NoEffect") is { Length: > 0 } reason)
+        if (answer.NoEffect is { Length: > 0 } reason)
             throw new CommandFailedException(reason);
-        var evaluation = answer.Text("EvalID");
+        var evaluation = answer.EvalId;
         if (evaluation.Length > 0 && !invocation.Flags.IsOn("detach"))
             return await new EvaluationMonitor(api, invocation.Cli, invocation.Flags.IsOn("verbose")).FollowAsync(evaluation, done, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync(done).ConfigureAwait(false);

@@ -1,5 +1,5 @@
+using Actors.Cli.Answers;
 using Actors.Contracts.Jobs;
-using System.Text.Json;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands;
@@ -12,35 +12,40 @@ internal static class HealthWaits
 
     /// <summary>A line for each group of which something runs that is not healthy yet.</summary>
     /// <param name="allocations">The deployment's allocations.</param>
-    public static IEnumerable<string> Lines(JsonElement job, JsonElement deployment, IEnumerable<JsonElement> allocations, TimeProvider clock)
+    public static IEnumerable<string> Lines(ApiJob job, ApiDeployment deployment, IEnumerable<ApiAllocation> allocations, TimeProvider clock)
     {
-        foreach (var group in allocations.Where(allocation => IsWaiting(allocation, clock)).GroupBy(allocation => allocation.Text("TaskGroup")).OrderBy(group => group.Key, StringComparer.Ordinal))
+        foreach (var group in allocations
+            .Where(allocation => IsWaiting(allocation, clock))
+            .GroupBy(allocation => allocation.TaskGroup)
+            .OrderBy(group => group.Key, StringComparer.Ordinal))
         {
-            var definition = job.Items("TaskGroups").FirstOrDefault(candidate => candidate.Text("Name") == group.Key);
-            if (definition.ValueKind != JsonValueKind.Object)
+            var definition = job.TaskGroups.FirstOrDefault(candidate => candidate.Name == group.Key);
+            if (definition is null)
                 continue;
-            var deadline = deployment.Members("TaskGroups").Where(entry => entry.Name == group.Key).Select(entry => entry.Value.Time("RequireProgressBy")).FirstOrDefault();
+            var deadline = deployment.TaskGroups.Where(entry => entry.Name == group.Key).Select(entry => entry.Value.RequireProgressBy).FirstOrDefault();
             var until = deadline is { Year: > 1 } at ? $"; it fails at {Times.Show(at, clock)}" : "";
             yield return $"Group \"{group.Key}\": {Count(group.Count())} not healthy yet: waiting for {What(definition)}{until}";
         }
     }
 
     /// <summary>Whether an allocation runs without being healthy for longer than a start takes.</summary>
-    public static bool IsWaiting(JsonElement allocation, TimeProvider clock) =>
-        allocation.Text("ClientStatus") == "running"
-        && allocation.Text("DesiredStatus") == "run"
-        && allocation.Child("DeploymentStatus")?.Child("Healthy") is not { ValueKind: JsonValueKind.True or JsonValueKind.False }
-        && allocation.Time("CreateTime") is { } created
+    public static bool IsWaiting(ApiAllocation allocation, TimeProvider clock) =>
+        allocation.ClientStatus == "running"
+        && allocation.DesiredStatus == "run"
+        && allocation.DeploymentStatus?.Healthy is null
+        && allocation.CreateTime is { } created
         && clock.GetUtcNow() - created > WorthAWord;
 
     private static string Count(int count) => count == 1 ? "1 running allocation is" : $"{count} running allocations are";
 
-    private static string What(JsonElement group)
+    private static string What(ApiGroup group)
     {
-        var update = group.Child("Update");
-        var checks = group.Items("Services").Concat(group.Items("Tasks").SelectMany(task => task.Items("Services"))).SelectMany(service => service.Items("Checks").Select(check => Check(check, service))).ToList();
-        var stays = $" (for {GoDuration.Format(TimeSpan.FromMicroseconds((update?.Number("MinHealthyTime") ?? 0) / 1000))})";
-        return update?.Text("HealthCheck") switch
+        var update = group.Update;
+        var checks = group.Services
+            .Concat(group.Tasks.SelectMany(task => task.Services))
+            .SelectMany(service => service.Checks.Select(check => Check(check, service))).ToList();
+        var stays = $" (for {GoDuration.Format(TimeSpan.FromMicroseconds((update?.MinHealthyTime ?? 0) / 1000))})";
+        return update?.HealthCheck switch
         {
             "manual" => "a manual health status",
             "checks" when checks.Count > 0 => $"{string.Join(", ", checks)} to pass{stays}",
@@ -48,10 +53,10 @@ internal static class HealthWaits
         };
     }
 
-    private static string Check(JsonElement check, JsonElement service)
+    private static string Check(ApiCheck check, ApiService service)
     {
-        var port = check.Text("PortLabel") is { Length: > 0 } own ? own : service.Text("PortLabel");
-        var path = check.Text("Path") is { Length: > 0 } given ? " " + given : "";
-        return $"check \"{check.Text("Name")}\" ({check.Text("Type")}{(port.Length > 0 ? $", port {port}" : "")}{path})";
+        var port = check.PortLabel is { Length: > 0 } own ? own : service.PortLabel;
+        var path = check.Path is { Length: > 0 } given ? " " + given : "";
+        return $"check \"{check.Name}\" ({check.Type}{(port.Length > 0 ? $", port {port}" : "")}{path})";
     }
 }

@@ -1,5 +1,5 @@
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -20,17 +20,17 @@ internal static class Lookup
     /// <exception cref="CommandFailedException">There are several; the message names them.</exception>
     public static async Task<(string Id, string Namespace)?> FindJobAsync(ApiClient api, string prefix, CancellationToken cancellation)
     {
-        var found = (await api.GetAsync("/v1/jobs", cancellation, ("prefix", prefix)).ConfigureAwait(false)).Body;
-        var all = found.ValueKind == JsonValueKind.Array ? found.EnumerateArray().Where(job => job.Text("ID").StartsWith(prefix, StringComparison.Ordinal)).ToList() : [];
-        var exact = all.Where(job => job.Text("ID") == prefix).ToList();
+        var found = (await api.GetAsync("/v1/jobs", cancellation, ("prefix", prefix)).ConfigureAwait(false)).AsList<ApiJob>();
+        var all = found.Where(job => job.Id.StartsWith(prefix, StringComparison.Ordinal)).ToList();
+        var exact = all.Where(job => job.Id == prefix).ToList();
         var matches = exact.Count > 0 ? exact : all;
         return matches.Count switch
         {
             0 => null,
-            1 => (matches[0].Text("ID"), matches[0].Text("Namespace") is { Length: > 0 } ns ? ns : "default"),
+            1 => (matches[0].Id, matches[0].Namespace is { Length: > 0 } ns ? ns : "default"),
             _ => throw new CommandFailedException($"Prefix \"{prefix}\" matched multiple jobs\n\n{Columns.Table([
                 ["ID", "Namespace", "Type", "Priority", "Status"],
-                .. matches.Select(job => Output.Row(job.Text("ID"), job.Text("Namespace"), job.Text("Type"), job.Text("Priority"), job.Text("Status")))])}"),
+                .. matches.Select(job => Output.Row(job.Id, job.Namespace, job.Type, $"{job.Priority}", job.Status))])}"),
         };
     }
 
@@ -42,8 +42,9 @@ internal static class Lookup
         return matches.Count switch
         {
             0 => throw new CommandFailedException($"No {kind.Word()}(s) with prefix or ID \"{prefix}\" found"),
-            1 => matches[0].Text("ID"),
-            _ => throw new CommandFailedException($"Prefix \"{prefix}\" matched multiple {kind.Word()}s\n\n{Columns.Table([["ID", "About"], .. matches.Select(match => Output.Row(match.Text("ID"), About(kind, match)))])}"),
+            1 => matches[0].Id,
+            _ => throw new CommandFailedException($"Prefix \"{prefix}\" matched multiple {kind.Word()}s\n\n"
+                + Columns.Table([["ID", "About"], .. matches.Select(match => Output.Row(match.Id, About(kind, match)))])),
         };
     }
 
@@ -72,7 +73,7 @@ internal static class Lookup
     }
 
     /// <summary>Everything of a kind whose id begins so.</summary>
-    public static async Task<IReadOnlyList<JsonElement>> MatchesAsync(ApiClient api, ThingKind kind, string prefix, CancellationToken cancellation)
+    public static async Task<IReadOnlyList<ApiListed>> MatchesAsync(ApiClient api, ThingKind kind, string prefix, CancellationToken cancellation)
     {
         // Ids are asked for by whole bytes, so an odd last digit is matched here.
         var isId = prefix.Length > 1 && prefix.All(character => char.IsAsciiHexDigit(character) || character == '-');
@@ -82,13 +83,11 @@ internal static class Lookup
         {
             var asked = !isId ? null : prefix.Count(char.IsAsciiHexDigit) % 2 == 0 ? prefix : prefix[..^1].TrimEnd('-');
             var answer = await api.GetAsync(kind.ListPath(), cancellation, ("prefix", asked), ("namespace", kind == ThingKind.Node ? null : "*")).ConfigureAwait(false);
-            if (answer.Body.ValueKind != JsonValueKind.Array)
-                return [];
-            var byId = answer.Body.EnumerateArray().Where(thing => isId && thing.Text("ID").StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).ToList();
+            var byId = answer.AsList<ApiListed>().Where(thing => isId && thing.Id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).ToList();
             if (byId.Count > 0 || kind != ThingKind.Node)
                 return byId;
-            var nodes = isId ? (await api.GetAsync(kind.ListPath(), cancellation).ConfigureAwait(false)).Body : answer.Body;
-            return [.. nodes.EnumerateArray().Where(node => node.Text("Name") == prefix)];
+            var nodes = isId ? (await api.GetAsync(kind.ListPath(), cancellation).ConfigureAwait(false)).AsList<ApiListed>() : answer.AsList<ApiListed>();
+            return [.. nodes.Where(node => node.Name == prefix)];
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.BadRequest && e.Body.Contains("prefix", StringComparison.OrdinalIgnoreCase))
         {
@@ -96,11 +95,11 @@ internal static class Lookup
         }
     }
 
-    private static string About(ThingKind kind, JsonElement thing) => kind switch
+    private static string About(ThingKind kind, ApiListed thing) => kind switch
     {
-        ThingKind.Node => $"{thing.Text("Name")} ({thing.Text("Datacenter")}, {thing.Text("Status")})",
-        ThingKind.Allocation => $"{thing.Text("Name")} ({thing.Text("ClientStatus")})",
-        _ => $"{thing.Text("JobID")} ({thing.Text("Status")})",
+        ThingKind.Node => $"{thing.Name} ({thing.Datacenter}, {thing.Status})",
+        ThingKind.Allocation => $"{thing.Name} ({thing.ClientStatus})",
+        _ => $"{thing.JobId} ({thing.Status})",
     };
 }
 

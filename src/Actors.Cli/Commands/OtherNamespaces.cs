@@ -1,6 +1,6 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts;
 
 namespace Actors.Cli.Commands;
@@ -28,7 +28,7 @@ internal static class OtherNamespaces
     {
         try
         {
-            return [.. (await api.GetAsync("/v1/namespaces", cancellation).ConfigureAwait(false)).Body.Entries().Select(entry => entry.Text("Name"))];
+            return [.. (await api.GetAsync("/v1/namespaces", cancellation).ConfigureAwait(false)).AsList<ApiNamedThing>().Select(entry => entry.Name)];
         }
         catch (ApiException)
         {
@@ -43,8 +43,9 @@ internal static class OtherNamespaces
             // Most regions have one namespace, and are spared a second list.
             if (!(await ListAsync(api, cancellation).ConfigureAwait(false)).Any(name => name != shown))
                 return [];
-            var all = (await api.GetAsync(path, cancellation, ("namespace", "*"), ("prefix", prefix.Length > 0 ? prefix : null)).ConfigureAwait(false)).Body;
-            return [.. all.Entries().Select(entry => entry.Text("Namespace")).Where(name => name != shown).Distinct().Order(StringComparer.Ordinal)];
+            var all = (await api.GetAsync(path, cancellation, ("namespace", "*"), ("prefix", prefix.Length > 0 ? prefix : null)).ConfigureAwait(false))
+                .AsList<ApiListed>();
+            return [.. all.Select(entry => entry.Namespace).Where(name => name != shown).Distinct().Order(StringComparer.Ordinal)];
         }
         catch (ApiException)
         {

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -19,9 +20,6 @@ internal static class Output
     public static Flag Json { get; } = Flag.Switch("json", "Show the API response as JSON.");
 
     public static Flag Template { get; } = Flag.Text("t", "template", "Format the API response with a Go template, such as '{{range .}}{{.ID}}{{\"\\n\"}}{{end}}'.");
-
-    /// <summary>The job of an evaluation or a deployment as a command's argument, with its namespace where that is needed.</summary>
-    public static string JobArgument(JsonElement owner) => JobArgument(owner.Text("Namespace"), owner.Text("JobID"));
 
     /// <summary>A job as a command's argument, with its namespace where that is needed.</summary>
     public static string JobArgument(string ns, string id) => ShellWord.InNamespace(ns, id);
@@ -49,6 +47,8 @@ internal static class Output
         return true;
     }
 
+    public static bool TryRaw(Invocation invocation, ApiValue value) => TryRaw(invocation, value.Json);
+
     /// <summary>The same for an answer that takes work to make.</summary>
     public static bool TryRaw(Invocation invocation, Func<JsonElement> body) => IsRaw(invocation) && TryRaw(invocation, body());
 
@@ -75,6 +75,8 @@ internal static class Output
 
     /// <summary>A heading, in bold where that can be shown.</summary>
     public static string Heading(Invocation invocation, string text) => invocation.Cli.Paint(Paint.Bold, text);
+
+    public static string Word(bool flag) => flag ? "true" : "false";
 
     /// <summary>A row of a table.</summary>
     public static IReadOnlyList<string> Row(params string[] cells) => cells;

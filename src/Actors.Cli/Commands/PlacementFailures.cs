@@ -1,6 +1,5 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands;
 
@@ -8,62 +7,61 @@ namespace Actors.Cli.Commands;
 internal static class PlacementFailures
 {
     /// <summary>The lines for every group of an evaluation (or a plan) that failed.</summary>
-    /// <param name="owner">Has the member <c>FailedTGAllocs</c>.</param>
     /// <param name="explanations">Verdicts by group where the API gives them apart, or null.</param>
-    public static IEnumerable<string> Describe(JsonElement owner, IReadOnlyDictionary<string, JsonElement>? explanations = null)
+    public static IEnumerable<string> Describe(IEnumerable<Named<ApiPlacement>> failures, ApiMap<ApiPlacement>? explanations = null)
     {
-        foreach (var failure in owner.Members("FailedTGAllocs"))
+        foreach (var failure in failures)
         {
             var metric = failure.Value;
-            var more = metric.Number("CoalescedFailures");
+            var more = metric.CoalescedFailures;
             var count = more + 1;
             yield return $"Group \"{failure.Name}\": {count} allocation{(count == 1 ? "" : "s")} cannot be placed.";
-            var verdicts = metric.Items("Verdicts").ToList();
-            if (verdicts.Count == 0 && explanations is not null && explanations.TryGetValue(failure.Name, out var explained))
-                verdicts = [.. explained.Items("Verdicts")];
+            var verdicts = metric.Verdicts.ToList();
+            if (verdicts.Count == 0 && explanations?.Find(failure.Name) is { } explained)
+                verdicts = [.. explained.Verdicts];
             foreach (var line in verdicts.Count == 0 ? Counters(metric) : [])
                 yield return "  " + line;
             foreach (var verdict in verdicts)
             {
-                yield return "  " + verdict.Text("Text");
-                if (verdict.Text("Remedy") is { Length: > 0 } remedy)
+                yield return "  " + verdict.Text;
+                if (verdict.Remedy is { Length: > 0 } remedy)
                     yield return $"    To fix it: {remedy}";
             }
         }
     }
 
     /// <summary>Nomad's counters of one placement.</summary>
-    public static IEnumerable<string> Counters(JsonElement metric)
+    public static IEnumerable<string> Counters(ApiPlacement metric)
     {
-        var quotas = metric.Items("QuotaExhausted").ToList();
-        if (metric.Number("NodesEvaluated") == 0 && quotas.Count == 0)
+        var quotas = metric.QuotaExhausted.ToList();
+        if (metric.NodesEvaluated == 0 && quotas.Count == 0)
             yield return "No nodes were eligible for evaluation";
-        foreach (var available in metric.Members("NodesAvailable").Where(entry => entry.Value.ValueKind == JsonValueKind.Number && entry.Value.GetInt64() == 0))
+        foreach (var available in metric.NodesAvailable.Where(entry => entry.Value == 0))
             yield return $"No nodes are available in datacenter \"{available.Name}\"";
-        foreach (var entry in metric.Members("ClassFiltered"))
-            yield return $"Class \"{entry.Name}\": {entry.Value.Show()} nodes excluded by filter";
-        foreach (var entry in metric.Members("ConstraintFiltered"))
-            yield return $"Constraint \"{entry.Name}\": {entry.Value.Show()} nodes excluded by filter";
-        if (metric.Number("NodesExhausted") is var exhausted and > 0)
+        foreach (var entry in metric.ClassFiltered)
+            yield return $"Class \"{entry.Name}\": {entry.Value} nodes excluded by filter";
+        foreach (var entry in metric.ConstraintFiltered)
+            yield return $"Constraint \"{entry.Name}\": {entry.Value} nodes excluded by filter";
+        if (metric.NodesExhausted is var exhausted and > 0)
             yield return $"Resources exhausted on {exhausted} nodes";
-        foreach (var entry in metric.Members("ClassExhausted"))
-            yield return $"Class \"{entry.Name}\" exhausted on {entry.Value.Show()} nodes";
-        foreach (var entry in metric.Members("DimensionExhausted"))
-            yield return $"Dimension \"{entry.Name}\" exhausted on {entry.Value.Show()} nodes";
+        foreach (var entry in metric.ClassExhausted)
+            yield return $"Class \"{entry.Name}\" exhausted on {entry.Value} nodes";
+        foreach (var entry in metric.DimensionExhausted)
+            yield return $"Dimension \"{entry.Name}\" exhausted on {entry.Value} nodes";
         foreach (var quota in quotas)
-            yield return $"Quota limit hit \"{quota.Show()}\"";
+            yield return $"Quota limit hit \"{quota}\"";
     }
 
     /// <summary>The verdicts that the API gives apart from the evaluation, by group; null when it gives none.</summary>
-    public static async Task<IReadOnlyDictionary<string, JsonElement>?> ExplainAsync(ApiClient api, JsonElement evaluation, CancellationToken cancellation)
+    public static async Task<ApiMap<ApiPlacement>?> ExplainAsync(ApiClient api, ApiEvaluation evaluation, CancellationToken cancellation)
     {
-        var failures = evaluation.Members("FailedTGAllocs");
-        if (failures.Count == 0 || failures.Any(failure => failure.Value.Items("Verdicts").Any()))
+        var failures = evaluation.FailedGroups;
+        if (failures.Count == 0 || failures.Any(failure => failure.Value.Verdicts.Any()))
             return null;
         try
         {
-            var answer = await api.GetAsync($"/v1/evaluation/{evaluation.Text("ID")}/explain", cancellation).ConfigureAwait(false);
-            return answer.Body.Members("Failed").ToDictionary(group => group.Name, group => group.Value, StringComparer.Ordinal);
+            var answer = await api.GetAsync($"/v1/evaluation/{evaluation.Id}/explain", cancellation).ConfigureAwait(false);
+            return answer.As<ApiExplanation>().Failed;
         }
         catch (ApiException)
         {

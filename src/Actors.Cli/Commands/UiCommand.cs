@@ -1,6 +1,6 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts;
 using Actors.Web.Parts;
 
@@ -24,8 +24,9 @@ internal static class UiCommand
         var page = invocation.Arguments.Count == 0 ? "" : await FindAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (invocation.Flags.IsOn("authenticate"))
         {
-            var oneTime = (await api.PutAsync("/v1/acl/token/onetime", "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false)).Body.Child("OneTimeToken")!.Value;
-            page = $"sign-in?ott={oneTime.Text("OneTimeSecretID")}";
+            var oneTime = (await api.PutAsync("/v1/acl/token/onetime", "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false))
+                .As<ApiSignIn>().OneTimeToken!;
+            page = $"sign-in?ott={oneTime.OneTimeSecretId}";
         }
 
         var address = new Uri(api.Address, $"ui/{page}").AbsoluteUri;

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 
@@ -12,33 +12,35 @@ internal static class UsageView
     /// <param name="api">The agent.</param>
     /// <param name="id">The allocation's whole id.</param>
     /// <param name="cancellation">Ends it.</param>
-    public static async Task<JsonElement> OfAllocationAsync(ApiClient api, string id, CancellationToken cancellation) =>
-        (await api.GetAsync($"/v1/client/allocation/{id}/stats", cancellation).ConfigureAwait(false)).Body;
+    public static async Task<ApiAllocationUsage> OfAllocationAsync(ApiClient api, string id, CancellationToken cancellation) =>
+        (await api.GetAsync($"/v1/client/allocation/{id}/stats", cancellation).ConfigureAwait(false)).As<ApiAllocationUsage>();
 
     /// <summary>What each task of an allocation uses.</summary>
-    public static string Tasks(JsonElement usage) => Columns.Table([
+    public static string Tasks(ApiAllocationUsage usage) => Columns.Table([
         ["Task", "CPU", "Memory", "RSS", "Cache"],
-        .. usage.Members("Tasks").Select(task =>
+        .. usage.Tasks.Select(task =>
         {
-            var (cpu, memory) = (task.Value.Child("ResourceUsage")?.Child("CpuStats"), task.Value.Child("ResourceUsage")?.Child("MemoryStats"));
-            return Output.Row(task.Name, $"{Rounded(cpu?.Real("TotalTicks"))} MHz ({Rounded(cpu?.Real("Percent"))} %)", Size(memory?.Number("Usage")), Size(memory?.Number("RSS")), Size(memory?.Number("Cache")));
+            var (cpu, memory) = (task.Value.ResourceUsage?.CpuStats, task.Value.ResourceUsage?.MemoryStats);
+            return Output.Row(
+                task.Name, $"{Rounded(cpu?.TotalTicks)} MHz ({Rounded(cpu?.Percent)} %)", Size(memory?.Usage), Size(memory?.Rss), Size(memory?.Cache));
         })]);
 
     /// <summary>What of a machine is in use: headings and texts.</summary>
-    public static IEnumerable<(string Heading, string Text)> Host(JsonElement usage)
+    public static IEnumerable<(string Heading, string Text)> Host(ApiHostUsage usage)
     {
         yield return ("Host Resource Utilization", Columns.Pairs([
-            ("CPU", $"{Rounded(usage.Real("CPUTicksConsumed"))} MHz"),
-            ("Memory", $"{Size(usage.Child("Memory")?.Number("Used"))} of {Size(usage.Child("Memory")?.Number("Total"))}"),
-            ("Uptime", TimeSpan.FromSeconds(usage.Number("Uptime")).ToString("c", CultureInfo.InvariantCulture)),
+            ("CPU", $"{Rounded(usage.CpuTicksConsumed)} MHz"),
+            ("Memory", $"{Size(usage.Memory?.Used)} of {Size(usage.Memory?.Total)}"),
+            ("Uptime", TimeSpan.FromSeconds(usage.Uptime).ToString("c", CultureInfo.InvariantCulture)),
         ]));
         yield return ("CPU Stats", Columns.Table([
             ["CPU", "User", "System", "Idle"],
-            .. usage.Items("CPU").Select(core => Output.Row(core.Text("CPU"), $"{Rounded(core.Real("User"))} %", $"{Rounded(core.Real("System"))} %", $"{Rounded(core.Real("Idle"))} %"))]));
+            .. usage.Cpu.Select(core => Output.Row(core.Cpu, $"{Rounded(core.User)} %", $"{Rounded(core.System)} %", $"{Rounded(core.Idle)} %"))]));
         yield return ("Disk Stats", Columns.Table([
             ["Mountpoint", "Size", "Used", "Available", "Used Percent", "Inodes Percent"],
-            .. usage.Items("DiskStats").Select(disk => Output.Row(
-                disk.Text("Mountpoint"), Size(disk.Number("Size")), Size(disk.Number("Used")), Size(disk.Number("Available")), $"{Rounded(disk.Real("UsedPercent"))} %", $"{Rounded(disk.Real("InodesUsedPercent"))} %"))]));
+            .. usage.DiskStats.Select(disk => Output.Row(
+                disk.Mountpoint, Size(disk.Size), Size(disk.Used), Size(disk.Available), $"{Rounded(disk.UsedPercent)} %",
+                    $"{Rounded(disk.InodesUsedPercent)} %"))]));
     }
 
     private static string Rounded(double? number) => (number ?? 0).ToString("0.#", CultureInfo.InvariantCulture);

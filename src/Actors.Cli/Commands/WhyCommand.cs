@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -31,12 +31,12 @@ internal static class WhyCommand
         var explanation = await FindAsync(invocation, api, invocation.Arguments[0]).ConfigureAwait(false);
         if (Output.TryRaw(invocation, explanation))
             return 0;
-        foreach (var line in explanation.Items("Text"))
-            await invocation.Cli.Out.WriteLineAsync(line.GetString()).ConfigureAwait(false);
+        foreach (var line in explanation.Text)
+            await invocation.Cli.Out.WriteLineAsync(line).ConfigureAwait(false);
         return await NodesAsync(invocation, explanation).ConfigureAwait(false);
     }
 
-    private static async Task<JsonElement> FindAsync(Invocation invocation, ApiClient api, string prefix)
+    private static async Task<ApiExplanation> FindAsync(Invocation invocation, ApiClient api, string prefix)
     {
         if (invocation.Flags.IsOn("if-lost"))
         {
@@ -58,11 +58,11 @@ internal static class WhyCommand
         throw new CommandFailedException($"no job, allocation, evaluation or deployment has the ID or prefix \"{prefix}\"");
     }
 
-    private static async Task<JsonElement> GetAsync(ApiClient api, string path, CancellationToken cancellation, params (string, string?)[] query)
+    private static async Task<ApiExplanation> GetAsync(ApiClient api, string path, CancellationToken cancellation, params (string, string?)[] query)
     {
         try
         {
-            return (await api.GetAsync(path, cancellation, query).ConfigureAwait(false)).Body;
+            return (await api.GetAsync(path, cancellation, query).ConfigureAwait(false)).As<ApiExplanation>();
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound && e.Body.Contains("no such path", StringComparison.OrdinalIgnoreCase))
         {
@@ -70,11 +70,11 @@ internal static class WhyCommand
         }
     }
 
-    private static async Task<int> NodesAsync(Invocation invocation, JsonElement explanation)
+    private static async Task<int> NodesAsync(Invocation invocation, ApiExplanation explanation)
     {
-        foreach (var group in explanation.Members("Nodes"))
+        foreach (var group in explanation.Nodes)
         {
-            var rows = group.Value.EnumerateArray().Select(node => Row(node, invocation.Flags.IsOn("verbose"))).ToList();
+            var rows = group.Value.Select(node => Row(node, invocation.Flags.IsOn("verbose"))).ToList();
             await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, $"Nodes for another allocation of group {group.Name}, now")}").ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "There are none." : Columns.Table([["ID", "Node", "Score", "Why"], .. rows])).ConfigureAwait(false);
         }
@@ -82,16 +82,16 @@ internal static class WhyCommand
         return 0;
     }
 
-    private static IReadOnlyList<string> Row(JsonElement node, bool whole)
+    private static IReadOnlyList<string> Row(ApiNodeScore node, bool whole)
     {
-        var passes = node.Text("Check").Length == 0;
-        var parts = node.Members("Scores").Where(part => part.Value.GetDouble() != 0).Select(part => $"{part.Name} {Number(part.Value)}");
+        var passes = node.Check.Length == 0;
+        var parts = node.Scores.Where(part => part.Value != 0).Select(part => $"{part.Name} {Number(part.Value)}");
         return Output.Row(
-            Output.Id(node.Text("NodeID"), whole),
-            node.Text("NodeName"),
-            passes && node.Child("NormScore") is { } score ? Number(score) : "-",
-            passes ? string.Join(", ", parts) : $"{node.Text("Check")}: needs {node.Text("Needed")}, has {(node.Text("Had") is { Length: > 0 } had ? had : "none")}");
+            Output.Id(node.NodeId, whole),
+            node.NodeName,
+            passes && node.NormScore is { } score ? Number(score) : "-",
+            passes ? string.Join(", ", parts) : $"{node.Check}: needs {node.Needed}, has {(node.Had is { Length: > 0 } had ? had : "none")}");
     }
 
-    private static string Number(JsonElement number) => number.GetDouble().ToString("0.###", CultureInfo.InvariantCulture);
+    private static string Number(double number) => number.ToString("0.###", CultureInfo.InvariantCulture);
 }

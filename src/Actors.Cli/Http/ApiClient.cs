@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Tracing;
 using System.Diagnostics;
@@ -19,6 +20,12 @@ internal readonly record struct Answer(JsonElement Body, ulong Index)
 {
     /// <summary>Where the next page of a list begins; "": this was the last.</summary>
     public string NextPage { get; init; } = "";
+
+    public T As<T>() where T : ApiObject, new() => new() { Json = Body };
+
+    public ApiList<T> AsList<T>() where T : ApiObject, new() => new(Body);
+
+    public ApiMap<T> AsMap<T>() where T : ApiObject, new() => new(Body, value => new T { Json = value });
 }
 
 /// <summary>Talks to an agent's HTTP API. Every request has a deadline, and every answer a size limit.</summary>

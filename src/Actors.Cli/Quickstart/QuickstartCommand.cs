@@ -1,8 +1,8 @@
 using System.Net;
-using System.Text.Json;
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Agent.Logging;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands;
 using Actors.Cli.Commands.Jobs;
@@ -119,12 +119,12 @@ internal static class QuickstartCommand
         var job = await JobSource.ParseAsync(run, $"samples/jobs/{choice.Sample}.nomad.hcl", Samples.Find(choice.Sample)!).ConfigureAwait(false);
         var code = await JobRunCommand.SubmitAsync(run, api, job, origin: null).ConfigureAwait(false);
         var allocation = await LatestAsync(api, choice, stop).ConfigureAwait(false);
-        var healthy = allocation.ValueKind == JsonValueKind.Object && allocation.Text("ClientStatus") == "running" && allocation.Child("DeploymentStatus")?.Flag("Healthy") == true;
+        var healthy = allocation.Exists && allocation.ClientStatus == "running" && allocation.DeploymentStatus?.Healthy == true;
         if (code != 0 || !healthy)
         {
             Say(cli, cli.Paint(Paint.Red, "The job did not become healthy"));
-            if (allocation.ValueKind == JsonValueKind.Object)
-                await Commands.Pbm.RunAsync(["alloc", "status", "-address", agent.LocalUrl, allocation.Text("ID")], cli, stop).ConfigureAwait(false);
+            if (allocation.Exists)
+                await Commands.Pbm.RunAsync(["alloc", "status", "-address", agent.LocalUrl, allocation.Id], cli, stop).ConfigureAwait(false);
             return code == 0 ? 1 : code;
         }
 
@@ -139,8 +139,8 @@ internal static class QuickstartCommand
         var until = cli.Time.GetUtcNow() + DriverLimit;
         while (true)
         {
-            var nodes = (await api.GetAsync("/v1/nodes", stop).ConfigureAwait(false)).Body;
-            if (nodes.EnumerateArray().Any(node => node.Text("Status") == "ready" && node.Child("Drivers")?.Child(driver)?.Flag("Healthy") == true))
+            var nodes = (await api.GetAsync("/v1/nodes", stop).ConfigureAwait(false)).AsList<ApiNode>();
+            if (nodes.Any(node => node.Status == "ready" && node.Drivers.Find(driver)?.Healthy == true))
                 return true;
             if (cli.Time.GetUtcNow() > until)
                 return false;
@@ -148,18 +148,20 @@ internal static class QuickstartCommand
         }
     }
 
-    private static async Task<JsonElement> LatestAsync(ApiClient api, SampleChoice choice, CancellationToken stop)
+    private static async Task<ApiAllocation> LatestAsync(ApiClient api, SampleChoice choice, CancellationToken stop)
     {
-        var allocations = (await api.GetAsync($"/v1/job/{choice.JobId}/allocations", stop, ("resources", "true")).ConfigureAwait(false)).Body;
-        return allocations.EnumerateArray().Where(allocation => allocation.Text("TaskGroup") == choice.Group).OrderByDescending(allocation => allocation.Number("CreateIndex")).FirstOrDefault();
+        var allocations = (await api.GetAsync($"/v1/job/{choice.JobId}/allocations", stop, ("resources", "true")).ConfigureAwait(false))
+            .AsList<ApiAllocation>();
+        return allocations.Where(allocation => allocation.TaskGroup == choice.Group).OrderByDescending(allocation => allocation.CreateIndex).FirstOrDefault()
+            ?? new();
     }
 
-    private static async Task Guide(Invocation invocation, AgentHost agent, SampleChoice choice, JsonElement allocation)
+    private static async Task Guide(Invocation invocation, AgentHost agent, SampleChoice choice, ApiAllocation allocation)
     {
         var (cli, own) = (invocation.Cli, CommandLineName.OfThisProcess());
         var isDefault = agent.LocalUrl == AgentConnection.DefaultAddress && new ContextStore(cli.Variable).CurrentName is null;
         var address = isDefault ? "" : $" -address={agent.LocalUrl}";
-        var id = Output.Id(allocation.Text("ID"), false);
+        var id = Output.Id(allocation.Id, false);
         Say(cli, "Next steps (in another terminal)");
         const string Pbm = "pbm";
         List<(string Command, string What)> next =
@@ -173,11 +175,11 @@ internal static class QuickstartCommand
             ($"curl -s {agent.LocalUrl}/v1/jobs?pretty", "the HTTP API, compatible with Nomad"),
             ($"{Pbm} job init{(choice.Driver == "docker" ? "" : $" -template {choice.Sample}")} && {Pbm} job plan{address} example.nomad.hcl", "a first job of your own"),
         ];
-        var port = allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports").FirstOrDefault();
+        var port = allocation.AllocatedResources?.Shared?.Ports.FirstOrDefault();
         if (choice.Url is { } url)
             next.Insert(0, ($"curl {url}", "a request to the job, at its public address"));
-        else if (port is { ValueKind: JsonValueKind.Object } found)
-            next.Insert(0, ($"curl http://{found.Text("HostIP")}:{found.Text("Value")}", "a request to the job"));
+        else if (port is { } found)
+            next.Insert(0, ($"curl http://{found.HostIp}:{found.Value}", "a request to the job"));
         if (own != Pbm)
             next.Insert(0, ($"alias pbm='{own}'", "makes pbm available in this shell"));
         var width = next.Max(entry => entry.Command.Length);
@@ -196,7 +198,8 @@ internal static class QuickstartCommand
         try
         {
             await api.DeleteAsync($"/v1/job/{choice.JobId}", limit.Token, ("purge", "true")).ConfigureAwait(false);
-            while ((await api.GetAsync("/v1/allocations", limit.Token).ConfigureAwait(false)).Body.EnumerateArray().Any(allocation => allocation.Text("JobID") == choice.JobId && allocation.Text("ClientStatus") is "running" or "pending"))
+            while ((await api.GetAsync("/v1/allocations", limit.Token).ConfigureAwait(false))
+                .AsList<ApiAllocation>().Any(allocation => allocation.JobId == choice.JobId && allocation.ClientStatus is "running" or "pending"))
                 await Task.Delay(TimeSpan.FromMilliseconds(100), cli.Time, limit.Token).ConfigureAwait(false);
         }
         catch (ApiException e) when (e.Status == System.Net.HttpStatusCode.NotFound)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Commands.Jobs;
 
 namespace Actors.Cli.Tests.Commands;
@@ -15,7 +16,7 @@ public sealed class JobStatusTextSpecs
     [InlineData("dead", """{"backup":{"Failed":2},"report":{"Complete":1}}""", "dead (failed)")]
     [InlineData("dead", "{}", "dead")]
     public void Allocations_decide_the_status(string status, string groups, string expected) =>
-        Assert.Equal(expected, JobStatusText.Of(Json($$"""{"Status":"{{status}}"}"""), Json($$"""{"Summary":{{groups}}}""")));
+        Assert.Equal(expected, JobStatusText.Of(Json<ApiJob>($$"""{"Status":"{{status}}"}"""), Json<ApiJobSummary>($$"""{"Summary":{{groups}}}""")));
 
     [Theory]
     [InlineData("""{"Status":"dead","Stop":true}""", "dead (stopped)")]
@@ -23,7 +24,7 @@ public sealed class JobStatusTextSpecs
     [InlineData("""{"Status":"running","Periodic":{"Enabled":true}}""", "running (scheduled)")]
     [InlineData("""{"Status":"running","Periodic":false,"ParameterizedJob":true}""", "running (ready)")]
     [InlineData("""{"Status":"running","ParameterizedJob":{},"Dispatched":true}""", "running")]
-    public void A_job_that_launches_others_says_so(string job, string expected) => Assert.Equal(expected, JobStatusText.Of(Json(job), default));
+    public void A_job_that_launches_others_says_so(string job, string expected) => Assert.Equal(expected, JobStatusText.Of(Json<ApiJob>(job), new()));
 
-    private static JsonElement Json(string text) => JsonDocument.Parse(text).RootElement;
+    private static T Json<T>(string text) where T : ApiObject, new() => new() { Json = JsonDocument.Parse(text).RootElement };
 }

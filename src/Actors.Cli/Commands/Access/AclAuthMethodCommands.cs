@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -29,7 +30,14 @@ internal static class AclAuthMethodCommands
         Output.Template,
     ];
 
-    public static Command MakeCreate() => new("acl auth-method create", "", "Create an auth method. With it, people and programs sign in with accounts of another system.", [Flag.Text("name", "text", "Unique name."), .. Contents], 0, 0, invocation => ApplyAsync(invocation, "/v1/acl/auth-method", default));
+    public static Command MakeCreate() => new(
+        "acl auth-method create",
+        "",
+        "Create an auth method. With it, people and programs sign in with accounts of another system.",
+        [Flag.Text("name", "text", "Unique name."), .. Contents],
+        0,
+        0,
+        invocation => ApplyAsync(invocation, "/v1/acl/auth-method", new()));
 
     public static Command MakeUpdate() => new("acl auth-method update", "<name>", "Update an auth method. Settings that are not given stay unchanged.", Contents, 1, 1, UpdateAsync);
 
@@ -44,16 +52,17 @@ internal static class AclAuthMethodCommands
     private static async Task<int> UpdateAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        return await ApplyAsync(invocation, PathOf(invocation), (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        return await ApplyAsync(invocation, PathOf(invocation), answer.As<ApiAuthMethod>()).ConfigureAwait(false);
     }
 
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, JsonElement known)
+    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiAuthMethod known)
     {
         using var api = new ApiClient(invocation);
         var flags = invocation.Flags;
         var config = flags.Text("config") switch
         {
-            null => known.Child("Config")?.GetRawText() ?? "{}",
+            null => known.Config?.GetRawText() ?? "{}",
             "-" => await AclFiles.ReadAsync(invocation, "-").ConfigureAwait(false),
             ['@', .. var file] => await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false),
             var json => json,
@@ -65,16 +74,16 @@ internal static class AclAuthMethodCommands
             {
                 writer.WriteStartObject();
                 writer.WriteString("Name", invocation.Arguments.Count > 0 ? invocation.Arguments[0] : flags.Text("name") ?? "");
-                writer.WriteString("Type", flags.Text("type") ?? known.Text("Type"));
-                writer.WriteString("MaxTokenTTL", flags.Text("max-token-ttl") ?? known.Text("MaxTokenTTL"));
-                writer.WriteString("TokenLocality", flags.Text("token-locality") ?? (known.Text("TokenLocality") is { Length: > 0 } locality ? locality : "local"));
-                writer.WriteString("TokenNameFormat", flags.Text("token-name-format") ?? known.Text("TokenNameFormat"));
-                writer.WriteBoolean("Default", flags.IsOn("default") || known.Flag("Default"));
+                writer.WriteString("Type", flags.Text("type") ?? known.Type);
+                writer.WriteString("MaxTokenTTL", flags.Text("max-token-ttl") ?? known.MaxTokenTtl);
+                writer.WriteString("TokenLocality", flags.Text("token-locality") ?? (known.TokenLocality is { Length: > 0 } locality ? locality : "local"));
+                writer.WriteString("TokenNameFormat", flags.Text("token-name-format") ?? known.TokenNameFormat);
+                writer.WriteBoolean("Default", flags.IsOn("default") || known.Default);
                 writer.WritePropertyName("Config");
                 parsed.WriteTo(writer);
                 writer.WriteEndObject();
             },
-            invocation.Cancellation).ConfigureAwait(false)).Body;
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiAuthMethod>();
         await WriteAsync(invocation, method).ConfigureAwait(false);
         return 0;
     }
@@ -96,26 +105,27 @@ internal static class AclAuthMethodCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await WriteAsync(invocation, (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await WriteAsync(invocation, answer.As<ApiAuthMethod>()).ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task WriteAsync(Invocation invocation, JsonElement method)
+    private static async Task WriteAsync(Invocation invocation, ApiAuthMethod method)
     {
         if (Output.TryRaw(invocation, method)) return;
-        var settings = method.Members("Config")
+        var settings = method.Json.Members("Config")
             .Where(setting => setting.Value.ValueKind is not (JsonValueKind.Null or JsonValueKind.False) && setting.Value.GetRawText() is not ("\"\"" or "[]" or "{}"))
             .Select(setting => (setting.Name, setting.Value.ValueKind == JsonValueKind.String ? setting.Value.GetString()! : setting.Value.GetRawText()));
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs(
         [
-            ("Name", method.Text("Name")),
-            ("Type", method.Text("Type")),
-            ("Locality", method.Text("TokenLocality")),
-            ("Max Token TTL", method.Text("MaxTokenTTL")),
-            ("Token Name Format", method.Text("TokenNameFormat")),
-            ("Default", method.Flag("Default") ? "true" : "false"),
-            ("Create Index", method.Text("CreateIndex")),
-            ("Modify Index", method.Text("ModifyIndex")),
+            ("Name", method.Name),
+            ("Type", method.Type),
+            ("Locality", method.TokenLocality),
+            ("Max Token TTL", method.MaxTokenTtl),
+            ("Token Name Format", method.TokenNameFormat),
+            ("Default", method.Default ? "true" : "false"),
+            ("Create Index", $"{method.CreateIndex}"),
+            ("Modify Index", $"{method.ModifyIndex}"),
         ])).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Config")}\n{Columns.Pairs([.. settings])}").ConfigureAwait(false);
     }
@@ -131,9 +141,9 @@ internal static class AclAuthMethodCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var methods = (await api.GetAsync("/v1/acl/auth-methods", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var methods = (await api.GetAsync("/v1/acl/auth-methods", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiAuthMethod>();
         if (Output.TryRaw(invocation, methods)) return 0;
-        var rows = methods.EnumerateArray().Select(method => Output.Row(method.Text("Name"), method.Text("Type"), method.Flag("Default") ? "true" : "false")).ToList();
+        var rows = methods.Select(method => Output.Row(method.Name, method.Type, method.Default ? "true" : "false")).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No ACL auth methods found" : Columns.Table([["Name", "Type", "Default"], .. rows])).ConfigureAwait(false);
         return 0;
     }

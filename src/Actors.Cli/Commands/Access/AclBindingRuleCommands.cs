@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -22,7 +22,14 @@ internal static class AclBindingRuleCommands
         Output.Template,
     ];
 
-    public static Command MakeCreate() => new("acl binding-rule create", "", "Create a binding rule. It grants a role, a policy or management access to people and programs that sign in.", Contents, 0, 0, invocation => ApplyAsync(invocation, "/v1/acl/binding-rule", default));
+    public static Command MakeCreate() => new(
+        "acl binding-rule create",
+        "",
+        "Create a binding rule. It grants a role, a policy or management access to people and programs that sign in.",
+        Contents,
+        0,
+        0,
+        invocation => ApplyAsync(invocation, "/v1/acl/binding-rule", new()));
 
     public static Command MakeUpdate() => new("acl binding-rule update", "<id>", "Update a binding rule. Settings that are not given stay unchanged.", Contents, 1, 1, UpdateAsync);
 
@@ -37,10 +44,11 @@ internal static class AclBindingRuleCommands
     private static async Task<int> UpdateAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        return await ApplyAsync(invocation, PathOf(invocation), (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        return await ApplyAsync(invocation, PathOf(invocation), answer.As<ApiBindingRule>()).ConfigureAwait(false);
     }
 
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, JsonElement known)
+    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiBindingRule known)
     {
         using var api = new ApiClient(invocation);
         var rule = (await api.PutAsync(
@@ -48,10 +56,10 @@ internal static class AclBindingRuleCommands
             writer =>
             {
                 writer.WriteStartObject();
-                foreach (var (flag, field) in Fields) writer.WriteString(field, invocation.Flags.Text(flag) ?? known.Text(field));
+                foreach (var (flag, field) in Fields) writer.WriteString(field, invocation.Flags.Text(flag) ?? known.Json.Text(field));
                 writer.WriteEndObject();
             },
-            invocation.Cancellation).ConfigureAwait(false)).Body;
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiBindingRule>();
         await WriteAsync(invocation, rule).ConfigureAwait(false);
         return 0;
     }
@@ -59,23 +67,24 @@ internal static class AclBindingRuleCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await WriteAsync(invocation, (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await WriteAsync(invocation, answer.As<ApiBindingRule>()).ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task WriteAsync(Invocation invocation, JsonElement rule)
+    private static async Task WriteAsync(Invocation invocation, ApiBindingRule rule)
     {
         if (Output.TryRaw(invocation, rule)) return;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs(
         [
-            ("ID", rule.Text("ID")),
-            ("Description", rule.Text("Description")),
-            ("Auth Method", rule.Text("AuthMethod")),
-            ("Selector", rule.Text("Selector")),
-            ("Bind Type", rule.Text("BindType")),
-            ("Bind Name", rule.Text("BindName")),
-            ("Create Index", rule.Text("CreateIndex")),
-            ("Modify Index", rule.Text("ModifyIndex")),
+            ("ID", rule.Id),
+            ("Description", rule.Description),
+            ("Auth Method", rule.AuthMethod),
+            ("Selector", rule.Selector),
+            ("Bind Type", rule.BindType),
+            ("Bind Name", rule.BindName),
+            ("Create Index", $"{rule.CreateIndex}"),
+            ("Modify Index", $"{rule.ModifyIndex}"),
         ])).ConfigureAwait(false);
     }
 
@@ -90,9 +99,9 @@ internal static class AclBindingRuleCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var rules = (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var rules = (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiBindingRule>();
         if (Output.TryRaw(invocation, rules)) return 0;
-        var rows = rules.EnumerateArray().Select(rule => Output.Row(rule.Text("ID"), rule.Text("Description"), rule.Text("AuthMethod"))).ToList();
+        var rows = rules.Select(rule => Output.Row(rule.Id, rule.Description, rule.AuthMethod)).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No ACL binding rules found" : Columns.Table([["ID", "Description", "Auth Method"], .. rows])).ConfigureAwait(false);
         return 0;
     }

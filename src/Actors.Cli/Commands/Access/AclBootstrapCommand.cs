@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -27,7 +28,7 @@ internal static class AclBootstrapCommand
                 Output.TextMember(writer, "BootstrapSecret", secret);
                 writer.WriteEndObject();
             },
-            invocation.Cancellation).ConfigureAwait(false)).Body;
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
         await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);
         return 0;
     }

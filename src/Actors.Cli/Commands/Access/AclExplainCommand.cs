@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -20,17 +21,19 @@ internal static class AclExplainCommand
     {
         using var api = new ApiClient(invocation);
         var (token, method, path) = (invocation.Arguments[0], invocation.Arguments[1], invocation.Arguments[2]);
-        var answer = (await api.GetAsync("/v1/acl/explain", invocation.Cancellation, ("token", token == "self" ? null : token), ("method", method), ("path", path)).ConfigureAwait(false)).Body;
+        var answer = (await api.GetAsync("/v1/acl/explain", invocation.Cancellation, ("token", token == "self" ? null : token), ("method", method),
+            ("path", path)).ConfigureAwait(false)).As<ApiAccessExplanation>();
         if (Output.TryRaw(invocation, answer)) return 0;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs(
         [
-            ("Allowed", answer.Flag("Allowed") ? "yes" : "no"),
-            ("Token", answer.Text("Caller")),
-            ("Route", answer.Text("Route")),
-            ("Needs", answer.Text("Needs")),
+            ("Allowed", answer.Allowed ? "yes" : "no"),
+            ("Token", answer.Caller),
+            ("Route", answer.Route),
+            ("Needs", answer.Needs),
         ])).ConfigureAwait(false);
-        await invocation.Cli.Out.WriteLineAsync($"\n{answer.Text("Decision")}").ConfigureAwait(false);
-        if (answer.Text("Remedy") is { Length: > 0 } remedy) await invocation.Cli.Out.WriteLineAsync($"This rule in one of its policies would allow it:\n\n  {remedy}").ConfigureAwait(false);
-        return answer.Flag("Allowed") ? 0 : 1;
+        await invocation.Cli.Out.WriteLineAsync($"\n{answer.Decision}").ConfigureAwait(false);
+        if (answer.Remedy is { Length: > 0 } remedy) await invocation.Cli.Out.WriteLineAsync(
+            $"This rule in one of its policies would allow it:\n\n  {remedy}").ConfigureAwait(false);
+        return answer.Allowed ? 0 : 1;
     }
 }

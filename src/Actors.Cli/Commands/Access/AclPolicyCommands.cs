@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -66,23 +67,24 @@ internal static class AclPolicyCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var policy = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body;
+        var policy = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiPolicy>();
         if (Output.TryRaw(invocation, policy)) return 0;
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(Columns.Pairs(
         [
-            ("Name", policy.Text("Name")),
-            ("Description", policy.Text("Description")),
-            ("CreateIndex", policy.Text("CreateIndex")),
-            ("ModifyIndex", policy.Text("ModifyIndex")),
+            ("Name", policy.Name),
+            ("Description", policy.Description),
+            ("CreateIndex", $"{policy.CreateIndex}"),
+            ("ModifyIndex", $"{policy.ModifyIndex}"),
         ])).ConfigureAwait(false);
-        if (policy.Child("JobACL") is { } job)
+        if (policy.JobAcl is { } job)
         {
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Associated Workload")}").ConfigureAwait(false);
-            await output.WriteLineAsync(Columns.Pairs([("Namespace", job.Text("Namespace")), ("JobID", job.Text("JobID")), ("Group", job.Text("Group")), ("Task", job.Text("Task"))])).ConfigureAwait(false);
+            await output.WriteLineAsync(
+                Columns.Pairs([("Namespace", job.Namespace), ("JobID", job.JobId), ("Group", job.Group), ("Task", job.Task)])).ConfigureAwait(false);
         }
 
-        await output.WriteLineAsync($"\n{Output.Heading(invocation, "Rules")}\n\n{policy.Text("Rules").TrimEnd()}").ConfigureAwait(false);
+        await output.WriteLineAsync($"\n{Output.Heading(invocation, "Rules")}\n\n{policy.Rules.TrimEnd()}").ConfigureAwait(false);
         return 0;
     }
 
@@ -97,9 +99,9 @@ internal static class AclPolicyCommands
     private static async Task<int> ListAsync(Invocation invocation, string path)
     {
         using var api = new ApiClient(invocation);
-        var policies = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var policies = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).AsList<ApiPolicy>();
         if (Output.TryRaw(invocation, policies)) return 0;
-        var rows = policies.EnumerateArray().Select(policy => Output.Row(policy.Text("Name"), policy.Text("Description"))).ToList();
+        var rows = policies.Select(policy => Output.Row(policy.Name, policy.Description)).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No policies found" : Columns.Table([["Name", "Description"], .. rows])).ConfigureAwait(false);
         return 0;
     }

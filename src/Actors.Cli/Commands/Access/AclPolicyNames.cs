@@ -1,6 +1,6 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands.Access;
@@ -13,7 +13,9 @@ internal static class AclPolicyNames
         var named = names.ToList();
         if (named.Count == 0)
             return;
-        var existing = (await api.GetAsync("/v1/acl/policies", invocation.Cancellation).ConfigureAwait(false)).Body.EnumerateArray().Select(policy => policy.Text("Name")).ToList();
+        var existing = (await api.GetAsync("/v1/acl/policies", invocation.Cancellation).ConfigureAwait(false))
+            .AsList<ApiPolicy>()
+            .Select(policy => policy.Name).ToList();
         foreach (var missing in named.Except(existing, StringComparer.Ordinal))
         {
             var advice = NearestName.Find(missing, existing) is { } nearest ? $"Did you mean \"{nearest}\"?" : "Create it with \"pbm acl policy apply\".";

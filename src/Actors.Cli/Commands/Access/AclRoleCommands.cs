@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -17,7 +17,8 @@ internal static class AclRoleCommands
         Output.Template,
     ];
 
-    public static Command MakeCreate() => new("acl role create", "", "Create a role. A role is a set of policies for tokens.", Contents, 0, 0, invocation => ApplyAsync(invocation, "/v1/acl/role", default));
+    public static Command MakeCreate() => new("acl role create", "", "Create a role. A role is a set of policies for tokens.", Contents, 0, 0,
+        invocation => ApplyAsync(invocation, "/v1/acl/role", new()));
 
     public static Command MakeUpdate() => new(
         "acl role update",
@@ -39,11 +40,13 @@ internal static class AclRoleCommands
     private static async Task<int> UpdateAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var known = invocation.Flags.IsOn("no-merge") ? default : (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body;
+        var known = invocation.Flags.IsOn("no-merge")
+            ? new()
+            : (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiRole>();
         return await ApplyAsync(invocation, PathOf(invocation), known).ConfigureAwait(false);
     }
 
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, JsonElement known)
+    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiRole known)
     {
         using var api = new ApiClient(invocation);
         var flags = invocation.Flags;
@@ -53,10 +56,10 @@ internal static class AclRoleCommands
             {
                 writer.WriteStartObject();
                 if (invocation.Arguments.Count > 0) writer.WriteString("ID", invocation.Arguments[0]);
-                writer.WriteString("Name", flags.Text("name") ?? known.Text("Name"));
-                writer.WriteString("Description", flags.Text("description") ?? known.Text("Description"));
+                writer.WriteString("Name", flags.Text("name") ?? known.Name);
+                writer.WriteString("Description", flags.Text("description") ?? known.Description);
                 writer.WriteStartArray("Policies");
-                foreach (var policy in known.Items("Policies").Select(policy => policy.Text("Name")).Union(flags.List("policy")))
+                foreach (var policy in known.Policies.Select(policy => policy.Name).Union(flags.List("policy")))
                 {
                     writer.WriteStartObject();
                     writer.WriteString("Name", policy);
@@ -66,34 +69,35 @@ internal static class AclRoleCommands
                 writer.WriteEndArray();
                 writer.WriteEndObject();
             },
-            invocation.Cancellation).ConfigureAwait(false)).Body;
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiRole>();
         await WriteAsync(invocation, role).ConfigureAwait(false);
-        await AclPolicyNames.WarnOfMissingAsync(invocation, api, role.Items("Policies").Select(policy => policy.Text("Name"))).ConfigureAwait(false);
+        await AclPolicyNames.WarnOfMissingAsync(invocation, api, role.Policies.Select(policy => policy.Name)).ConfigureAwait(false);
         return 0;
     }
 
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await WriteAsync(invocation, (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await WriteAsync(invocation, answer.As<ApiRole>()).ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task WriteAsync(Invocation invocation, JsonElement role)
+    private static async Task WriteAsync(Invocation invocation, ApiRole role)
     {
         if (Output.TryRaw(invocation, role)) return;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs(
         [
-            ("ID", role.Text("ID")),
-            ("Name", role.Text("Name")),
-            ("Description", role.Text("Description")),
+            ("ID", role.Id),
+            ("Name", role.Name),
+            ("Description", role.Description),
             ("Policies", PoliciesOf(role)),
-            ("Create Index", role.Text("CreateIndex")),
-            ("Modify Index", role.Text("ModifyIndex")),
+            ("Create Index", $"{role.CreateIndex}"),
+            ("Modify Index", $"{role.ModifyIndex}"),
         ])).ConfigureAwait(false);
     }
 
-    private static string PoliciesOf(JsonElement role) => string.Join(',', role.Items("Policies").Select(policy => policy.Text("Name")));
+    private static string PoliciesOf(ApiRole role) => string.Join(',', role.Policies.Select(policy => policy.Name));
 
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
@@ -106,9 +110,9 @@ internal static class AclRoleCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var roles = (await api.GetAsync("/v1/acl/roles", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var roles = (await api.GetAsync("/v1/acl/roles", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRole>();
         if (Output.TryRaw(invocation, roles)) return 0;
-        var rows = roles.EnumerateArray().Select(role => Output.Row(role.Text("ID"), role.Text("Name"), role.Text("Description"), PoliciesOf(role))).ToList();
+        var rows = roles.Select(role => Output.Row(role.Id, role.Name, role.Description, PoliciesOf(role))).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No ACL roles found" : Columns.Table([["ID", "Name", "Description", "Policies"], .. rows])).ConfigureAwait(false);
         return 0;
     }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -26,7 +26,7 @@ internal static class AclTokenCommands
         [.. Contents, Flag.Duration("ttl", "Lifetime of the token. Default: unlimited."), Output.Json, Output.Template],
         0,
         0,
-        invocation => ApplyAsync(invocation, "/v1/acl/token", default));
+        invocation => ApplyAsync(invocation, "/v1/acl/token", new()));
 
     public static Command MakeUpdate() => new(
         "acl token update",
@@ -50,33 +50,34 @@ internal static class AclTokenCommands
     private static async Task<int> ShowAsync(Invocation invocation, string path)
     {
         using var api = new ApiClient(invocation);
-        await AclTokenView.WriteAsync(invocation, (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+        var answer = await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false);
+        await AclTokenView.WriteAsync(invocation, answer.As<ApiToken>()).ConfigureAwait(false);
         return 0;
     }
 
     private static async Task<int> UpdateAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var known = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body;
+        var known = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
         return await ApplyAsync(invocation, PathOf(invocation), known).ConfigureAwait(false);
     }
 
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, JsonElement known)
+    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiToken known)
     {
         using var api = new ApiClient(invocation);
-        var (flags, isNew) = (invocation.Flags, known.ValueKind == JsonValueKind.Undefined);
+        var (flags, isNew) = (invocation.Flags, !known.Exists);
         var token = (await api.PutAsync(
             path,
             writer =>
             {
                 writer.WriteStartObject();
-                if (!isNew) writer.WriteString("AccessorID", known.Text("AccessorID"));
-                writer.WriteString("Name", flags.Text("name") ?? known.Text("Name"));
-                writer.WriteString("Type", flags.Text("type") ?? (isNew ? "client" : known.Text("Type")));
-                writer.WriteBoolean("Global", flags.Choice("global") ?? known.Flag("Global"));
+                if (!isNew) writer.WriteString("AccessorID", known.AccessorId);
+                writer.WriteString("Name", flags.Text("name") ?? known.Name);
+                writer.WriteString("Type", flags.Text("type") ?? (isNew ? "client" : known.Type));
+                writer.WriteBoolean("Global", flags.Choice("global") ?? known.Global);
                 if (flags.Duration("ttl") is { } life) writer.WriteString("ExpirationTTL", GoDuration.Format(life));
                 writer.WriteStartArray("Policies");
-                foreach (var policy in flags.Has("policy") ? flags.List("policy") : known.Items("Policies").Select(policy => policy.Show())) writer.WriteStringValue(policy);
+                foreach (var policy in flags.Has("policy") ? flags.List("policy") : known.Policies) writer.WriteStringValue(policy);
                 writer.WriteEndArray();
                 writer.WriteStartArray("Roles");
                 foreach (var (name, value) in RolesOf(flags, known))
@@ -89,15 +90,15 @@ internal static class AclTokenCommands
                 writer.WriteEndArray();
                 writer.WriteEndObject();
             },
-            invocation.Cancellation).ConfigureAwait(false)).Body;
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
         await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);
-        await AclPolicyNames.WarnOfMissingAsync(invocation, api, token.Items("Policies").Select(policy => policy.Show())).ConfigureAwait(false);
+        await AclPolicyNames.WarnOfMissingAsync(invocation, api, token.Policies).ConfigureAwait(false);
         return 0;
     }
 
-    private static IEnumerable<(string, string)> RolesOf(ParsedFlags flags, JsonElement known) => flags.Has("role-id") || flags.Has("role-name")
+    private static IEnumerable<(string, string)> RolesOf(ParsedFlags flags, ApiToken known) => flags.Has("role-id") || flags.Has("role-name")
         ? [.. flags.List("role-id").Select(id => ("ID", id)), .. flags.List("role-name").Select(name => ("Name", name))]
-        : known.Items("Roles").Select(role => ("ID", role.Text("ID")));
+        : known.Roles.Select(role => ("ID", role.Id));
 
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
@@ -110,14 +111,14 @@ internal static class AclTokenCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var tokens = (await api.GetAsync("/v1/acl/tokens", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var tokens = (await api.GetAsync("/v1/acl/tokens", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiToken>();
         if (Output.TryRaw(invocation, tokens)) return 0;
         var now = invocation.Cli.Time.GetUtcNow();
         await invocation.Cli.Out.WriteLineAsync(Columns.Table(
         [
             ["Name", "Type", "Global", "Accessor ID", "Expired"],
-            .. tokens.EnumerateArray().Select(token => Output.Row(
-                token.Text("Name"), token.Text("Type"), token.Flag("Global") ? "true" : "false", token.Text("AccessorID"), token.Time("ExpirationTime") <= now ? "true" : "false")),
+            .. tokens.Select(token => Output.Row(
+                token.Name, token.Type, token.Global ? "true" : "false", token.AccessorId, token.ExpirationTime <= now ? "true" : "false")),
         ])).ConfigureAwait(false);
         return 0;
     }

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Connection;
 
 namespace Actors.Cli.Commands.Access;
@@ -34,25 +34,28 @@ internal static class LoginCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var methods = (await api.GetAsync("/v1/acl/auth-methods", invocation.Cancellation).ConfigureAwait(false)).Body.EnumerateArray().ToList();
+        var methods = (await api.GetAsync("/v1/acl/auth-methods", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiAuthMethod>().ToList();
         var (name, loginToken) = (invocation.Flags.Text("method"), invocation.Flags.Text("login-token") ?? invocation.Cli.Variable("NOMAD_LOGIN_TOKEN"));
-        var candidates = methods.Where(m => name is null ? m.Flag("Default") && (m.Text("Type") == "JWT") == (loginToken is not null) : m.Text("Name") == name).ToList();
-        if (candidates is not [var method]) throw new CommandFailedException(name is null ? $"there is no default auth method. Choose one with -method ({string.Join(", ", methods.Select(m => m.Text("Name")))})" : $"there is no auth method \"{name}\"");
+        var candidates = methods.Where(m => name is null ? m.Default && (m.Type == "JWT") == (loginToken is not null) : m.Name == name).ToList();
+        if (candidates is not [var method]) throw new CommandFailedException(name is null
+            ? $"there is no default auth method. Choose one with -method ({string.Join(", ", methods.Select(m => m.Name))})"
+            : $"there is no auth method \"{name}\"");
 
-        JsonElement token;
-        if (method.Text("Type") == "OIDC") token = await UseBrowserAsync(invocation, api, method.Text("Name")).ConfigureAwait(false);
-        else if (loginToken is null) throw new UsageException($"auth method \"{method.Text("Name")}\" needs a JWT. Set -login-token or NOMAD_LOGIN_TOKEN");
-        else token = (await api.PutAsync("/v1/acl/login", json => Write(json, ("AuthMethodName", method.Text("Name")), ("LoginToken", loginToken)), invocation.Cancellation).ConfigureAwait(false)).Body;
+        ApiToken token;
+        if (method.Type == "OIDC") token = await UseBrowserAsync(invocation, api, method.Name).ConfigureAwait(false);
+        else if (loginToken is null) throw new UsageException($"auth method \"{method.Name}\" needs a JWT. Set -login-token or NOMAD_LOGIN_TOKEN");
+        else token = (await api.PutAsync("/v1/acl/login", json => Write(json, ("AuthMethodName", method.Name), ("LoginToken", loginToken)),
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
 
         if (invocation.Context is { } context)
-            new ContextStore(invocation.Cli.Variable).Save(context with { Token = token.Text("SecretID") });
+            new ContextStore(invocation.Cli.Variable).Save(context with { Token = token.SecretId });
         if (invocation.Flags.Text("t") is null && !invocation.Flags.IsOn("json"))
-            await invocation.Cli.Out.WriteLineAsync($"Successfully logged in via {method.Text("Type")} and {method.Text("Name")}\n").ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync($"Successfully logged in via {method.Type} and {method.Name}\n").ConfigureAwait(false);
         await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task<JsonElement> UseBrowserAsync(Invocation invocation, ApiClient api, string method)
+    private static async Task<ApiToken> UseBrowserAsync(Invocation invocation, ApiClient api, string method)
     {
         var address = invocation.Flags.Text("oidc-callback-addr") ?? "localhost:4649";
         using var listener = new HttpListener { Prefixes = { $"http://{address}/" } };
@@ -66,11 +69,13 @@ internal static class LoginCommand
         }
 
         (string, string)[] attempt = [("AuthMethodName", method), ("RedirectURI", $"http://{address}{CallbackPath}"), ("ClientNonce", Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20)))];
-        var page = (await api.PutAsync("/v1/acl/oidc/auth-url", json => Write(json, attempt), invocation.Cancellation).ConfigureAwait(false)).Body.Text("AuthURL");
+        var page = (await api.PutAsync("/v1/acl/oidc/auth-url", json => Write(json, attempt), invocation.Cancellation).ConfigureAwait(false))
+            .As<ApiSignIn>().AuthUrl;
         await invocation.Cli.Error.WriteLineAsync($"Sign in with your browser:\n\n    {page}\n").ConfigureAwait(false);
         Browser.Open(invocation, page);
         var (state, code) = await ReceiveAsync(listener, invocation.Cancellation).ConfigureAwait(false);
-        return (await api.PutAsync("/v1/acl/oidc/complete-auth", json => Write(json, [.. attempt, ("State", state), ("Code", code)]), invocation.Cancellation).ConfigureAwait(false)).Body;
+        return (await api.PutAsync("/v1/acl/oidc/complete-auth", json => Write(json, [.. attempt, ("State", state), ("Code", code)]),
+            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
     }
 
     private static async Task<(string State, string Code)> ReceiveAsync(HttpListener listener, CancellationToken cancellation)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
@@ -36,8 +37,8 @@ internal static class AlertCommands
         var flags = invocation.Flags;
         var url = flags.Text("url-file") is { } file ? await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false) : null;
         using var api = new ApiClient(invocation);
-        var alerts = (await api.PutAsync(Path, Write, invocation.Cancellation).ConfigureAwait(false)).Body;
-        return await SayAsync(invocation, $"Alerts are sent to {alerts.Text("Host")} in format {alerts.Text("Format")}. To try it: pbm alert test").ConfigureAwait(false);
+        var alerts = (await api.PutAsync(Path, Write, invocation.Cancellation).ConfigureAwait(false)).As<ApiAlerts>();
+        return await SayAsync(invocation, $"Alerts are sent to {alerts.Host} in format {alerts.Format}. To try it: pbm alert test").ConfigureAwait(false);
 
         void Write(Utf8JsonWriter writer)
         {
@@ -53,25 +54,25 @@ internal static class AlertCommands
     private static async Task<int> StatusAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var alerts = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var alerts = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiAlerts>();
         return Output.TryRaw(invocation, alerts) ? 0 : await SayAsync(invocation, Columns.Pairs(
         [
-            ("Receiver", alerts.Text("Host")),
-            ("Format", alerts.Text("Format")),
-            ("Interval", alerts.Text("Interval")),
-            ("Certificate Warning", alerts.Text("CertificateWarning")),
-            ("Last Delivery", Times.Show(alerts.Time("LastDelivery"), invocation.Cli.Time)),
-            ("Waiting", alerts.Text("Waiting")),
-            ("Problem", alerts.Text("Problem")),
-            ("Given Up", alerts.Text("GivenUp")),
+            ("Receiver", alerts.Host),
+            ("Format", alerts.Format),
+            ("Interval", alerts.Interval),
+            ("Certificate Warning", alerts.CertificateWarning),
+            ("Last Delivery", Times.Show(alerts.LastDelivery, invocation.Cli.Time)),
+            ("Waiting", $"{alerts.Waiting}"),
+            ("Problem", alerts.Problem),
+            ("Given Up", $"{alerts.GivenUp}"),
         ])).ConfigureAwait(false);
     }
 
     private static async Task<int> TestAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var alerts = (await api.PutAsync($"{Path}/test", ReadOnlyMemory<byte>.Empty, invocation.Cancellation).ConfigureAwait(false)).Body;
-        return await SayAsync(invocation, $"{alerts.Text("Host")} accepted the test alert.").ConfigureAwait(false);
+        var alerts = (await api.PutAsync($"{Path}/test", ReadOnlyMemory<byte>.Empty, invocation.Cancellation).ConfigureAwait(false)).As<ApiAlerts>();
+        return await SayAsync(invocation, $"{alerts.Host} accepted the test alert.").ConfigureAwait(false);
     }
 
     private static async Task<int> RemoveAsync(Invocation invocation)

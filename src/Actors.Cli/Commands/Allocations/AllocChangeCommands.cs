@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -21,7 +22,7 @@ internal static class AllocStopCommand
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         var answer = await AllocationArgument.StopAsync(invocation, api, id).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Allocation \"{id}\" is being stopped").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Allocation \"{id}\" is being stopped").ConfigureAwait(false);
     }
 }
 

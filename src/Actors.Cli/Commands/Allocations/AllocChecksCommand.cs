@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -21,7 +21,7 @@ internal static class AllocChecksCommand
     {
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        var checks = (await api.GetAsync($"/v1/client/allocation/{id}/checks", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var checks = (await api.GetAsync($"/v1/client/allocation/{id}/checks", invocation.Cancellation).ConfigureAwait(false)).AsMap<ApiCheckResult>();
         if (Output.TryRaw(invocation, checks))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(Table(checks, invocation.Cli.Time)).ConfigureAwait(false);
@@ -29,19 +29,22 @@ internal static class AllocChecksCommand
     }
 
     /// <summary>The results in a table.</summary>
-    public static string Table(JsonElement checks, TimeProvider clock)
+    public static string Table(ApiMap<ApiCheckResult> checks, TimeProvider clock)
     {
-        var results = checks.EnumerateObject().Select(check => check.Value).OrderBy(check => check.Text("Service"), StringComparer.Ordinal).ThenBy(check => check.Text("Check"), StringComparer.Ordinal).ToList();
+        var results = checks
+            .Select(check => check.Value)
+            .OrderBy(check => check.Service, StringComparer.Ordinal)
+            .ThenBy(check => check.Check, StringComparer.Ordinal).ToList();
         return results.Count == 0 ? "No checks" : Columns.Table([
             ["Service", "Task", "Check", "Mode", "Status", "Code", "Time", "Output"],
             .. results.Select(check => Output.Row(
-                check.Text("Service"),
-                check.Text("Task") is { Length: > 0 } task ? task : "(group)",
-                check.Text("Check"),
-                check.Text("Mode"),
-                check.Text("Status"),
-                check.Number("StatusCode") > 0 ? check.Text("StatusCode") : "",
-                Times.Show(DateTimeOffset.FromUnixTimeSeconds(check.Number("Timestamp")), clock),
-                check.Text("Output")))]);
+                check.Service,
+                check.Task is { Length: > 0 } task ? task : "(group)",
+                check.Check,
+                check.Mode,
+                check.Status,
+                check.StatusCode > 0 ? $"{check.StatusCode}" : "",
+                Times.Show(DateTimeOffset.FromUnixTimeSeconds(check.Timestamp), clock),
+                check.Output))]);
     }
 }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -30,17 +30,17 @@ internal static class AllocFsCommand
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         var path = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : "/";
-        var stat = (await api.GetAsync($"/v1/client/fs/stat/{id}", invocation.Cancellation, ("path", path)).ConfigureAwait(false)).Body;
+        var stat = (await api.GetAsync($"/v1/client/fs/stat/{id}", invocation.Cancellation, ("path", path)).ConfigureAwait(false)).As<ApiFile>();
         if (invocation.Flags.IsOn("stat"))
         {
             await invocation.Cli.Out.WriteLineAsync(Table(invocation, [stat])).ConfigureAwait(false);
             return 0;
         }
 
-        if (stat.Flag("IsDir"))
+        if (stat.IsDir)
         {
-            var entries = (await api.GetAsync($"/v1/client/fs/ls/{id}", invocation.Cancellation, ("path", path)).ConfigureAwait(false)).Body;
-            await invocation.Cli.Out.WriteLineAsync(Table(invocation, entries.EnumerateArray())).ConfigureAwait(false);
+            var entries = (await api.GetAsync($"/v1/client/fs/ls/{id}", invocation.Cancellation, ("path", path)).ConfigureAwait(false)).AsList<ApiFile>();
+            await invocation.Cli.Out.WriteLineAsync(Table(invocation, entries)).ConfigureAwait(false);
             return 0;
         }
 
@@ -48,13 +48,13 @@ internal static class AllocFsCommand
         return 0;
     }
 
-    private static string Table(Invocation invocation, IEnumerable<JsonElement> files) => Columns.Table([
+    private static string Table(Invocation invocation, IEnumerable<ApiFile> files) => Columns.Table([
         ["Mode", "Size", "Modified Time", "Name"],
-        .. files.OrderBy(file => file.Text("Name"), StringComparer.Ordinal).Select(file => Output.Row(
-            file.Text("FileMode"),
-            Size(file.Number("Size"), invocation.Flags.IsOn("H")),
-            Times.Show(file.Time("ModTime"), invocation.Cli.Time),
-            file.Text("Name") + (file.Flag("IsDir") ? "/" : "")))]);
+        .. files.OrderBy(file => file.Name, StringComparer.Ordinal).Select(file => Output.Row(
+            file.FileMode,
+            Size(file.Size, invocation.Flags.IsOn("H")),
+            Times.Show(file.ModTime, invocation.Cli.Time),
+            file.Name + (file.IsDir ? "/" : "")))]);
 
     private static string Size(long bytes, bool human)
     {

@@ -1,6 +1,6 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Allocations;
 
@@ -46,8 +46,8 @@ internal static class AllocLogsCommand
             return (id, await AllocationArgument.TaskAsync(invocation, api, id, task).ConfigureAwait(false), null);
         }
 
-        var kept = (await api.GetAsync($"/v1/client/allocation/{written}/kept-logs", invocation.Cancellation).ConfigureAwait(false)).Body;
-        var tasks = kept.Items("Tasks").Select(t => t.GetString()!).ToList();
-        return (written, AllocationArgument.Choose(written, tasks, task), kept.Text("NodeID"));
+        var kept = (await api.GetAsync($"/v1/client/allocation/{written}/kept-logs", invocation.Cancellation).ConfigureAwait(false)).As<ApiKeptLogs>();
+        var tasks = kept.Tasks.ToList();
+        return (written, AllocationArgument.Choose(written, tasks, task), kept.NodeId);
     }
 }

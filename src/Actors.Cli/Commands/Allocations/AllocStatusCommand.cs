@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Commands.Nodes;
@@ -33,9 +33,10 @@ internal static class AllocStatusCommand
     {
         using var api = new ApiClient(invocation);
         if (invocation.Arguments.Count == 0)
-            return await JobStatusCommand.ShowAsync(invocation, (await api.GetAsync("/v1/allocations", invocation.Cancellation).ConfigureAwait(false)).Body).ConfigureAwait(false);
+            return await JobStatusCommand.ShowAsync(invocation, (await api.GetAsync("/v1/allocations", invocation.Cancellation).ConfigureAwait(false))
+                .AsList<ApiAllocation>()).ConfigureAwait(false);
         var id = await Lookup.IdAsync(api, ThingKind.Allocation, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var allocation = (await api.GetAsync("/v1/allocation/" + id, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var allocation = (await api.GetAsync("/v1/allocation/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiAllocation>();
         if (Output.TryRaw(invocation, allocation))
             return 0;
         var (output, clock, verbose) = (invocation.Cli.Out, invocation.Cli.Time, invocation.Flags.IsOn("verbose"));
@@ -54,11 +55,13 @@ internal static class AllocStatusCommand
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Resource Usage")}\n{UsageView.Tasks(usage)}").ConfigureAwait(false);
         }
 
-        foreach (var task in allocation.Members("TaskStates"))
+        foreach (var task in allocation.TaskStates)
             await output.WriteLineAsync(TaskView(invocation, allocation, task, verbose)).ConfigureAwait(false);
-        if (allocation.Child("Metrics") is { } metrics)
+        if (allocation.Metrics is { } metrics)
         {
-            var placement = verbose ? Placement(metrics) : string.Join('\n', PlacementFailures.Counters(metrics).Where(_ => metrics.Number("NodesEvaluated") > 0).Select(line => "  * " + line));
+            var placement = verbose
+                ? Placement(metrics)
+                : string.Join('\n', PlacementFailures.Counters(metrics).Where(_ => metrics.NodesEvaluated > 0).Select(line => "  * " + line));
             if (placement.Length > 0)
                 await output.WriteLineAsync($"\n{Output.Heading(invocation, "Placement Metrics")}\n{placement}").ConfigureAwait(false);
         }
@@ -67,53 +70,53 @@ internal static class AllocStatusCommand
     }
 
     /// <summary>The allocation's own facts.</summary>
-    public static string Facts(JsonElement allocation, bool whole, TimeProvider clock)
+    public static string Facts(ApiAllocation allocation, bool whole, TimeProvider clock)
     {
         List<(string, string)> pairs =
         [
-            ("ID", allocation.Text("ID")),
-            ("Eval ID", Output.Id(allocation.Text("EvalID"), whole)),
-            ("Name", allocation.Text("Name")),
-            ("Node ID", Output.Id(allocation.Text("NodeID"), whole)),
-            ("Node Name", allocation.Text("NodeName")),
-            ("Job ID", allocation.Text("JobID")),
-            ("Job Version", allocation.Child("Job")?.Text("Version") ?? allocation.Text("JobVersion")),
-            ("Client Status", allocation.Text("ClientStatus")),
-            ("Client Description", allocation.Text("ClientDescription")),
-            .. allocation.Text("Problem") is { Length: > 0 } problem ? [("Problem", problem)] : Array.Empty<(string, string)>(),
-            ("Desired Status", allocation.Text("DesiredStatus")),
-            ("Desired Description", allocation.Text("DesiredDescription")),
-            ("Created", whole ? Times.Show(allocation.Time("CreateTime"), clock) : Times.Ago(allocation.Time("CreateTime"), clock)),
-            ("Modified", whole ? Times.Show(allocation.Time("ModifyTime"), clock) : Times.Ago(allocation.Time("ModifyTime"), clock)),
+            ("ID", allocation.Id),
+            ("Eval ID", Output.Id(allocation.EvalId, whole)),
+            ("Name", allocation.Name),
+            ("Node ID", Output.Id(allocation.NodeId, whole)),
+            ("Node Name", allocation.NodeName),
+            ("Job ID", allocation.JobId),
+            ("Job Version", $"{allocation.Job?.Version ?? allocation.JobVersion}"),
+            ("Client Status", allocation.ClientStatus),
+            ("Client Description", allocation.ClientDescription),
+            .. allocation.Problem is { Length: > 0 } problem ? [("Problem", problem)] : Array.Empty<(string, string)>(),
+            ("Desired Status", allocation.DesiredStatus),
+            ("Desired Description", allocation.DesiredDescription),
+            ("Created", whole ? Times.Show(allocation.CreateTime, clock) : Times.Ago(allocation.CreateTime, clock)),
+            ("Modified", whole ? Times.Show(allocation.ModifyTime, clock) : Times.Ago(allocation.ModifyTime, clock)),
         ];
-        if (allocation.Text("DeploymentID") is { Length: > 0 } deployment)
+        if (allocation.DeploymentId is { Length: > 0 } deployment)
         {
             pairs.Add(("Deployment ID", Output.Id(deployment, whole)));
-            var status = allocation.Child("DeploymentStatus");
-            pairs.Add(("Deployment Health", status?.Child("Healthy") is { } healthy ? healthy.ValueKind == JsonValueKind.True ? "healthy" : "unhealthy" : "unset"));
-            if (status?.Flag("Canary") == true)
+            var status = allocation.DeploymentStatus;
+            pairs.Add(("Deployment Health", status?.Healthy switch { true => "healthy", false => "unhealthy", null => "unset" }));
+            if (status?.Canary == true)
                 pairs.Add(("Canary", "true"));
         }
 
-        if (allocation.Text("PreviousAllocation") is { Length: > 0 } previous)
+        if (allocation.PreviousAllocation is { Length: > 0 } previous)
             pairs.Add(("Replaces Alloc ID", Output.Id(previous, whole)));
-        if (allocation.Text("NextAllocation") is { Length: > 0 } next)
+        if (allocation.NextAllocation is { Length: > 0 } next)
             pairs.Add(("Replacement Alloc ID", Output.Id(next, whole)));
-        if (allocation.Text("PreemptedByAllocation") is { Length: > 0 } preemptor)
+        if (allocation.PreemptedByAllocation is { Length: > 0 } preemptor)
             pairs.Add(("Preempted By", Output.Id(preemptor, whole)));
-        if (allocation.Items("PreemptedAllocations").Select(id => Output.Id(id.GetString()!, whole)).ToList() is { Count: > 0 } preempted)
+        if (allocation.PreemptedAllocations.Select(id => Output.Id(id, whole)).ToList() is { Count: > 0 } preempted)
             pairs.Add(("Preempted", string.Join(", ", preempted)));
-        if (allocation.Text("FollowupEvalID") is { Length: > 0 } followup)
+        if (allocation.FollowupEvalId is { Length: > 0 } followup)
             pairs.Add(("Followup Eval ID", Output.Id(followup, whole)));
         return Columns.Pairs(pairs);
     }
 
     // Under its limit a task may grow, where the region's operator lets it.
-    private static string Memory(JsonElement resources)
+    private static string Memory(ApiResources resources)
     {
-        var memory = resources.Child("Memory");
-        var sure = NodeView.Size(memory?.Number("MemoryMB") ?? 0);
-        return memory?.Number("MemoryMaxMB") switch
+        var memory = resources.Memory;
+        var sure = NodeView.Size(memory?.MemoryMb ?? 0);
+        return memory?.MemoryMaxMb switch
         {
             null or 0 => sure,
             < 0 => $"{sure} (max: no limit)",
@@ -121,45 +124,48 @@ internal static class AllocStatusCommand
         };
     }
 
-    private static string? Addresses(JsonElement allocation)
+    private static string? Addresses(ApiAllocation allocation)
     {
-        var ports = allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports").ToList() ?? [];
+        var ports = allocation.AllocatedResources?.Shared?.Ports.ToList() ?? [];
         return ports.Count == 0 ? null : Columns.Table([
             ["Label", "Dynamic", "Address"],
             .. ports.Select(port => Output.Row(
-                "*" + port.Text("Label"),
+                "*" + port.Label,
                 "yes",
-                $"{HostText.Bracket(port.Text("HostIP"))}:{port.Text("Value")}{(port.Number("To") > 0 ? $" -> {port.Text("To")}" : "")}"))]);
+                $"{HostText.Bracket(port.HostIp)}:{port.Value}{(port.To > 0 ? $" -> {port.To}" : "")}"))]);
     }
 
-    private static string TaskLines(JsonElement allocation, TimeProvider clock) => Columns.Table([
+    private static string TaskLines(ApiAllocation allocation, TimeProvider clock) => Columns.Table([
         ["Name", "State", "Last Event", "Time", "Lifecycle"],
-        .. allocation.Members("TaskStates").Select(task =>
+        .. allocation.TaskStates.Select(task =>
         {
-            var last = task.Value.Items("Events").LastOrDefault();
-            return Output.Row(task.Name, task.Value.Text("State"), last.ValueKind == JsonValueKind.Object ? last.Text("Type") : "", last.ValueKind == JsonValueKind.Object ? Times.Show(last.Time("Time"), clock) : "", Lifecycle(allocation, task.Name));
+            var last = task.Value.Events.LastOrDefault();
+            return Output.Row(task.Name, task.Value.State, last?.Type ?? "", last is not null
+                ? Times.Show(last.Time, clock)
+                : "", Lifecycle(allocation, task.Name));
         })]);
 
-    private static string TaskView(Invocation invocation, JsonElement allocation, JsonProperty task, bool verbose)
+    private static string TaskView(Invocation invocation, ApiAllocation allocation, Named<ApiTaskState> task, bool verbose)
     {
         var clock = invocation.Cli.Time;
         var state = task.Value;
-        var word = state.Text("State");
-        var paint = state.Flag("Failed") ? Paint.Red : word == "running" ? Paint.Green : Paint.Yellow;
+        var word = state.State;
+        var paint = state.Failed ? Paint.Red : word == "running" ? Paint.Green : Paint.Yellow;
         List<string> text =
         [
             "",
-            Output.Heading(invocation, $"Task \"{task.Name}\"{(Lifecycle(allocation, task.Name) is { Length: > 0 } hook and not "main" ? $" ({hook})" : "")} is ") + invocation.Cli.Paint(paint, $"\"{word}\"{(state.Flag("Failed") ? " (failed)" : "")}"),
+            Output.Heading(invocation, $"Task \"{task.Name}\"{(Lifecycle(allocation, task.Name) is { Length: > 0 } hook and not "main" ? $" ({hook})" : "")} is ")
+                + invocation.Cli.Paint(paint, $"\"{word}\"{(state.Failed ? " (failed)" : "")}"),
         ];
-        if (allocation.Child("AllocatedResources")?.Child("Tasks")?.Child(task.Name) is { } resources)
+        if (allocation.AllocatedResources?.Tasks.Find(task.Name) is { } resources)
         {
             text.Add("Task Resources:");
             text.Add(Columns.Table([
                 ["CPU", "Memory", "Disk", "Addresses"],
                 [
-                    $"{resources.Child("Cpu")?.Number("CpuShares") ?? 0} MHz",
+                    $"{resources.Cpu?.CpuShares ?? 0} MHz",
                     Memory(resources),
-                    NodeView.Size(allocation.Child("AllocatedResources")?.Child("Shared")?.Number("DiskMB") ?? 0),
+                    NodeView.Size(allocation.AllocatedResources?.Shared?.DiskMb ?? 0),
                     string.Join(", ", TaskAddresses(resources)),
                 ]]));
             text.Add("");
@@ -167,49 +173,51 @@ internal static class AllocStatusCommand
 
         text.Add("Task Events:");
         text.Add(Columns.Pairs([
-            ("Started At", Times.Show(state.Time("StartedAt"), clock)),
-            ("Finished At", Times.Show(state.Time("FinishedAt"), clock)),
-            ("Total Restarts", state.Number("Restarts").ToString(CultureInfo.InvariantCulture)),
-            ("Last Restart", Times.Show(state.Time("LastRestart"), clock)),
+            ("Started At", Times.Show(state.StartedAt, clock)),
+            ("Finished At", Times.Show(state.FinishedAt, clock)),
+            ("Total Restarts", state.Restarts.ToString(CultureInfo.InvariantCulture)),
+            ("Last Restart", Times.Show(state.LastRestart, clock)),
         ]));
         text.Add("");
         text.Add("Recent Events:");
         text.Add(Columns.Table([
             ["Time", "Type", "Description"],
-            .. state.Items("Events").Reverse().Take(verbose ? int.MaxValue : LatestEvents).Select(happened => Output.Row(Times.Show(happened.Time("Time"), clock), happened.Text("Type"), happened.Text("DisplayMessage").ReplaceLineEndings(" ")))]));
+            .. state.Events.Reverse().Take(verbose ? int.MaxValue : LatestEvents)
+                .Select(happened => Output.Row(Times.Show(happened.Time, clock), happened.Type, happened.DisplayMessage.ReplaceLineEndings(" ")))]));
         return string.Join('\n', text);
     }
 
-    private static IEnumerable<string> TaskAddresses(JsonElement resources)
+    private static IEnumerable<string> TaskAddresses(ApiResources resources)
     {
-        foreach (var network in resources.Items("Networks"))
+        foreach (var network in resources.Networks)
         {
-            foreach (var port in network.Items("ReservedPorts").Concat(network.Items("DynamicPorts")))
-                yield return $"{port.Text("Label")}: {HostText.Bracket(network.Text("IP"))}:{port.Text("Value")}";
+            foreach (var port in network.ReservedPorts.Concat(network.DynamicPorts))
+                yield return $"{port.Label}: {HostText.Bracket(network.Ip)}:{port.Value}";
         }
     }
 
-    private static string Lifecycle(JsonElement allocation, string task)
+    private static string Lifecycle(ApiAllocation allocation, string task)
     {
-        var group = allocation.Child("Job")?.Items("TaskGroups").FirstOrDefault(candidate => candidate.Text("Name") == allocation.Text("TaskGroup"));
-        if (group is not { ValueKind: JsonValueKind.Object } found)
+        var group = allocation.Job?.TaskGroups.FirstOrDefault(candidate => candidate.Name == allocation.TaskGroup);
+        if (group is not { } found)
             return "";
-        var spec = found.Items("Tasks").FirstOrDefault(candidate => candidate.Text("Name") == task);
-        return spec.ValueKind == JsonValueKind.Object && spec.Child("Lifecycle") is { } lifecycle
-            ? lifecycle.Text("Hook") + (lifecycle.Flag("Sidecar") ? "_sidecar" : "")
+        var spec = found.Tasks.FirstOrDefault(candidate => candidate.Name == task);
+        return spec?.Lifecycle is { } lifecycle
+            ? lifecycle.Hook + (lifecycle.Sidecar ? "_sidecar" : "")
             : "main";
     }
 
-    private static string Placement(JsonElement metrics)
+    private static string Placement(ApiPlacement metrics)
     {
-        var scores = metrics.Items("ScoreMetaData").ToList();
-        var counters = string.Join('\n', PlacementFailures.Counters(metrics).Where(_ => metrics.Number("NodesEvaluated") > 0).Select(line => "  * " + line));
+        var scores = metrics.ScoreMetaData.ToList();
+        var counters = string.Join('\n', PlacementFailures.Counters(metrics).Where(_ => metrics.NodesEvaluated > 0).Select(line => "  * " + line));
         if (scores.Count == 0)
             return counters;
-        var names = scores.SelectMany(score => score.Members("Scores").Select(part => part.Name)).Distinct().Order(StringComparer.Ordinal).ToList();
+        var names = scores.SelectMany(score => score.Scores.Select(part => part.Name)).Distinct().Order(StringComparer.Ordinal).ToList();
         var table = Columns.Table([
             ["Node", .. names, "final score"],
-            .. scores.Select(score => Output.Row([Output.Id(score.Text("NodeID"), true), .. names.Select(name => Round(score.Child("Scores")?.Real(name) ?? 0)), Round(score.Real("NormScore"))]))]);
+            .. scores.Select(
+                score => Output.Row([Output.Id(score.NodeId, true), .. names.Select(name => Round(score.Scores.Find(name))), Round(score.NormScore ?? 0)]))]);
         return counters.Length == 0 ? table : counters + "\n" + table;
     }
 

@@ -1,8 +1,7 @@
+using Actors.Cli.Answers;
 using Actors.Contracts.Text;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Allocations;
 
@@ -32,30 +31,30 @@ internal static class AllocationArgument
 
     /// <summary>The allocations of a job: running ones first, and of those the latest.</summary>
     /// <exception cref="CommandFailedException">It has none.</exception>
-    public static async Task<List<JsonElement>> OfJobAsync(Invocation invocation, ApiClient api, (string Id, string Namespace) job)
+    public static async Task<List<ApiAllocation>> OfJobAsync(Invocation invocation, ApiClient api, (string Id, string Namespace) job)
     {
         var path = $"/v1/job/{Uri.EscapeDataString(job.Id)}/allocations";
-        var all = (await api.GetAsync(path, invocation.Cancellation, ("namespace", job.Namespace)).ConfigureAwait(false)).Body.EnumerateArray()
-            .OrderByDescending(allocation => allocation.Text("ClientStatus") == "running")
-            .ThenByDescending(allocation => allocation.Number("CreateIndex")).ToList();
+        var all = (await api.GetAsync(path, invocation.Cancellation, ("namespace", job.Namespace)).ConfigureAwait(false)).AsList<ApiAllocation>()
+            .OrderByDescending(allocation => allocation.ClientStatus == "running")
+            .ThenByDescending(allocation => allocation.CreateIndex).ToList();
         return all.Count > 0 ? all : throw new CommandFailedException($"job \"{job.Id}\" has no allocation");
     }
 
     /// <summary>The ID of the first allocation that has a task, or else of the first one.</summary>
-    public static string LatestWith(List<JsonElement> allocations, string? task) =>
-        allocations.FirstOrDefault(allocation => TasksOf(allocation).Contains(task), allocations[0]).Text("ID");
+    public static string LatestWith(List<ApiAllocation> allocations, string? task) =>
+        allocations.FirstOrDefault(allocation => TasksOf(allocation).Contains(task), allocations[0]).Id;
 
-    public static IEnumerable<string> TasksOf(JsonElement allocation) => allocation.Members("TaskStates").Select(task => task.Name);
+    public static IEnumerable<string> TasksOf(ApiAllocation allocation) => allocation.TaskStates.Select(task => task.Name);
 
     /// <summary>The task: the one given, or the allocation's only one.</summary>
     /// <exception cref="CommandFailedException">There is none of that name, or there are several and none is given.</exception>
     public static async Task<string> TaskAsync(Invocation invocation, ApiClient api, string allocationId, string? given)
     {
-        var allocation = (await api.GetAsync("/v1/allocation/" + allocationId, invocation.Cancellation).ConfigureAwait(false)).Body;
-        var group = allocation.Child("Job")?.Items("TaskGroups").FirstOrDefault(candidate => candidate.Text("Name") == allocation.Text("TaskGroup"));
-        var tasks = group is { ValueKind: JsonValueKind.Object } found
-            ? found.Items("Tasks").Select(task => task.Text("Name")).ToList()
-            : allocation.Members("TaskStates").Select(task => task.Name).ToList();
+        var allocation = (await api.GetAsync("/v1/allocation/" + allocationId, invocation.Cancellation).ConfigureAwait(false)).As<ApiAllocation>();
+        var group = allocation.Job?.TaskGroups.FirstOrDefault(candidate => candidate.Name == allocation.TaskGroup);
+        var tasks = group is { } found
+            ? found.Tasks.Select(task => task.Name).ToList()
+            : allocation.TaskStates.Select(task => task.Name).ToList();
         return Choose(allocationId, tasks, given);
     }
 

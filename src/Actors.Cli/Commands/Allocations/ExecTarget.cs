@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deploy;
 using Actors.Cli.Http;
@@ -59,7 +59,7 @@ internal sealed record ExecTarget(string Allocation, string? Task, IReadOnlyList
     // Compose services with dots have tasks with dashes.
     private static string? FindTask(IEnumerable<string> tasks, string name) => tasks.FirstOrDefault(task => task == name || task == name.Replace('.', '-'));
 
-    private static async Task<List<JsonElement>> AllocationsAsync(Invocation invocation, ApiClient api, string job, string? place)
+    private static async Task<List<ApiAllocation>> AllocationsAsync(Invocation invocation, ApiClient api, string job, string? place)
     {
         try
         {

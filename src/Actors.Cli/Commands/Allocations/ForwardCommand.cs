@@ -1,11 +1,10 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.State.Access;
 
 namespace Actors.Cli.Commands.Allocations;
@@ -92,23 +91,24 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
     /// <summary>Prefers instances that are ready. Others are used too, because people connect to find out what is wrong.</summary>
     private async Task<(string Allocation, string Label)> ChooseInstanceAsync()
     {
-        var services = await ListAsync("services").ConfigureAwait(false);
-        var ready = services.Where(service => service.Flag("Ready")).Select(service => service.Text("AllocID")).ToHashSet();
-        var instances = (await ListAsync("allocations").ConfigureAwait(false))
-            .Where(allocation => allocation.Text("ClientStatus") == "running" && (group is null || allocation.Text("TaskGroup") == group))
+        var services = await ListAsync<ApiServiceInstance>("services").ConfigureAwait(false);
+        var ready = services.Where(service => service.Ready == true).Select(service => service.AllocId).ToHashSet();
+        var instances = (await ListAsync<ApiAllocation>("allocations").ConfigureAwait(false))
+            .Where(allocation => allocation.ClientStatus == "running" && (group is null || allocation.TaskGroup == group))
             .Shuffle()
-            .OrderByDescending(allocation => ready.Contains(allocation.Text("ID")))
-            .DistinctBy(allocation => allocation.Text("TaskGroup"))
+            .OrderByDescending(allocation => ready.Contains(allocation.Id))
+            .DistinctBy(allocation => allocation.TaskGroup)
             .ToList();
         if (instances.Count == 0)
             throw new CommandFailedException($"No instance of {invocation.Arguments[0]} is running. See: pbm status {Output.JobArgument(place, job)}");
 
         var ports = new List<(string Allocation, string Group, string Label, string Number)>();
-        foreach (var id in instances.Select(instance => instance.Text("ID")))
+        foreach (var id in instances.Select(instance => instance.Id))
         {
-            var allocation = (await api.GetAsync($"/v1/allocation/{id}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
-            foreach (var held in allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports") ?? [])
-                ports.Add((id, allocation.Text("TaskGroup"), held.Text("Label"), held.Text(held.Number("To") > 0 ? "To" : "Value")));
+            var allocation = (await api.GetAsync($"/v1/allocation/{id}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false))
+                .As<ApiAllocation>();
+            foreach (var held in allocation.AllocatedResources?.Shared?.Ports ?? [])
+                ports.Add((id, allocation.TaskGroup, held.Label, $"{(held.To > 0 ? held.To : held.Value)}"));
         }
 
         var known = ports.Count == 0 ? "none" : string.Join(", ", ports.Select(held => $"{job}/{held.Group} {held.Number} ({held.Label})").Order());
@@ -120,9 +120,9 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         };
     }
 
-    private async Task<List<JsonElement>> ListAsync(string part)
+    private async Task<ApiList<T>> ListAsync<T>(string part) where T : ApiObject, new()
     {
         var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/{part}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
-        return [.. answer.Body.Entries()];
+        return answer.AsList<T>();
     }
 }

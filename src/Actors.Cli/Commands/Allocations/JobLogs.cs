@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using System.Globalization;
 using System.Net;
 using System.Text;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -26,8 +26,8 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     public async Task<int> ShowAsync()
     {
         var id = await LatestRunAsync().ConfigureAwait(false);
-        var allocations = (await AllocationsAsync(id, 0).ConfigureAwait(false)).Body;
-        foreach (var node in allocations.Entries().Where(IsLost).Select(allocation => allocation.Text("NodeName")).Distinct())
+        var allocations = (await AllocationsAsync(id, 0).ConfigureAwait(false)).AsList<ApiAllocation>();
+        foreach (var node in allocations.Where(IsLost).Select(allocation => allocation.NodeName).Distinct())
             invocation.Cli.Error.WriteLine($"Node {node} went down with instances of this job. Their logs are gone, unless it returns.");
         var sources = Sources(allocations);
         if (sources.Count == 0 && !invocation.Flags.IsOn("f"))
@@ -54,12 +54,17 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     // A periodic or parameterized job runs nothing itself.
     private async Task<string> LatestRunAsync()
     {
-        var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(jobId)}", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
-        if (job.Child("Periodic") is null && (job.Child("ParameterizedJob") is null || job.Flag("Dispatched")))
+        var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(jobId)}", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
+        if (job.Periodic is null && (job.ParameterizedJob is null || job.Dispatched))
             return jobId;
-        var children = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("namespace", ns), ("prefix", jobId + "/")).ConfigureAwait(false)).Body;
-        var latest = children.ValueKind != JsonValueKind.Array ? default : children.EnumerateArray().Where(child => child.Text("ParentID") == jobId).OrderByDescending(child => child.Number("SubmitTime")).ThenByDescending(child => child.Number("CreateIndex")).FirstOrDefault();
-        return latest.ValueKind == JsonValueKind.Object ? latest.Text("ID") : throw new CommandFailedException($"job \"{jobId}\" has not run yet");
+        var children = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("namespace", ns), ("prefix", jobId + "/")).ConfigureAwait(false))
+            .AsList<ApiJob>();
+        var latest = children
+            .Where(child => child.ParentId == jobId)
+            .OrderByDescending(child => child.SubmitTime)
+            .ThenByDescending(child => child.CreateIndex)
+            .FirstOrDefault();
+        return latest?.Id ?? throw new CommandFailedException($"job \"{jobId}\" has not run yet");
     }
 
     private async Task FollowAsync(string id)
@@ -72,10 +77,10 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
             var answer = await AllocationsAsync(id, index).ConfigureAwait(false);
             var isShown = index == 0 && LogHistory.IsAskedFor(invocation.Flags);
             index = Math.Max(answer.Index, 1);
-            foreach (var source in Sources(answer.Body).Where(source => !open.ContainsKey(source)))
+            foreach (var source in Sources(answer.AsList<ApiAllocation>()).Where(source => !open.ContainsKey(source)))
             {
                 var isFirst = seen.Add(source);
-                if (isFirst || IsRunning(answer.Body, source.Allocation))
+                if (isFirst || IsRunning(answer.AsList<ApiAllocation>(), source.Allocation))
                     open[source] = FollowAsync(source, isFirst && !isShown).ContinueWith(_ => open.TryRemove(source, out var _), TaskScheduler.Default);
             }
         }
@@ -129,38 +134,39 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
         ? api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns))
         : api.GetAfterAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", index, Wait, invocation.Cancellation, ("namespace", ns));
 
-    private static bool IsLost(JsonElement allocation) => allocation.Text("ClientStatus") is "lost" or "unknown";
+    private static bool IsLost(ApiAllocation allocation) => allocation.ClientStatus is "lost" or "unknown";
 
-    private static bool IsRunning(JsonElement allocations, string id) => allocations.EnumerateArray().Any(allocation => allocation.Text("ID") == id && allocation.Text("ClientStatus") == "running");
+    private static bool IsRunning(ApiList<ApiAllocation> allocations, string id) =>
+        allocations.Any(allocation => allocation.Id == id && allocation.ClientStatus == "running");
 
     // The instances that run; when none does, the last of each name.
-    private List<Source> Sources(JsonElement allocations)
+    private List<Source> Sources(ApiList<ApiAllocation> allocations)
     {
-        if (allocations.ValueKind != JsonValueKind.Array)
-            return [];
-        var all = allocations.EnumerateArray().OrderByDescending(allocation => allocation.Number("CreateIndex")).ToList();
-        var running = all.Where(allocation => allocation.Text("ClientStatus") == "running").ToList();
-        var shown = running.Count > 0 ? running : all.DistinctBy(allocation => allocation.Text("Name")).ToList();
+        var all = allocations.OrderByDescending(allocation => allocation.CreateIndex).ToList();
+        var running = all.Where(allocation => allocation.ClientStatus == "running").ToList();
+        var shown = running.Count > 0 ? running : all.DistinctBy(allocation => allocation.Name).ToList();
         var names = shown.CountBy(Instance).ToDictionary(StringComparer.Ordinal);
         var task = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
         string[] types = invocation.Flags.IsOn("stderr") ? ["stderr"] : invocation.Flags.IsOn("stdout") ? ["stdout"] : ["stdout", "stderr"];
         return
         [
             .. from allocation in shown.OrderBy(Instance, StringComparer.Ordinal)
-               let tasks = allocation.Members("TaskStates").Select(state => state.Name).ToList()
+               let tasks = allocation.TaskStates.Select(state => state.Name).ToList()
                from name in tasks
                where task is null || task == name
                from type in types
                select new Source(
-                   allocation.Text("ID"),
-                   $"{Instance(allocation)}{(names[Instance(allocation)] > 1 ? " " + Output.Id(allocation.Text("ID"), false) : "")}{(tasks.Count > 1 ? "/" + name : "")}",
+                   allocation.Id,
+                   $"{Instance(allocation)}{(names[Instance(allocation)] > 1 ? " " + Output.Id(allocation.Id, false) : "")}"
+                       + (tasks.Count > 1 ? "/" + name : ""),
                    name,
                    type),
         ];
     }
 
     // "shop.web[0]" is web[0].
-    private static string Instance(JsonElement allocation) => allocation.Text("Name") is var name && name.LastIndexOf('.') is > 0 and var dot ? name[(dot + 1)..] : name;
+    private static string Instance(ApiAllocation allocation) =>
+        allocation.Name is var name && name.LastIndexOf('.') is > 0 and var dot ? name[(dot + 1)..] : name;
 
     private void Write(Source source, string line)
     {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -46,18 +47,18 @@ internal static class LogHistory
             ("search", flags.Text("search")),
             ("limit", limit.ToString(CultureInfo.InvariantCulture)),
         ];
-        var found = (await api.GetAsync("/v1/jobs/logs", invocation.Cancellation, query).ConfigureAwait(false)).Body;
-        var lines = found.Items("Lines").ToList();
-        var names = lines.ConvertAll(line => NameOf(line.Text("Instance"), line.Text("Allocation"), line.Text("Task")));
+        var found = (await api.GetAsync("/v1/jobs/logs", invocation.Cancellation, query).ConfigureAwait(false)).As<ApiLogSearch>();
+        var lines = found.Lines.ToList();
+        var names = lines.ConvertAll(line => NameOf(line.Instance, line.Allocation, line.Task));
         var width = names.Select(name => name.Length).DefaultIfEmpty().Max();
         foreach (var (line, name) in lines.Zip(names))
-            cli.Out.WriteLine($"{Stamp(invocation, line.Time("Time") ?? default)}{cli.Paint(Paint.Cyan, name.PadRight(width))} | {line.Text("Text")}");
+            cli.Out.WriteLine($"{Stamp(invocation, line.Time ?? default)}{cli.Paint(Paint.Cyan, name.PadRight(width))} | {line.Text}");
 
         var isTail = (flags.Has("n") || flags.IsOn("tail")) && lines.Count == limit;
-        if (found.Number("Omitted") > 0 && !isTail)
-            cli.Error.WriteLine($"{found.Number("Omitted")} earlier lines are not shown. To see them, use -until.");
-        foreach (var reason in found.Items("Missing"))
-            cli.Error.WriteLine(reason.Show());
+        if (found.Omitted > 0 && !isTail)
+            cli.Error.WriteLine($"{found.Omitted} earlier lines are not shown. To see them, use -until.");
+        foreach (var reason in found.Missing)
+            cli.Error.WriteLine(reason);
     }
 
     private static string NameOf(string instance, string allocation, string task) =>

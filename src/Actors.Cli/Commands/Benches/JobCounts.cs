@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Actors.Cli.Terminal;
+using Actors.Cli.Answers;
 
 namespace Actors.Cli.Commands.Benches;
 
@@ -10,22 +9,22 @@ namespace Actors.Cli.Commands.Benches;
 internal readonly record struct JobCounts(int Placed, int Started, int Bad)
 {
     /// <summary>Reads the answer of <c>/v1/jobs</c>.</summary>
-    public static JobCounts Of(JsonElement jobs)
+    public static JobCounts Of(ApiList<ApiJob> jobs)
     {
         var counts = default(JobCounts);
-        foreach (var job in jobs.EnumerateArray())
+        foreach (var job in jobs)
         {
-            foreach (var group in job.Child("JobSummary")?.Members("Summary") ?? [])
+            foreach (var group in (job.JobSummary ?? new()).Summary)
                 counts = counts.With(group.Value);
         }
 
         return counts;
     }
 
-    private JobCounts With(JsonElement group)
+    private JobCounts With(ApiGroupSummary group)
     {
-        var started = (int)(group.Number("Running") + group.Number("Complete"));
-        var bad = (int)(group.Number("Failed") + group.Number("Lost"));
-        return new JobCounts(Placed + started + bad + (int)(group.Number("Starting") + group.Number("Unknown")), Started + started, Bad + bad);
+        var started = (int)(group.Running + group.Complete);
+        var bad = (int)(group.Failed + group.Lost);
+        return new JobCounts(Placed + started + bad + (int)(group.Starting + group.Unknown), Started + started, Bad + bad);
     }
 }

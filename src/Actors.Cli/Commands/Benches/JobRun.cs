@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Client.Simulation;
 using Actors.Contracts.Jobs;
@@ -68,7 +69,7 @@ internal sealed class JobRun(ApiClient api, BenchJobs jobs, int count, TimeProvi
         {
             var looked = Elapsed;
             var answer = await api.GetAfterAsync("/v1/jobs", index, LookWait, cancellation, ("prefix", jobs.Prefix + "-")).ConfigureAwait(false);
-            (index, Counts) = (answer.Index, JobCounts.Of(answer.Body));
+            (index, Counts) = (answer.Index, JobCounts.Of(answer.AsList<ApiJob>()));
             if (Counts.Placed >= Wanted)
                 PlacedAfter ??= Elapsed;
             if (Counts.Started >= Wanted)

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -179,9 +180,9 @@ internal static class ContextCommands
             json.WriteEndArray();
             json.WriteEndObject();
         });
-        var token = (await api.PutAsync("/v1/acl/token", body, invocation.Cancellation).ConfigureAwait(false)).Body;
-        invocation.Cli.Out.WriteLine($"pbm context add {context.Name} {(context with { Token = token.Text("SecretID") }).ToInvitation()}");
-        invocation.Cli.Error.WriteLine($"This line contains the token of {person}. To revoke it: pbm acl token delete {token.Text("AccessorID")}");
+        var token = (await api.PutAsync("/v1/acl/token", body, invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
+        invocation.Cli.Out.WriteLine($"pbm context add {context.Name} {(context with { Token = token.SecretId }).ToInvitation()}");
+        invocation.Cli.Error.WriteLine($"This line contains the token of {person}. To revoke it: pbm acl token delete {token.AccessorId}");
         return 0;
     }
 }

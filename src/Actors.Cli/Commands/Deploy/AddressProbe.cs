@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Text;
 using Actors.Ingress;
 
@@ -73,8 +72,8 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
     /// <returns>Null if the node runs neither the service nor an ingress.</returns>
     private async Task<AddressAnswer?> AskNodeAsync(PublicAddress written, IngressNode node, bool runsService)
     {
-        var facts = await FindAsync($"/v1/node/{node.Id}").ConfigureAwait(false);
-        var onNode = written.On(IngressPorts.FromAttributes(name => facts?.Child("Attributes")?.Text(name)));
+        var facts = (await FindAsync($"/v1/node/{node.Id}").ConfigureAwait(false))?.As<ApiNode>();
+        var onNode = written.On(IngressPorts.FromAttributes(name => facts?.Attributes[name]));
         var begun = Stopwatch.GetTimestamp();
         while (true)
         {
@@ -85,7 +84,7 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
             var bound = BoundAddress(listener);
             var ip = bound?.ToString() ?? PublicAddressOf(facts) ?? node.Ip;
             var address = onNode.Host.Length > 0 ? onNode : onNode with { Host = HostText.Bracket(ip) };
-            if (listener?.Text("Problem") is { Length: > 0 } problem)
+            if (listener?.Problem is { Length: > 0 } problem)
                 return new AddressAnswer(address.ToString(), Reach.Fails, $"Node {node.Name}: {problem}") { IsPortClosed = true };
             if (bound is not null && IPAddress.IsLoopback(bound) && !api.Address.IsLoopback)
             {
@@ -105,46 +104,46 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
     }
 
     // The node's own address may be in a private network.
-    private static string? PublicAddressOf(JsonElement? node) =>
-        IPAddress.TryParse(node?.Child("Meta")?.Text(Machines.RegionLayout.PublicAddressKey), out var ip) ? ip.ToString() : null;
+    private static string? PublicAddressOf(ApiNode? node) =>
+        IPAddress.TryParse(node?.Meta[Machines.RegionLayout.PublicAddressKey], out var ip) ? ip.ToString() : null;
 
-    private static IPAddress? BoundAddress(JsonElement? listener) =>
-        IPAddress.TryParse(listener?.Child("Address")?.Text("Address"), out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) ? ip : null;
+    private static IPAddress? BoundAddress(ApiListener? listener) =>
+        IPAddress.TryParse(listener?.Address?.Address, out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) ? ip : null;
 
-    private async Task<JsonElement?> FindListenerAsync(IngressNode node, PublicAddress address)
+    private async Task<ApiListener?> FindListenerAsync(IngressNode node, PublicAddress address)
     {
-        var proxy = await FindAsync("/v1/client/ingress/stats", ("node_id", node.Id)).ConfigureAwait(false);
-        return proxy?.Items("Ports").Cast<JsonElement?>().FirstOrDefault(port => port?.Child("Address") is { } at && IsFor(at));
+        var proxy = (await FindAsync("/v1/client/ingress/stats", ("node_id", node.Id)).ConfigureAwait(false))?.As<ApiProxy>();
+        return proxy?.Ports.FirstOrDefault(port => port.Address is { } at && IsFor(at));
 
-        bool IsFor(JsonElement at) =>
-            at.Number("Port") == address.Port && at.Text("Network") == "" && at.Flag("IsUdp") == (address.Protocol == IngressProtocol.Udp);
+        bool IsFor(ApiListenerAddress at) =>
+            at.Port == address.Port && at.Network == "" && at.IsUdp == (address.Protocol == IngressProtocol.Udp);
     }
 
     // Datacenters may be separated on purpose.
     private async Task<IEnumerable<IngressNode>> FindOtherNodesAsync(IReadOnlyList<IngressNode> running)
     {
-        if (await FindAsync("/v1/nodes").ConfigureAwait(false) is not { ValueKind: JsonValueKind.Array } list) return [];
+        if (await FindAsync("/v1/nodes").ConfigureAwait(false) is not { } nodes) return [];
         var ids = running.Select(node => node.Id).ToHashSet();
-        var ready = list.EnumerateArray().Where(node => node.Text("Status") == "ready").ToLookup(node => ids.Contains(node.Text("ID")));
-        var datacenters = ready[true].Select(node => node.Text("Datacenter")).ToHashSet();
+        var ready = nodes.AsList<ApiNode>().Where(node => node.Status == "ready").ToLookup(node => ids.Contains(node.Id));
+        var datacenters = ready[true].Select(node => node.Datacenter).ToHashSet();
         return ready[false]
-            .Where(node => datacenters.Count == 0 || datacenters.Contains(node.Text("Datacenter")))
-            .Select(node => new IngressNode(node.Text("ID"), node.Text("Name"), node.Text("Address")));
+            .Where(node => datacenters.Count == 0 || datacenters.Contains(node.Datacenter))
+            .Select(node => new IngressNode(node.Id, node.Name, node.Address));
     }
 
     private async Task<string?> FindConflictAsync(PublicAddress address)
     {
-        var routes = await FindAsync("/v1/ingress/routes", ("namespace", place)).ConfigureAwait(false);
-        var own = routes?.EnumerateArray().Where(route => route.Text("Url") == address.ToString() && route.Items("Jobs").Any(name => name.Show() == job)).ToList();
-        return own is { Count: > 0 } && own.TrueForAll(route => route.Text("Conflict").Length > 0) ? own[0].Text("Conflict") : null;
+        var routes = (await FindAsync("/v1/ingress/routes", ("namespace", place)).ConfigureAwait(false))?.AsList<ApiRoute>();
+        var own = routes?.Where(route => route.Url == address.ToString() && route.Jobs.Contains(job)).ToList();
+        return own is { Count: > 0 } && own.TrueForAll(route => route.Conflict.Length > 0) ? own[0].Conflict : null;
     }
 
     // The token may lack the right to read nodes, and a node has no statistics before its proxy runs.
-    private async Task<JsonElement?> FindAsync(string path, params (string, string?)[] query)
+    private async Task<Answer?> FindAsync(string path, params (string, string?)[] query)
     {
         try
         {
-            return (await api.GetAsync(path, cancellation, query).ConfigureAwait(false)).Body;
+            return await api.GetAsync(path, cancellation, query).ConfigureAwait(false);
         }
         catch (ApiException)
         {

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Net;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Variables;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Deploy.Compose;
 using Actors.JobSpec;
 
@@ -67,7 +67,7 @@ internal sealed class ComposeSecrets(Invocation invocation, ApiClient api, strin
             try
             {
                 var answer = await api.PutAsync(VarCommands.PathOf(changed.Key), writer => VarCommands.Write(writer, new VariableSpec(changed.Key, null, 0, items)), invocation.Cancellation, ("cas", index), ("namespace", place)).ConfigureAwait(false);
-                _stored[changed.Key] = (items, answer.Body.Text("ModifyIndex"));
+                _stored[changed.Key] = (items, $"{answer.As<ApiVariable>().ModifyIndex}");
             }
             catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
             {

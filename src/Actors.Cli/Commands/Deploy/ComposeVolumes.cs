@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
@@ -17,11 +18,12 @@ internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, Regio
     /// <summary>Includes those of nodes that are down: an empty volume must not take the place of one with data.</summary>
     public async Task<IReadOnlyList<NodeVolume>> ReadAsync()
     {
-        var listed = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", place)).ConfigureAwait(false)).Body;
-        List<NodeVolume> created = listed.ValueKind != JsonValueKind.Array ? [] : [.. listed.EnumerateArray().Select(volume => new NodeVolume(volume.Text("Name"), volume.Text("NodeID"), nodes.NameOf(volume.Text("NodeID")), ""))];
-        var offered = nodes.Details.SelectMany(node => node.Members("HostVolumes")
-            .Where(volume => volume.Value.Text("ID").Length == 0 || created.Exists(own => own.Name == volume.Name && own.NodeId == node.Text("ID")))
-            .Select(volume => new NodeVolume(volume.Name, node.Text("ID"), node.Text("Name"), volume.Value.Text("Path"))));
+        var listed = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", place)).ConfigureAwait(false))
+            .AsList<ApiVolume>();
+        List<NodeVolume> created = [.. listed.Select(volume => new NodeVolume(volume.Name, volume.NodeId, nodes.NameOf(volume.NodeId), ""))];
+        var offered = nodes.Details.SelectMany(node => node.HostVolumes
+            .Where(volume => volume.Value.Id.Length == 0 || created.Exists(own => own.Name == volume.Name && own.NodeId == node.Id))
+            .Select(volume => new NodeVolume(volume.Name, node.Id, node.Name, volume.Value.Path)));
         return [.. offered.Concat(created).DistinctBy(volume => (volume.Name, volume.NodeId))];
     }
 
@@ -36,15 +38,17 @@ internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, Regio
     {
         if (backups.Count == 0)
             return;
-        var listed = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", place)).ConfigureAwait(false)).Body;
+        var listed = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", place)).ConfigureAwait(false))
+            .AsList<ApiVolume>();
         foreach (var (name, settings) in backups)
         {
             var body = JsonSerializer.SerializeToUtf8Bytes(settings, ContractsJson.Default.BackupSettings);
-            var volumes = listed.EnumerateArray().Where(volume => volume.Text("Name") == name).ToList();
+            var volumes = listed.Where(volume => volume.Name == name).ToList();
             if (volumes.Count == 0 && !settings.Disabled)
                 invocation.Cli.Error.WriteLine($"Warning: volume {name} is in the configuration of a node, and is not backed up. Use pbm volume register.");
             foreach (var volume in volumes)
-                await api.PutAsync($"{VolumeLookup.Path(volume)}/backup-settings", body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
+                await api.PutAsync(
+                    $"{VolumeLookup.Path(volume.Json)}/backup-settings", body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
         }
     }
 

@@ -1,25 +1,24 @@
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Deploy.Jobs;
 
 namespace Actors.Cli.Commands.Deploy;
 
 /// <summary>What an update keeps of the job that runs.</summary>
 /// <param name="Groups">Its groups; none if the job is stopped or does not exist.</param>
-internal sealed record CurrentJob(IReadOnlyList<JsonElement> Groups)
+internal sealed record CurrentJob(IReadOnlyList<ApiGroup> Groups)
 {
-    public Dictionary<string, int> Counts => Groups.ToDictionary(group => group.Text("Name"), group => (int)group.Number("Count"), StringComparer.Ordinal);
+    public Dictionary<string, int> Counts => Groups.ToDictionary(group => group.Name, group => (int)group.Count, StringComparer.Ordinal);
 
     /// <summary>Those of the tasks that were built, if it has any: a database runs in a container also beside programs that do not.</summary>
     public IEnumerable<string> Drivers
     {
         get
         {
-            var isBuilt = Groups.SelectMany(group => group.Items("Tasks"))
-                .ToLookup(task => task.Members("Meta").Any(meta => meta.Name == ServiceJob.SourceKey));
-            return isBuilt[isBuilt.Contains(true)].Select(task => task.Text("Driver"));
+            var isBuilt = Groups.SelectMany(group => group.Tasks)
+                .ToLookup(task => task.Meta.Any(meta => meta.Name == ServiceJob.SourceKey));
+            return isBuilt[isBuilt.Contains(true)].Select(task => task.Driver);
         }
     }
 
@@ -27,8 +26,8 @@ internal sealed record CurrentJob(IReadOnlyList<JsonElement> Groups)
     {
         try
         {
-            var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}", cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
-            return new CurrentJob(job.Flag("Stop") ? [] : [.. job.Items("TaskGroups")]);
+            var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}", cancellation, ("namespace", place)).ConfigureAwait(false)).As<ApiJob>();
+            return new CurrentJob(job.Stop ? [] : [.. job.TaskGroups]);
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {

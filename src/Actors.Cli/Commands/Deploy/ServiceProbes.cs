@@ -1,12 +1,11 @@
 using System.Diagnostics;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Deploy;
 
 /// <summary>What the nodes found when they connected to the services of a job. This machine may have no way to their ports.</summary>
-internal sealed class ServiceProbes(List<JsonElement> results)
+internal sealed class ServiceProbes(List<ApiProbe> results)
 {
     /// <summary>A program without a check is healthy before it listens.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
@@ -30,8 +29,8 @@ internal sealed class ServiceProbes(List<JsonElement> results)
     /// <summary>A group fails if a node that runs a part of its job cannot reach it. For other nodes that may be intended.</summary>
     /// <returns>Null if all nodes reach it.</returns>
     public AddressAnswer? FindBrokenRoute(string group) => results
-        .Where(result => result.Text("Group") == group && IsUnreachable(result))
-        .Select(result => new AddressAnswer("", result.Flag("IsCaller") ? Reach.Fails : Reach.Unknown, result.Text("Problem")))
+        .Where(result => result.Group == group && IsUnreachable(result))
+        .Select(result => new AddressAnswer("", result.IsCaller ? Reach.Fails : Reach.Unknown, result.Problem))
         .MaxBy(answer => answer.Reach);
 
     /// <summary>Keeps an address's tick only if its instances listen. The ingress accepts a TCP connection before it knows that.</summary>
@@ -41,22 +40,22 @@ internal sealed class ServiceProbes(List<JsonElement> results)
         var own = results.FindAll(result => PortOf(result) == (group, portLabel));
         var problem = own.Count == 0
             ? "No node has tried to connect to its instances."
-            : own.Where(IsRefused).Select(result => result.Text("Problem")).FirstOrDefault();
+            : own.Where(IsRefused).Select(result => result.Problem).FirstOrDefault();
         return problem is null ? accepted : accepted with { Reach = Reach.Unknown, Problem = problem };
     }
 
-    private static (string Group, string PortLabel) PortOf(JsonElement result) => (result.Text("Group"), result.Text("PortLabel"));
+    private static (string Group, string PortLabel) PortOf(ApiProbe result) => (result.Group, result.PortLabel);
 
-    private static bool IsUnreachable(JsonElement result) => result.Text("Result") == "Unreachable";
+    private static bool IsUnreachable(ApiProbe result) => result.Result == "Unreachable";
 
-    private static bool IsRefused(JsonElement result) => result.Text("Result") == "Refused";
+    private static bool IsRefused(ApiProbe result) => result.Result == "Refused";
 
-    private static async Task<List<JsonElement>> ReadAsync(ApiClient api, string job, string place, CancellationToken cancellation)
+    private static async Task<List<ApiProbe>> ReadAsync(ApiClient api, string job, string place, CancellationToken cancellation)
     {
         try
         {
             var answer = await api.GetAsync("/v1/jobs/probe", cancellation, ("job", job), ("namespace", place)).ConfigureAwait(false);
-            return answer.Body.ValueKind == JsonValueKind.Array ? [.. answer.Body.EnumerateArray()] : [];
+            return [.. answer.AsList<ApiProbe>()];
         }
         catch (ApiException)
         {

@@ -1,12 +1,11 @@
 using System.Net;
 using System.Reflection;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Agent;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts;
 using Actors.Deploy;
 using Actors.Deploy.Ci;
@@ -149,11 +148,12 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         var method = await ReadMethodAsync().ConfigureAwait(false);
         await WritePolicyAsync(access).ConfigureAwait(false);
         await PutAsync(method.ContainsKey("CreateIndex") ? MethodPath : "/v1/acl/auth-method", method).ConfigureAwait(false);
-        var rules = new List<JsonElement>();
-        foreach (var stub in (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).Body.EnumerateArray().Where(stub => stub.Text("AuthMethod") == GitHubAccess.Method))
-            rules.Add((await api.GetAsync($"/v1/acl/binding-rule/{stub.Text("ID")}", invocation.Cancellation).ConfigureAwait(false)).Body);
-        rules.RemoveAll(rule => rule.Text("BindName") != access.PolicyName);
-        if (!rules.Exists(rule => rule.Text("Selector") == access.Selector))
+        var rules = new List<ApiBindingRule>();
+        var stubs = (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiBindingRule>();
+        foreach (var stub in stubs.Where(stub => stub.AuthMethod == GitHubAccess.Method))
+            rules.Add((await api.GetAsync($"/v1/acl/binding-rule/{stub.Id}", invocation.Cancellation).ConfigureAwait(false)).As<ApiBindingRule>());
+        rules.RemoveAll(rule => rule.BindName != access.PolicyName);
+        if (!rules.Exists(rule => rule.Selector == access.Selector))
         {
             await PutAsync(
                 "/v1/acl/binding-rule",
@@ -161,8 +161,8 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         }
 
         invocation.Cli.Out.WriteLine($"Access   auth method {GitHubAccess.Method}, policy {access.PolicyName}, and a binding rule");
-        foreach (var rule in rules.Where(rule => rule.Text("Selector") != access.Selector))
-            UpSteps.Note(invocation.Cli, $"{rule.Text("Description")} may deploy too. To end that: pbm acl binding-rule delete {rule.Text("ID")}");
+        foreach (var rule in rules.Where(rule => rule.Selector != access.Selector))
+            UpSteps.Note(invocation.Cli, $"{rule.Description} may deploy too. To end that: pbm acl binding-rule delete {rule.Id}");
     }
 
     private async Task WritePolicyAsync(GitHubAccess access)
@@ -172,8 +172,8 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         try
         {
             // The repository of the other job would get the rights of this one.
-            var stored = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).Body;
-            if (access.IsOfOtherJob(stored.Text("Description"), stored.Text("Rules")))
+            var stored = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).As<ApiPolicy>();
+            if (access.IsOfOtherJob(stored.Description, stored.Rules))
                 throw new CommandFailedException($"The policy {access.PolicyName} belongs to another job. Nothing was changed. Rename this job, or delete that policy and its binding rules.");
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)

@@ -1,7 +1,6 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts;
 using Actors.Deploy;
 using Actors.Deploy.Building;
@@ -138,9 +137,9 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         }
 
         var prefix = $"driver.{driver}.";
-        var attributes = nodes.Details.Select(node => node.Members("Attributes")
+        var attributes = nodes.Details.Select(node => node.Attributes
             .Where(attribute => attribute.Name.StartsWith(prefix, StringComparison.Ordinal))
-            .ToDictionary(attribute => attribute.Name[prefix.Length..], attribute => attribute.Value.Show()));
+            .ToDictionary(attribute => attribute.Name[prefix.Length..], attribute => attribute.Value));
         return target with
         {
             Driver = driver,

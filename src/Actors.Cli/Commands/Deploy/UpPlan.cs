@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
@@ -26,41 +27,31 @@ internal static class UpPlan
             writer.WriteEndObject();
         }
 
-        var plan = (await api.PutAsync($"/v1/job/{Uri.EscapeDataString(job.Id)}/plan", Body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
-        var diff = plan.Child("Diff") ?? default;
-        var hasPrevious = diff.Text("Type") != "Added";
-        var lines = diff.Items("TaskGroups").Select(group => Line(group, job, cli)).ToList();
+        var plan = (await api.PutAsync(
+            $"/v1/job/{Uri.EscapeDataString(job.Id)}/plan", Body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).As<ApiPlan>();
+        var diff = plan.Diff ?? new();
+        var hasPrevious = diff.Type != "Added";
+        var lines = diff.TaskGroups.Select(group => Line(group, job, cli)).ToList();
         for (var i = 0; i < lines.Count; i++)
             cli.Out.WriteLine((i == 0 ? "Plan     " : "         ") + lines[i]);
         if (invocation.Flags.IsOn("verbose"))
             cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
         foreach (var line in Failures(plan, unplaced ?? []))
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
-        var isUnchanged = diff.Text("Type") == "None" && unplaced is not { Count: > 0 };
+        var isUnchanged = diff.Type == "None" && unplaced is not { Count: > 0 };
         return (isUnchanged || Confirmation.Ask(invocation), hasPrevious);
     }
 
-    private static IEnumerable<string> Failures(JsonElement plan, IReadOnlyCollection<string> unplaced)
-    {
-        using var rest = JsonDocument.Parse(JsonText.Write(writer =>
-        {
-            writer.WriteStartObject();
-            writer.WriteStartObject("FailedTGAllocs");
-            foreach (var group in plan.Members("FailedTGAllocs").Where(group => !unplaced.Contains(group.Name)))
-                group.WriteTo(writer);
-            writer.WriteEndObject();
-            writer.WriteEndObject();
-        }));
-        return [.. PlacementFailures.Describe(rest.RootElement, plan.Members("Failed").ToDictionary(group => group.Name, group => group.Value, StringComparer.Ordinal))];
-    }
+    private static IEnumerable<string> Failures(ApiPlan plan, IReadOnlyCollection<string> unplaced) =>
+        PlacementFailures.Describe(plan.FailedGroups.Where(group => !unplaced.Contains(group.Name)), plan.Failed);
 
-    private static string Line(JsonElement diff, Job job, CliContext cli)
+    private static string Line(ApiDiff diff, Job job, CliContext cli)
     {
-        var name = diff.Text("Name");
+        var name = diff.Name;
         var group = job.TaskGroups.FirstOrDefault(candidate => candidate.Name == name);
         var count = group?.Count ?? 1;
         var instances = count == 1 ? "1 instance" : $"{count} instances";
-        return diff.Text("Type") switch
+        return diff.Type switch
         {
             "Added" => $"{cli.Paint(Paint.Green, "+")} {name}: {instances}",
             "Deleted" => $"{cli.Paint(Paint.Red, "-")} {name}: stops",
@@ -69,10 +60,10 @@ internal static class UpPlan
         };
     }
 
-    private static IEnumerable<string> Changes(JsonElement group, string instances)
+    private static IEnumerable<string> Changes(ApiDiff group, string instances)
     {
-        var tasks = group.Items("Tasks").Where(task => task.Text("Type") != "None").ToList();
-        var isNewBuild = tasks.Any(task => task.Items("Objects").Any(part => part.Text("Type") != "None" && (part.Text("Name") == "Artifact" || Changed(part).Contains("image"))));
+        var tasks = group.Tasks.Where(task => task.Type != "None").ToList();
+        var isNewBuild = tasks.Any(task => task.Objects.Any(part => part.Type != "None" && (part.Name == "Artifact" || Changed(part).Contains("image"))));
         var isScaled = Changed(group).Contains("Count");
         if (isNewBuild)
             yield return "new build";
@@ -82,5 +73,5 @@ internal static class UpPlan
             yield return "new settings";
     }
 
-    private static IEnumerable<string> Changed(JsonElement diff) => diff.Items("Fields").Where(field => field.Text("Type") != "None").Select(field => field.Text("Name"));
+    private static IEnumerable<string> Changed(ApiDiff diff) => diff.Fields.Where(field => field.Type != "None").Select(field => field.Name);
 }

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
@@ -63,11 +63,11 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
         if (job.Type is JobTypes.Batch or JobTypes.SysBatch) return [];
         var verdicts = (await JobHealthView.OfJobAsync(api, job.Id, place, _cancellation).ConfigureAwait(false)).Groups;
         var listed = await JobStatusCommand.PartAsync(invocation, api, $"/v1/job/{Uri.EscapeDataString(job.Id)}", place, "allocations", ("resources", "true")).ConfigureAwait(false);
-        List<JsonElement> live = listed.ValueKind != JsonValueKind.Array ? [] : [.. listed.EnumerateArray().Where(IsLive)];
+        List<ApiAllocation> live = [.. listed.AsList<ApiAllocation>().Where(IsLive)];
         return [.. job.TaskGroups.Select(group => Group.Of(
-            group, verdicts.FirstOrDefault(verdict => verdict.Text("Group") == group.Name), live.FindAll(allocation => allocation.Text("TaskGroup") == group.Name)))];
+            group, verdicts.FirstOrDefault(verdict => verdict.Group == group.Name) ?? new(), live.FindAll(allocation => allocation.TaskGroup == group.Name)))];
 
-        static bool IsLive(JsonElement allocation) => allocation.Text("DesiredStatus") == "run" && allocation.Text("ClientStatus") is "running" or "pending";
+        static bool IsLive(ApiAllocation allocation) => allocation.DesiredStatus == "run" && allocation.ClientStatus is "running" or "pending";
     }
 
     private void Show(List<Row> rows)
@@ -119,16 +119,16 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
             return [.. services.Where(HasStablePort).Select(service => AskStablePort(group, service, probes))];
         }
 
-        var ports = group.Healthy.SelectMany(PortsOf).Where(port => !ClusterRules.IsMemberPort(port.Text("Label"))).ToList();
+        var ports = group.Healthy.SelectMany(PortsOf).Where(port => !ClusterRules.IsMemberPort(port.Label)).ToList();
         if (ports.Count == 0) return [];
         if (await FindInstanceAsync(ports.Select(AddressOf)).ConfigureAwait(false) is { } found) return [found];
 
         // The firewall admits only nodes to this port, so a first deployment without an address ends here.
-        var forward = $"pbm forward {Output.JobArgument(place, $"{job.Id}/{group.Definition.Name}")} {ShellWord.Quote(ports[0].Text("Label"))}";
+        var forward = $"pbm forward {Output.JobArgument(place, $"{job.Id}/{group.Definition.Name}")} {ShellWord.Quote(ports[0].Label)}";
         var silent = new AddressAnswer($"{AddressOf(ports[0])} (no HTTP response). It has no public address. To reach it: {forward}", Reach.Works);
-        return [(await probing.ConfigureAwait(false)).Confirm(silent, group.Definition.Name, ports[0].Text("Label"))];
+        return [(await probing.ConfigureAwait(false)).Confirm(silent, group.Definition.Name, ports[0].Label)];
 
-        static string AddressOf(JsonElement port) => $"{HostText.Bracket(port.Text("HostIP"))}:{port.Text("Value")}";
+        static string AddressOf(ApiPort port) => $"{HostText.Bracket(port.HostIp)}:{port.Value}";
     }
 
     private static AddressAnswer AskStablePort(Group group, Service service, ServiceProbes probes)
@@ -140,7 +140,7 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
     private async Task<AddressAnswer> AskPublicAsync(Group group, string portLabel, PublicAddress address, Task<ServiceProbes> probing)
     {
         var nodes = group.Healthy.SelectMany(
-            PortsOf, (allocation, port) => new IngressNode(allocation.Text("NodeID"), allocation.Text("NodeName"), port.Text("HostIP")));
+            PortsOf, (allocation, port) => new IngressNode(allocation.NodeId, allocation.NodeName, port.HostIp));
         var answer = await new AddressProbe(api, job.Id, place, _cancellation).AskAsync(address, [.. nodes]).ConfigureAwait(false);
         return IsTcp(address) ? (await probing.ConfigureAwait(false)).Confirm(answer, group.Definition.Name, portLabel) : answer;
     }
@@ -157,7 +157,7 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
 
     private static IEnumerable<Service> ServicesOf(TaskGroup group) => group.Services.Concat(group.Tasks.SelectMany(task => task.Services));
 
-    private static IEnumerable<JsonElement> PortsOf(JsonElement allocation) => allocation.Child("AllocatedResources")?.Child("Shared")?.Items("Ports") ?? [];
+    private static IEnumerable<ApiPort> PortsOf(ApiAllocation allocation) => allocation.AllocatedResources?.Shared?.Ports ?? [];
 
     private async Task<AddressAnswer?> FindInstanceAsync(IEnumerable<string> ports)
     {
@@ -187,7 +187,7 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
     /// <param name="Healthy">Its healthy instances of the newest version.</param>
     /// <param name="IsStarting">An instance may still become healthy.</param>
     /// <param name="Reason">Why the region calls it degraded or down, or "".</param>
-    private sealed record Group(TaskGroup Definition, int Wanted, List<JsonElement> Healthy, bool IsStarting, bool IsDown, string Reason)
+    private sealed record Group(TaskGroup Definition, int Wanted, List<ApiAllocation> Healthy, bool IsStarting, bool IsDown, string Reason)
     {
         public bool IsComplete => Healthy.Count >= Wanted;
 
@@ -195,32 +195,34 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
         {
             get
             {
-                var nodes = Healthy.Select(allocation => allocation.Text("NodeName")).Distinct().Order(StringComparer.Ordinal);
+                var nodes = Healthy.Select(allocation => allocation.NodeName).Distinct().Order(StringComparer.Ordinal);
                 return $"{Healthy.Count} of {Wanted} healthy{(Healthy.Count == 0 ? "" : " on " + string.Join(", ", nodes))}";
             }
         }
 
-        /// <param name="verdict">Undefined from a server of an earlier release.</param>
-        public static Group Of(TaskGroup definition, JsonElement verdict, List<JsonElement> live)
+        /// <param name="verdict">Empty from a server of an earlier release.</param>
+        public static Group Of(TaskGroup definition, ApiGroupHealth verdict, List<ApiAllocation> live)
         {
-            var hasVerdict = verdict.ValueKind == JsonValueKind.Object;
-            var ids = verdict.Items("Allocations").Select(id => id.Show()).ToHashSet();
-            var healthy = live.FindAll(allocation => hasVerdict ? ids.Contains(allocation.Text("ID")) : allocation.Text("ClientStatus") == "running" && HealthOf(allocation) != false);
+            var hasVerdict = verdict.Exists;
+            var ids = verdict.Allocations.ToHashSet();
+            var healthy = live.FindAll(allocation => hasVerdict
+                ? ids.Contains(allocation.Id)
+                : allocation.ClientStatus == "running" && HealthOf(allocation) != false);
 
             // Instances of the version before may still be stopping.
-            var newest = healthy.Select(allocation => allocation.Number("JobVersion")).DefaultIfEmpty().Max();
+            var newest = healthy.Select(allocation => allocation.JobVersion).DefaultIfEmpty().Max();
 
             // A deployment that does not wait for checks may end before they pass.
             var isStarting = live.Except(healthy).Any(allocation => HealthOf(allocation) is null || definition.Update?.HealthCheck is "task_states" or "manual");
             return new Group(
                 definition,
-                hasVerdict ? (int)verdict.Number("Wanted") : definition.Count ?? 1,
-                healthy.FindAll(allocation => allocation.Number("JobVersion") == newest),
+                hasVerdict ? (int)verdict.Wanted : definition.Count ?? 1,
+                healthy.FindAll(allocation => allocation.JobVersion == newest),
                 isStarting,
-                verdict.Text("Status") == "down",
-                verdict.Text("Reason"));
+                verdict.Status == "down",
+                verdict.Reason);
         }
 
-        private static bool? HealthOf(JsonElement allocation) => allocation.Child("DeploymentStatus")?.Child("Healthy")?.GetBoolean();
+        private static bool? HealthOf(ApiAllocation allocation) => allocation.DeploymentStatus?.Healthy;
     }
 }

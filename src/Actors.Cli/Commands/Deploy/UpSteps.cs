@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
@@ -106,8 +107,9 @@ internal static class UpSteps
         {
             try
             {
-                var found = (await api.GetAsync(Variables.VarCommands.PathOf(variable.Path), invocation.Cancellation, ("namespace", variable.Namespace ?? place)).ConfigureAwait(false)).Body;
-                var keys = found.Members("Items").Select(item => item.Name).ToHashSet(StringComparer.Ordinal);
+                var found = (await api.GetAsync(Variables.VarCommands.PathOf(variable.Path), invocation.Cancellation,
+                    ("namespace", variable.Namespace ?? place)).ConfigureAwait(false)).As<ApiVariable>();
+                var keys = found.Items.Select(item => item.Name).ToHashSet(StringComparer.Ordinal);
                 if (variable.Keys.Where(key => !keys.Contains(key)).ToList() is { Count: > 0 } absent)
                     missing.Add((variable, absent));
             }
@@ -161,7 +163,7 @@ internal static class UpSteps
         if (invocation.Flags.IsOn("detach") || loaded.Job.Stop == true)
             return code;
 
-        var version = (ulong)answer.Number("JobModifyIndex");
+        var version = (ulong)answer.JobModifyIndex;
         var result = new UpResult(invocation, api, loaded.Job, place);
         if (loaded.Job.Multiregion is null && await guard.FindSuccessorAsync(version).ConfigureAwait(false) is { } successor)
             throw new CommandFailedException($"{successor} meanwhile, so the version of this command does not run.");

@@ -1,10 +1,9 @@
-using System.Globalization;
 using System.Net;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Jobs;
 using Actors.State.Jobs;
@@ -50,14 +49,15 @@ internal sealed class VersionGuard(Invocation invocation, ApiClient api, string 
 
     /// <summary>Registers the job, unless it was overtaken.</summary>
     /// <exception cref="CommandFailedException">The job has a version that must not be replaced.</exception>
-    public async Task<JsonElement> RegisterAsync(LoadedJob loaded, SourceOrigin origin)
+    public async Task<ApiChange> RegisterAsync(LoadedJob loaded, SourceOrigin origin)
     {
         while (true)
         {
             var expected = _known?.JobModifyIndex ?? 0;
             try
             {
-                return (await JobRegistration.SendAsync(api, loaded, origin, [("namespace", place)], Enforce, invocation.Cancellation).ConfigureAwait(false)).Body;
+                return (await JobRegistration.SendAsync(api, loaded, origin, [("namespace", place)], Enforce, invocation.Cancellation).ConfigureAwait(false))
+                    .As<ApiChange>();
             }
             catch (ApiException e) when (e.Body.Contains(JobDecisions.EnforceIndexPrefix, StringComparison.Ordinal))
             {
@@ -80,16 +80,19 @@ internal sealed class VersionGuard(Invocation invocation, ApiClient api, string 
         if (await ReadJobAsync().ConfigureAwait(false) is not { } job) return $"Job \"{id}\" was removed";
         if (job.JobModifyIndex <= jobModifyIndex) return null;
         var versions = await JobStatusCommand.PartAsync(invocation, api, Path, place, "versions").ConfigureAwait(false);
-        var own = versions.Items("Versions").Where(version => (ulong)version.Number("JobModifyIndex") == jobModifyIndex).Select(version => version.Deserialize(JobJson.Default.Job));
+        var own = versions.As<ApiJobVersions>().Versions
+            .Where(version => (ulong)version.JobModifyIndex == jobModifyIndex)
+            .Select(version => version.Json.Deserialize(JobJson.Default.Job));
         return await IsOvertakenAsync(own.FirstOrDefault(), job).ConfigureAwait(false) ? Describe(job, await ReadSubmissionAsync(job).ConfigureAwait(false)) : null;
     }
 
-    private static string Describe(Job job, JsonElement submission) => Overtaking.Describe(job, submission.Text("SubmittedBy"), submission.Text("Commit"));
+    private static string Describe(Job job, ApiSubmission submission) => Overtaking.Describe(job, submission.SubmittedBy, submission.Commit);
 
     private async Task<bool> IsOvertakenAsync(Job? before, Job now)
     {
-        var deployments = (await api.GetAsync($"{Path}/deployments", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).Body.EnumerateArray();
-        return Overtaking.HasHappened(before, now, deployments.Select(deployment => ((ulong)deployment.Number("JobVersion"), deployment.Text("StatusDescription"))));
+        var deployments = (await api.GetAsync($"{Path}/deployments", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false))
+            .AsList<ApiDeployment>();
+        return Overtaking.HasHappened(before, now, deployments.Select(deployment => ((ulong)deployment.JobVersion, deployment.StatusDescription)));
     }
 
     // Of two runs of CI that overlap, the one for the later commit must win, also if it finishes last.
@@ -97,13 +100,16 @@ internal sealed class VersionGuard(Invocation invocation, ApiClient api, string 
     {
         var submission = await ReadSubmissionAsync(job).ConfigureAwait(false);
         var happened = $"{Describe(job, submission)} while this command ran.";
-        if (job.Stop == true || !await SourceOrigin.IsEarlierCommitAsync(folder, submission.Text("Commit"), invocation.Cancellation).ConfigureAwait(false))
+        if (job.Stop == true || !await SourceOrigin.IsEarlierCommitAsync(folder, submission.Commit, invocation.Cancellation).ConfigureAwait(false))
             throw new CommandFailedException($"{happened} The job was not changed. To replace that version, run the command again or use -force.");
         UpSteps.Note(invocation.Cli, $"{happened} This commit is newer.");
     }
 
-    private Task<JsonElement> ReadSubmissionAsync(Job job) =>
-        JobStatusCommand.PartAsync(invocation, api, Path, place, "submission", ("version", job.Version.ToString(CultureInfo.InvariantCulture)));
+    private async Task<ApiSubmission> ReadSubmissionAsync(Job job)
+    {
+        var answer = await JobStatusCommand.PartAsync(invocation, api, Path, place, "submission", ("version", $"{job.Version}")).ConfigureAwait(false);
+        return answer.As<ApiSubmission>();
+    }
 
     private async Task<Job?> ReadJobAsync()
     {

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Deployments;
 
@@ -112,8 +112,9 @@ internal static class DeploymentChange
         }
 
         var answer = await api.PutAsync($"/v1/deployment/{action}/{id}", Body, invocation.Cancellation).ConfigureAwait(false);
-        if (answer.Body.ValueKind == JsonValueKind.Object && answer.Body.Child("RevertedJobVersion") is { } reverted)
-            await invocation.Cli.Out.WriteLineAsync($"Job reverted to version {reverted.Show()}").ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Deployment \"{Output.Id(id, invocation.Flags.IsOn("verbose"))}\": {invocation.Command.Name.Split(' ')[1]} accepted").ConfigureAwait(false);
+        if (answer.As<ApiChange>().RevertedJobVersion is { } reverted)
+            await invocation.Cli.Out.WriteLineAsync($"Job reverted to version {reverted}").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(),
+            $"Deployment \"{Output.Id(id, invocation.Flags.IsOn("verbose"))}\": {invocation.Command.Name.Split(' ')[1]} accepted").ConfigureAwait(false);
     }
 }

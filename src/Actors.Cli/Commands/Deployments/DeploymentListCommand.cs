@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -11,14 +11,14 @@ internal static class DeploymentListCommand
     public static Command Make() => new("deployment list", "", "List deployments, newest first.", [Output.Verbose, Output.Json, Output.Template, Flag.Text("filter", "expression", "Filter expression, such as 'Status == \"running\"'.")], 0, 0, RunAsync);
 
     /// <summary>The rows of a list of deployments.</summary>
-    public static string Table(JsonElement deployments, bool wholeIds) => Columns.Table([
+    public static string Table(ApiList<ApiDeployment> deployments, bool wholeIds) => Columns.Table([
         ["ID", "Job ID", "Job Version", "Status", "Description"],
-        .. deployments.EnumerateArray().Select(deployment => Output.Row(
-            Output.Id(deployment.Text("ID"), wholeIds),
-            deployment.Text("JobID"),
-            deployment.Text("JobVersion"),
-            deployment.Text("Status"),
-            deployment.Text("StatusDescription")))]);
+        .. deployments.Select(deployment => Output.Row(
+            Output.Id(deployment.Id, wholeIds),
+            deployment.JobId,
+            $"{deployment.JobVersion}",
+            deployment.Status,
+            deployment.StatusDescription))]);
 
     public static async Task<int> RunAsync(Invocation invocation)
     {
@@ -26,7 +26,9 @@ internal static class DeploymentListCommand
         var answer = await api.GetAsync("/v1/deployments", invocation.Cancellation, ("reverse", "true"), ("filter", invocation.Flags.Text("filter"))).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer.Body))
             return 0;
-        await invocation.Cli.Out.WriteLineAsync(answer.Body.GetArrayLength() == 0 ? "No deployments found" : Table(answer.Body, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync(answer.AsList<ApiDeployment>().Count == 0
+            ? "No deployments found"
+            : Table(answer.AsList<ApiDeployment>(), invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
         return 0;
     }
 }

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -27,7 +28,7 @@ internal static class DeploymentStatusCommand
         var answer = await api.GetAsync($"/v1/deployment/{id}", invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer.Body))
             return 0;
-        foreach (var line in DeploymentView.Lines(answer.Body, whole, invocation.Cli.Time))
+        foreach (var line in DeploymentView.Lines(answer.As<ApiDeployment>(), whole, invocation.Cli.Time))
             await invocation.Cli.Out.WriteLineAsync(line).ConfigureAwait(false);
         return 0;
     }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Deployments;
@@ -8,15 +8,15 @@ namespace Actors.Cli.Commands.Deployments;
 internal static class DeploymentView
 {
     /// <summary>The deployment with its groups, as <c>deployment status</c> and the monitor show it.</summary>
-    public static IEnumerable<string> Lines(JsonElement deployment, bool wholeIds, TimeProvider clock)
+    public static IEnumerable<string> Lines(ApiDeployment deployment, bool wholeIds, TimeProvider clock)
     {
         List<(string, string)> pairs =
         [
-            ("ID", Output.Id(deployment.Text("ID"), wholeIds)),
-            ("Job ID", deployment.Text("JobID")),
-            ("Job Version", deployment.Text("JobVersion")),
-            ("Status", deployment.Text("Status")),
-            ("Description", deployment.Text("StatusDescription")),
+            ("ID", Output.Id(deployment.Id, wholeIds)),
+            ("Job ID", deployment.JobId),
+            ("Job Version", $"{deployment.JobVersion}"),
+            ("Status", deployment.Status),
+            ("Description", deployment.StatusDescription),
             .. Details(deployment),
         ];
         var head = Columns.Pairs(pairs);
@@ -24,16 +24,16 @@ internal static class DeploymentView
     }
 
     /// <summary>The cause of its status, where there is one.</summary>
-    public static IEnumerable<(string, string)> Details(JsonElement deployment) =>
-        deployment.Text("StatusDetails") is { Length: > 0 } details ? [("Cause", details)] : [];
+    public static IEnumerable<(string, string)> Details(ApiDeployment deployment) =>
+        deployment.StatusDetails is { Length: > 0 } details ? [("Cause", details)] : [];
 
     /// <summary>The table of its groups; the columns for canaries only where there are some.</summary>
-    public static string Groups(JsonElement deployment, TimeProvider clock)
+    public static string Groups(ApiDeployment deployment, TimeProvider clock)
     {
-        var groups = deployment.Members("TaskGroups");
-        var canaries = groups.Any(group => group.Value.Number("DesiredCanaries") > 0);
-        var autoRevert = groups.Any(group => group.Value.Flag("AutoRevert"));
-        var deadline = groups.Any(group => group.Value.Time("RequireProgressBy") is not null);
+        var groups = deployment.TaskGroups;
+        var canaries = groups.Any(group => group.Value.DesiredCanaries > 0);
+        var autoRevert = groups.Any(group => group.Value.AutoRevert);
+        var deadline = groups.Any(group => group.Value.RequireProgressBy is not null);
         List<string> header = ["Task Group"];
         if (autoRevert)
             header.Add("Auto Revert");
@@ -49,25 +49,23 @@ internal static class DeploymentView
         foreach (var group in groups)
         {
             var state = group.Value;
-            var wanted = state.Number("DesiredCanaries");
+            var wanted = state.DesiredCanaries;
             List<string> row = [group.Name];
             if (autoRevert)
-                row.Add(Word(state.Flag("AutoRevert")));
+                row.Add(Output.Word(state.AutoRevert));
             if (canaries)
-                row.Add(wanted > 0 ? Word(state.Flag("Promoted")) : "N/A");
-            row.Add(Whole(state.Number("DesiredTotal")));
+                row.Add(wanted > 0 ? Output.Word(state.Promoted) : "N/A");
+            row.Add(Whole(state.DesiredTotal));
             if (canaries)
                 row.Add(wanted > 0 ? Whole(wanted) : "N/A");
-            row.AddRange([Whole(state.Number("PlacedAllocs")), Whole(state.Number("HealthyAllocs")), Whole(state.Number("UnhealthyAllocs"))]);
+            row.AddRange([Whole(state.PlacedAllocs), Whole(state.HealthyAllocs), Whole(state.UnhealthyAllocs)]);
             if (deadline)
-                row.Add(Times.Show(state.Time("RequireProgressBy"), clock));
+                row.Add(Times.Show(state.RequireProgressBy, clock));
             rows.Add(row);
         }
 
         return Columns.Table(rows);
     }
-
-    private static string Word(bool flag) => flag ? "true" : "false";
 
     private static string Whole(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -24,48 +24,48 @@ internal static class EvalStatusCommand
         var whole = invocation.Flags.IsOn("verbose");
         if (invocation.Flags.IsOn("monitor"))
             return await new EvaluationMonitor(api, invocation.Cli, whole).FollowAsync(id, $"Evaluation \"{Output.Id(id, whole)}\" complete", invocation.Cancellation).ConfigureAwait(false);
-        var evaluation = (await api.GetAsync("/v1/evaluation/" + id, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var evaluation = (await api.GetAsync("/v1/evaluation/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiEvaluation>();
         if (Output.TryRaw(invocation, evaluation))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(Facts(evaluation, whole, invocation.Cli.Time)).ConfigureAwait(false);
         var explanations = await PlacementFailures.ExplainAsync(api, evaluation, invocation.Cancellation).ConfigureAwait(false);
-        var failures = PlacementFailures.Describe(evaluation, explanations).ToList();
+        var failures = PlacementFailures.Describe(evaluation.FailedGroups, explanations).ToList();
         if (failures.Count == 0)
             return 0;
         await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Failed Placements")}\n{string.Join('\n', failures)}").ConfigureAwait(false);
-        if (evaluation.Text("BlockedEval") is { Length: > 0 } blocked)
+        if (evaluation.BlockedEval is { Length: > 0 } blocked)
             await invocation.Cli.Out.WriteLineAsync($"\nEvaluation \"{Output.Id(blocked, whole)}\" waiting for additional capacity to place remainder").ConfigureAwait(false);
         return 0;
     }
 
     /// <summary>The evaluation's own facts.</summary>
-    public static string Facts(JsonElement evaluation, bool whole, TimeProvider clock)
+    public static string Facts(ApiEvaluation evaluation, bool whole, TimeProvider clock)
     {
         List<(string, string)> pairs =
         [
-            ("ID", Output.Id(evaluation.Text("ID"), whole)),
-            ("Create Time", whole ? Times.Show(evaluation.Time("CreateTime"), clock) : Times.Ago(evaluation.Time("CreateTime"), clock)),
-            ("Modify Time", whole ? Times.Show(evaluation.Time("ModifyTime"), clock) : Times.Ago(evaluation.Time("ModifyTime"), clock)),
-            ("Status", evaluation.Text("Status")),
-            ("Status Description", evaluation.Text("StatusDescription") is { Length: > 0 } why ? why : evaluation.Text("Status")),
-            ("Type", evaluation.Text("Type")),
-            ("TriggeredBy", evaluation.Text("TriggeredBy")),
-            ("Job ID", evaluation.Text("JobID")),
+            ("ID", Output.Id(evaluation.Id, whole)),
+            ("Create Time", whole ? Times.Show(evaluation.CreateTime, clock) : Times.Ago(evaluation.CreateTime, clock)),
+            ("Modify Time", whole ? Times.Show(evaluation.ModifyTime, clock) : Times.Ago(evaluation.ModifyTime, clock)),
+            ("Status", evaluation.Status),
+            ("Status Description", evaluation.StatusDescription is { Length: > 0 } why ? why : evaluation.Status),
+            ("Type", evaluation.Type),
+            ("TriggeredBy", evaluation.TriggeredBy),
+            ("Job ID", evaluation.JobId),
         ];
-        if (evaluation.Text("NodeID") is { Length: > 0 } node)
+        if (evaluation.NodeId is { Length: > 0 } node)
             pairs.Add(("Node ID", Output.Id(node, whole)));
-        if (evaluation.Text("DeploymentID") is { Length: > 0 } deployment)
+        if (evaluation.DeploymentId is { Length: > 0 } deployment)
             pairs.Add(("Deployment ID", Output.Id(deployment, whole)));
-        if (evaluation.Time("WaitUntil") is { } until)
+        if (evaluation.WaitUntil is { } until)
             pairs.Add(("Wait Until", Times.Show(until, clock)));
-        pairs.Add(("Namespace", evaluation.Text("Namespace")));
-        pairs.Add(("Priority", evaluation.Text("Priority")));
-        pairs.Add(("Placement Failures", evaluation.Text("Status") == "blocked" ? "N/A - In Progress" : evaluation.Members("FailedTGAllocs").Count > 0 ? "true" : "false"));
+        pairs.Add(("Namespace", evaluation.Namespace));
+        pairs.Add(("Priority", $"{evaluation.Priority}"));
+        pairs.Add(("Placement Failures", evaluation.Status == "blocked" ? "N/A - In Progress" : evaluation.FailedGroups.Count > 0 ? "true" : "false"));
         if (!whole)
             return Columns.Pairs(pairs);
-        pairs.Add(("Previous Eval", evaluation.Text("PreviousEval")));
-        pairs.Add(("Next Eval", evaluation.Text("NextEval")));
-        pairs.Add(("Blocked Eval", evaluation.Text("BlockedEval")));
+        pairs.Add(("Previous Eval", evaluation.PreviousEval));
+        pairs.Add(("Next Eval", evaluation.NextEval));
+        pairs.Add(("Blocked Eval", evaluation.BlockedEval));
         return Columns.Pairs(pairs);
     }
 }
@@ -103,21 +103,21 @@ internal static class EvalListCommand
             ("per_page", invocation.Flags.Text("per-page")),
             ("next_token", invocation.Flags.Text("page-token")),
             ("reverse", "true")).ConfigureAwait(false);
-        var evaluations = answer.Body;
+        var evaluations = answer.AsList<ApiEvaluation>();
         if (Output.TryRaw(invocation, evaluations))
             return 0;
         var whole = invocation.Flags.IsOn("verbose");
-        await invocation.Cli.Out.WriteLineAsync(evaluations.GetArrayLength() == 0 ? "No evals found" : Columns.Table([
+        await invocation.Cli.Out.WriteLineAsync(evaluations.Count == 0 ? "No evals found" : Columns.Table([
             ["ID", "Priority", "Triggered By", "Job ID", "Namespace", "Node ID", "Status", "Placement Failures"],
-            .. evaluations.EnumerateArray().Select(evaluation => Output.Row(
-                Output.Id(evaluation.Text("ID"), whole),
-                evaluation.Text("Priority"),
-                evaluation.Text("TriggeredBy"),
-                evaluation.Text("JobID"),
-                evaluation.Text("Namespace"),
-                Output.Id(evaluation.Text("NodeID"), whole),
-                evaluation.Text("Status"),
-                evaluation.Text("Status") == "blocked" ? "N/A - In Progress" : evaluation.Members("FailedTGAllocs").Count > 0 ? "true" : "false"))])).ConfigureAwait(false);
+            .. evaluations.Select(evaluation => Output.Row(
+                Output.Id(evaluation.Id, whole),
+                $"{evaluation.Priority}",
+                evaluation.TriggeredBy,
+                evaluation.JobId,
+                evaluation.Namespace,
+                Output.Id(evaluation.NodeId, whole),
+                evaluation.Status,
+                evaluation.Status == "blocked" ? "N/A - In Progress" : evaluation.FailedGroups.Count > 0 ? "true" : "false"))])).ConfigureAwait(false);
         Output.ShowNextPage(invocation, "pbm eval list", answer);
         return 0;
     }

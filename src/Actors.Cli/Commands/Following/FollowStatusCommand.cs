@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -25,55 +25,59 @@ internal static class FollowStatusCommand
     /// <returns>The exit code.</returns>
     public static async Task<int> WaitAsync(Invocation invocation, ApiClient api, Answer answer)
     {
-        var (request, shown) = (answer.Body.Number("Requests"), "");
-        while (answer.Body.Text("State") is var state and not "paused" && (answer.Body.Number("Answered") < request || state is "pending" or "applying"))
+        var follow = answer.As<ApiFollow>();
+        var (request, shown) = (follow.Requests, "");
+        while (follow.State is var state and not "paused" && (follow.Answered < request || state is "pending" or "applying"))
         {
-            var progress = answer.Body.Number("Answered") < request ? "Waiting for the leader to check the repository." : answer.Body.Text("Reason");
+            var progress = follow.Answered < request ? "Waiting for the leader to check the repository." : follow.Reason;
             if (progress != shown) Output.Say(invocation.Cli, shown = progress);
             answer = await api.GetAfterAsync(PathOf(invocation), answer.Index, TimeSpan.FromSeconds(30), invocation.Cancellation).ConfigureAwait(false);
+            follow = answer.As<ApiFollow>();
         }
 
-        await invocation.Cli.Out.WriteLineAsync((shown.Length > 0 ? "\n" : "") + Describe(invocation, answer.Body)).ConfigureAwait(false);
-        return answer.Body.Text("State") is "failed" or "invalid" or "unreachable" ? 1 : 0;
+        await invocation.Cli.Out.WriteLineAsync((shown.Length > 0 ? "\n" : "") + Describe(invocation, follow)).ConfigureAwait(false);
+        return follow.State is "failed" or "invalid" or "unreachable" ? 1 : 0;
     }
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var body = (await api.GetAsync(invocation.Arguments.Count == 0 ? "/v1/follows" : PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body;
-        if (!Output.TryRaw(invocation, body))
-            await invocation.Cli.Out.WriteLineAsync(invocation.Arguments.Count == 0 ? List([.. body.EnumerateArray()]) : Describe(invocation, body)).ConfigureAwait(false);
+        var isList = invocation.Arguments.Count == 0;
+        var answer = await api.GetAsync(isList ? "/v1/follows" : PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        if (!Output.TryRaw(invocation, answer.Body))
+            invocation.Cli.Out.WriteLine(isList ? List(answer.AsList<ApiFollow>()) : Describe(invocation, answer.As<ApiFollow>()));
         return 0;
     }
 
-    private static string List(IReadOnlyList<JsonElement> all) => all.Count == 0
+    private static string List(IReadOnlyList<ApiFollow> all) => all.Count == 0
         ? "No followed folders. To add one: pbm follow add <name> <url>"
-        : Columns.Table([Output.Row("Name", "State", "Jobs", "Commit"), .. all.Select(one => Output.Row(one.Text("Name"), one.Text("State"), $"{one.Items("Jobs").Count()}", Commit(one)))])
-            + string.Concat(all.Where(one => one.Text("Reason").Length > 0).Select(one => $"\n\n{one.Text("Name")}: {one.Text("Reason")}"));
+        : Columns.Table(
+            [Output.Row("Name", "State", "Jobs", "Commit"), .. all.Select(one => Output.Row(one.Name, one.State, $"{one.Jobs.Count()}", Commit(one)))])
+            + string.Concat(all.Where(one => one.Reason.Length > 0).Select(one => $"\n\n{one.Name}: {one.Reason}"));
 
-    private static string Describe(Invocation invocation, JsonElement one)
+    private static string Describe(Invocation invocation, ApiFollow one)
     {
         (string Name, string Value)[] facts =
         [
-            ("Name", one.Text("Name")),
-            ("URL", one.Text("URL")),
-            ("Branch", one.Text("Branch")),
-            ("Folder", one.Text("Folder")),
-            ("Namespaces", string.Join(", ", one.Items("Namespaces").Select(name => name.Show()))),
-            ("Host Volumes", string.Join(", ", one.Items("HostVolumes").Select(name => name.Show()))),
-            ("Interval", one.Text("Interval")),
-            ("Webhook", one.Flag("Webhook") ? $"/v1/follow/{one.Text("Name")}/webhook" : ""),
-            ("Enforce", one.Flag("Enforce") ? "true" : "false"),
-            ("Prune", one.Flag("Prune") ? "true" : "false"),
-            ("Commit Status", one.Text("CommitStatus") + (one.Text("CommitStatusProblem") is { Length: > 0 } problem ? $" (not delivered: {problem})" : "")),
+            ("Name", one.Name),
+            ("URL", one.Url),
+            ("Branch", one.Branch),
+            ("Folder", one.Folder),
+            ("Namespaces", string.Join(", ", one.Namespaces)),
+            ("Host Volumes", string.Join(", ", one.HostVolumes)),
+            ("Interval", one.Interval),
+            ("Webhook", one.Webhook ? $"/v1/follow/{one.Name}/webhook" : ""),
+            ("Enforce", one.Enforce ? "true" : "false"),
+            ("Prune", one.Prune ? "true" : "false"),
+            ("Commit Status", one.CommitStatus + (one.CommitStatusProblem is { Length: > 0 } problem ? $" (not delivered: {problem})" : "")),
             ("Commit", Commit(one)),
-            ("State", one.Text("State")),
+            ("State", one.State),
         ];
-        var jobs = one.Items("Jobs").Select(job => Output.Row(job.Text("ID"), job.Text("Namespace"), job.Text("File"), job.Text("Commit"), job.Text("State"), job.Text("Reason"))).ToList();
+        var jobs = one.Jobs.Select(job => Output.Row(job.Id, job.Namespace, job.File, job.Commit, job.State, job.Reason)).ToList();
         return Columns.Pairs(facts.Where(fact => fact.Value.Length > 0))
-            + (one.Text("Reason") is { Length: > 0 } reason ? $"\n\n{reason}" : "")
+            + (one.Reason is { Length: > 0 } reason ? $"\n\n{reason}" : "")
             + (jobs.Count > 0 ? $"\n\n{Output.Heading(invocation, "Jobs")}\n{Columns.Table([Output.Row("ID", "Namespace", "File", "Commit", "State", "Reason"), .. jobs])}" : "");
     }
 
-    private static string Commit(JsonElement one) => one.Text("Commit") is { Length: > ShortCommit } id ? $"{id[..ShortCommit]} {one.Text("CommitSubject")}" : "";
+    private static string Commit(ApiFollow one) => one.Commit is { Length: > ShortCommit } id ? $"{id[..ShortCommit]} {one.CommitSubject}" : "";
 }

@@ -1,8 +1,8 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands.Ingress;
@@ -40,7 +40,7 @@ internal static class IngressMaintenanceCommand
 
         var page = flags.Text("page") is { } file ? await JobSource.ReadAsync(invocation, file, hasComments: false).ConfigureAwait(false) : "";
         var answer = await api.PutAsync(path, json => Write(json, page, flags.List("allow")), invocation.Cancellation, ("namespace", jobNamespace)).ConfigureAwait(false);
-        await output.WriteLineAsync($"Maintenance page is shown at {string.Join(", ", answer.Body.Items("Urls").Select(url => url.Show()))}").ConfigureAwait(false);
+        await output.WriteLineAsync($"Maintenance page is shown at {string.Join(", ", answer.As<ApiMaintenance>().Urls)}").ConfigureAwait(false);
         await output.WriteLineAsync($"To end it: pbm ingress maintenance -off {ShellWord.InNamespace(jobNamespace, job)}").ConfigureAwait(false);
         return 0;
     }

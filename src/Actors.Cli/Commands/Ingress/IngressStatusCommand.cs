@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -13,20 +13,22 @@ internal static class IngressStatusCommand
         "ingress status", "[host]", "List the public addresses and stable ports of services, their automatic certificates, and the status of a node's proxy.", [Output.Json, Output.Template, Flag.Text("node", "id", "Node of the proxy. Default: the node of the agent.")], 0, 1, RunAsync);
 
     /// <summary>How many instances are ready, such as <c>2/3</c>.</summary>
-    public static string Ready(JsonElement item) => $"{item.Items("Instances").Count(instance => instance.GetProperty("Ready").GetBoolean())}/{item.Items("Instances").Count()}";
+    public static string Ready(ApiRoute item) => $"{item.Instances.Count(instance => instance.Ready)}/{item.Instances.Count()}";
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var routes = (await api.GetAsync("/v1/ingress/routes", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var routes = (await api.GetAsync("/v1/ingress/routes", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRoute>();
         if (Output.TryRaw(invocation, routes))
             return 0;
 
-        var wanted = routes.EnumerateArray().Where(route => invocation.Arguments.Count == 0 || route.Text("Host") == HostNames.Normalize(invocation.Arguments[0])).ToList();
-        var ports = invocation.Arguments.Count > 0 ? [] : (await api.GetAsync("/v1/ingress/ports", invocation.Cancellation).ConfigureAwait(false)).Body.EnumerateArray().ToList();
-        List<JsonElement> listed = [.. routes.EnumerateArray(), .. ports];
-        var rows = wanted.Select(route => Output.Row(route.Text("Url"), ServiceOf(route, listed), Ready(route), Note(route)))
-            .Concat(ports.Select(port => Output.Row($"localhost:{port.Text("Port")}", ServiceOf(port, listed), Ready(port), Note(port))))
+        var wanted = routes.Where(route => invocation.Arguments.Count == 0 || route.Host == HostNames.Normalize(invocation.Arguments[0])).ToList();
+        var ports = invocation.Arguments.Count > 0
+            ? []
+            : (await api.GetAsync("/v1/ingress/ports", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRoute>().ToList();
+        List<ApiRoute> listed = [.. routes, .. ports];
+        var rows = wanted.Select(route => Output.Row(route.Url, ServiceOf(route, listed), Ready(route), Note(route)))
+            .Concat(ports.Select(port => Output.Row($"localhost:{port.Port}", ServiceOf(port, listed), Ready(port), Note(port))))
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
@@ -37,36 +39,35 @@ internal static class IngressStatusCommand
     }
 
     /// <summary>The name of the service, with its job where other jobs have one of that name.</summary>
-    private static string ServiceOf(JsonElement item, List<JsonElement> listed)
+    private static string ServiceOf(ApiRoute item, List<ApiRoute> listed)
     {
-        var jobs = listed.Where(other => other.Text("Service") == item.Text("Service")).SelectMany(JobsOf).Distinct();
-        var name = jobs.Count() > 1 ? $"{item.Text("Service")} (job {string.Join(", ", JobsOf(item))})" : item.Text("Service");
-        return item.Text("RedirectsTo") is { Length: > 0 } host ? $"{name} (redirect to {host})" : name;
+        var jobs = listed.Where(other => other.Service == item.Service).SelectMany(JobsOf).Distinct();
+        var name = jobs.Count() > 1 ? $"{item.Service} (job {string.Join(", ", JobsOf(item))})" : item.Service;
+        return item.RedirectsTo is { Length: > 0 } host ? $"{name} (redirect to {host})" : name;
     }
 
-    private static IEnumerable<string> JobsOf(JsonElement item) => item.Items("Jobs").Select(job => job.Show());
+    private static IEnumerable<string> JobsOf(ApiRoute item) => item.Jobs;
 
-    private static string Note(JsonElement route)
+    private static string Note(ApiRoute route)
     {
-        var maintenance = IsInMaintenance(route) ? "Shows the maintenance page." : "";
-        string[] notes = [route.Text("Conflict"), maintenance, .. route.Items("Problems").Select(problem => problem.Show())];
+        var maintenance = route.InMaintenance ? "Shows the maintenance page." : "";
+        string[] notes = [route.Conflict, maintenance, .. route.Problems];
         return string.Join(' ', notes.Where(text => text.Length > 0));
     }
 
-    public static bool IsInMaintenance(JsonElement route) => route.TryGetProperty("InMaintenance", out var flag) && flag.GetBoolean();
-
-    private static async Task ShowCertificatesAsync(Invocation invocation, List<JsonElement> routes)
+    private static async Task ShowCertificatesAsync(Invocation invocation, List<ApiRoute> routes)
     {
-        var certificates = routes.Select(route => route.Child("Certificate")).OfType<JsonElement>().DistinctBy(certificate => certificate.Text("Host")).ToList();
+        var certificates = routes.Select(route => route.Certificate).OfType<ApiCertificate>().DistinctBy(certificate => certificate.Host).ToList();
         if (certificates.Count == 0) return;
 
         var (output, clock) = (invocation.Cli.Out, invocation.Cli.Time);
-        var rows = certificates.Select(certificate => Output.Row(certificate.Text("Host"), State(certificate), Times.Show(certificate.Time("Expires"), clock), Times.Show(certificate.Time("NextAttempt"), clock)));
+        var rows = certificates.Select(certificate => Output.Row(
+            certificate.Host, State(certificate), Times.Show(certificate.Expires, clock), Times.Show(certificate.NextAttempt, clock)));
         await output.WriteLineAsync("\nAutomatic certificates\n" + Columns.Table([Output.Row("Host", "Status", "Expires", "Next Order"), .. rows])).ConfigureAwait(false);
-        foreach (var certificate in certificates.Where(certificate => certificate.Text("Problem").Length > 0))
-            await output.WriteLineAsync($"{certificate.Text("Host")}: {certificate.Text("Problem")}").ConfigureAwait(false);
+        foreach (var certificate in certificates.Where(certificate => certificate.Problem.Length > 0))
+            await output.WriteLineAsync($"{certificate.Host}: {certificate.Problem}").ConfigureAwait(false);
 
-        string State(JsonElement certificate) => (certificate.Time("Expires"), certificate.Text("Problem").Length > 0) switch
+        string State(ApiCertificate certificate) => (certificate.Expires, certificate.Problem.Length > 0) switch
         {
             (null, var hasProblem) => hasProblem ? "missing" : "ordering",
             ({ } expires, _) when expires <= clock.GetUtcNow() => "expired",
@@ -76,10 +77,11 @@ internal static class IngressStatusCommand
 
     private static async Task ShowProxyAsync(Invocation invocation, ApiClient api)
     {
-        JsonElement proxy;
+        ApiProxy proxy;
         try
         {
-            proxy = (await api.GetAsync("/v1/client/ingress/stats", invocation.Cancellation, ("node_id", invocation.Flags.Text("node"))).ConfigureAwait(false)).Body;
+            proxy = (await api.GetAsync("/v1/client/ingress/stats", invocation.Cancellation, ("node_id", invocation.Flags.Text("node"))).ConfigureAwait(false))
+                .As<ApiProxy>();
         }
         catch (ApiException e)
         {
@@ -88,19 +90,24 @@ internal static class IngressStatusCommand
             return;
         }
 
-        var names = proxy.Items("Services").ToLookup(service => service.Text("Name"));
-        var services = proxy.Items("Services").Select(service => Output.Row(NameOf(service), service.Text("Requests"), service.Text("Errors"), Average(service), service.Text("Open"))).ToList();
-        await invocation.Cli.Out.WriteLineAsync($"\nProxy (process {proxy.Text("Pid")})").ConfigureAwait(false);
+        var names = proxy.Services.ToLookup(service => service.Name);
+        var services = proxy.Services
+            .Select(service => Output.Row(NameOf(service), $"{service.Requests}", $"{service.Errors}", Average(service), $"{service.Open}")).ToList();
+        await invocation.Cli.Out.WriteLineAsync($"\nProxy (process {proxy.Pid})").ConfigureAwait(false);
         if (services.Count > 0) await invocation.Cli.Out.WriteLineAsync(Columns.Table([Output.Row("Service", "Requests", "Errors", "Average", "Open"), .. services])).ConfigureAwait(false);
-        foreach (var problem in proxy.Items("Ports").Select(port => port.Text("Problem")).Where(problem => problem.Length > 0).Concat(proxy.Items("Problems").Select(problem => problem.Show())).Distinct()) await invocation.Cli.Out.WriteLineAsync(problem).ConfigureAwait(false);
+        foreach (var problem in proxy.Ports
+            .Select(port => port.Problem)
+            .Where(problem => problem.Length > 0)
+            .Concat(proxy.Problems)
+            .Distinct()) await invocation.Cli.Out.WriteLineAsync(problem).ConfigureAwait(false);
 
-        string NameOf(JsonElement service) =>
-            names[service.Text("Name")].Count() > 1 && service.Text("Job") is { Length: > 0 } job ? $"{service.Text("Name")} (job {job})" : service.Text("Name");
+        string NameOf(ApiTraffic service) =>
+            names[service.Name].Count() > 1 && service.Job is { Length: > 0 } job ? $"{service.Name} (job {job})" : service.Name;
     }
 
-    private static string Average(JsonElement service)
+    private static string Average(ApiTraffic service)
     {
-        var requests = service.TryGetProperty("Requests", out var count) ? count.GetDouble() : 0;
-        return requests == 0 ? "" : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{service.GetProperty("Seconds").GetDouble() * 1000 / requests:0.0} ms");
+        var requests = service.Requests ?? 0;
+        return requests == 0 ? "" : string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{service.Seconds * 1000 / requests:0.0} ms");
     }
 }

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -13,26 +14,27 @@ internal static class IngressWhyCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/ingress/why", invocation.Cancellation, ("url", invocation.Arguments[0])).ConfigureAwait(false)).Body;
+        var answer = (await api.GetAsync("/v1/ingress/why", invocation.Cancellation, ("url", invocation.Arguments[0])).ConfigureAwait(false))
+            .As<ApiRouteExplanation>();
         if (Output.TryRaw(invocation, answer))
             return 0;
 
         var output = invocation.Cli.Out;
-        foreach (var reason in answer.Items("Reasons")) await output.WriteLineAsync(reason.Show()).ConfigureAwait(false);
-        if (!answer.TryGetProperty("Route", out var route) || route.ValueKind == System.Text.Json.JsonValueKind.Null) return 1;
-        if (IngressStatusCommand.IsInMaintenance(route) || answer.Flag("IsPortClosed")) return 1;
+        foreach (var reason in answer.Reasons) await output.WriteLineAsync(reason).ConfigureAwait(false);
+        if (answer.Route is not { } route) return 1;
+        if (route.InMaintenance || answer.IsPortClosed) return 1;
 
-        var instances = route.Items("Instances").ToList();
+        var instances = route.Instances.ToList();
         await output.WriteLineAsync(instances.Count == 0 ? "The service has no instances, so the address answers 503." : "\n" + Columns.Table(
         [
             Output.Row("Alloc ID", "Address", "Gets Requests"),
-            .. instances.Select(i => Output.Row(Output.Id(i.Text("AllocID"), whole: false), $"{HostText.Bracket(i.Text("Address"))}:{i.Text("Port")}", Why(i))),
+            .. instances.Select(i => Output.Row(Output.Id(i.AllocId, whole: false), $"{HostText.Bracket(i.Address)}:{i.Port}", Why(i))),
         ])).ConfigureAwait(false);
-        return instances.Any(i => i.GetProperty("Ready").GetBoolean()) ? 0 : 1;
+        return instances.Any(i => i.Ready) ? 0 : 1;
     }
 
-    private static string Why(System.Text.Json.JsonElement instance) =>
-        !instance.GetProperty("Ready").GetBoolean() ? "no: tasks are not running, or a check fails"
-        : instance.Text("Weight") is { Length: > 0 } weight ? $"yes: {weight} % for all canaries together"
+    private static string Why(ApiRouteInstance instance) =>
+        !instance.Ready ? "no: tasks are not running, or a check fails"
+        : instance.Weight is { } weight ? $"yes: {weight} % for all canaries together"
         : "yes";
 }

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Jobs;
 
@@ -26,7 +26,7 @@ internal static class JobRevertCommand
         if (!ulong.TryParse(invocation.Arguments[1], CultureInfo.InvariantCulture, out var version))
             version = await TaggedAsync(invocation, api, id, ns).ConfigureAwait(false);
         var answer = await SendAsync(api, id, ns, version, invocation.Flags.Number("check-version"), invocation.Cancellation).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Job \"{id}\" reverted to version {version}").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" reverted to version {version}").ConfigureAwait(false);
     }
 
     /// <summary>Asks for a job to be as an earlier version was; only if its version now is the one to check, where one is given.</summary>
@@ -48,11 +48,13 @@ internal static class JobRevertCommand
     private static async Task<ulong> TaggedAsync(Invocation invocation, ApiClient api, string id, string ns)
     {
         var tag = invocation.Arguments[1];
-        var versions = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body.Items("Versions").ToList();
-        var found = versions.Find(version => version.Child("VersionTag")?.Text("Name") == tag);
-        return found.ValueKind == JsonValueKind.Object
-            ? (ulong)found.Number("Version")
-            : throw new CommandFailedException($"job \"{id}\" has neither a version nor a tag \"{tag}\"; it has the versions {string.Join(", ", versions.Select(version => version.Child("VersionTag") is { } named ? $"{version.Number("Version")} ({named.Text("Name")})" : version.Text("Version")))}");
+        var versions = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false))
+            .As<ApiJobVersions>().Versions.ToList();
+        var found = versions.Find(version => version.VersionTag?.Name == tag);
+        return found is not null
+            ? (ulong)found.Version
+            : throw new CommandFailedException($"job \"{id}\" has neither a version nor a tag \"{tag}\"; it has the versions "
+                + string.Join(", ", versions.Select(version => version.VersionTag is { } named ? $"{version.Version} ({named.Name})" : $"{version.Version}")));
     }
 }
 
@@ -90,13 +92,13 @@ internal static class JobScaleCommand
         }
 
         var answer = await api.PutAsync(path + "/scale", Body, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Group \"{group}\" of job \"{id}\" has count {count}").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Group \"{group}\" of job \"{id}\" has count {count}").ConfigureAwait(false);
     }
 
     private static async Task<string> OnlyGroupAsync(Invocation invocation, ApiClient api, string path, string ns, string id)
     {
-        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
-        var groups = job.Items("TaskGroups").Select(group => group.Text("Name")).ToList();
+        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
+        var groups = job.TaskGroups.Select(group => group.Name).ToList();
         return groups.Count == 1
             ? groups[0]
             : throw new UsageException($"job \"{id}\" has {groups.Count} groups. Choose one: {string.Join(", ", groups)}");
@@ -130,7 +132,7 @@ internal static class JobEvalCommand
         }
 
         var answer = await api.PutAsync($"/v1/job/{Uri.EscapeDataString(id)}/evaluate", Body, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Created eval for job \"{id}\"").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Created eval for job \"{id}\"").ConfigureAwait(false);
     }
 }
 
@@ -151,7 +153,7 @@ internal static class JobAllocsCommand
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns), ("all", invocation.Flags.IsOn("all") ? "true" : null)).ConfigureAwait(false);
-        return await JobStatusCommand.ShowAsync(invocation, answer.Body).ConfigureAwait(false);
+        return await JobStatusCommand.ShowAsync(invocation, answer.AsList<ApiAllocation>()).ConfigureAwait(false);
     }
 }
 
@@ -165,8 +167,8 @@ internal static class JobDeploymentsCommand
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/deployments", invocation.Cancellation, ("namespace", ns), ("all", invocation.Flags.IsOn("all") ? "true" : null)).ConfigureAwait(false);
-        var deployments = Output.NewestFirst(answer.Body);
-        if (invocation.Flags.IsOn("latest") && deployments.GetArrayLength() > 0)
+        var deployments = new ApiList<ApiDeployment>(Output.NewestFirst(answer.Body));
+        if (invocation.Flags.IsOn("latest") && deployments.Count > 0)
         {
             if (Output.TryRaw(invocation, deployments[0]))
                 return 0;
@@ -175,7 +177,7 @@ internal static class JobDeploymentsCommand
         }
         else if (!Output.TryRaw(invocation, deployments))
         {
-            await invocation.Cli.Out.WriteLineAsync(deployments.GetArrayLength() == 0
+            await invocation.Cli.Out.WriteLineAsync(deployments.Count == 0
                 ? "No deployments found"
                 : DeploymentListCommand.Table(deployments, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
         }

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Jobs;
@@ -13,21 +13,21 @@ internal static class JobDiffView
     /// <param name="diff">The API's JobDiff.</param>
     /// <param name="cli">Says whether there are colours.</param>
     /// <param name="verbose">Also show every field of what comes or goes as a whole.</param>
-    public static IReadOnlyList<string> Lines(JsonElement diff, CliContext cli, bool verbose)
+    public static IReadOnlyList<string> Lines(ApiDiff diff, CliContext cli, bool verbose)
     {
-        var lines = new List<string> { $"{Mark(diff, cli)}Job: \"{diff.Text("ID")}\"" };
-        if (verbose || diff.Text("Type") == "Edited")
+        var lines = new List<string> { $"{Mark(diff, cli)}Job: \"{diff.Id}\"" };
+        if (verbose || diff.Type == "Edited")
             AddContent(lines, diff, "  ", cli);
-        foreach (var group in diff.Items("TaskGroups"))
+        foreach (var group in diff.TaskGroups)
             AddGroup(lines, group, cli, verbose);
         return lines;
     }
 
-    private static void AddGroup(List<string> lines, JsonElement group, CliContext cli, bool verbose)
+    private static void AddGroup(List<string> lines, ApiDiff group, CliContext cli, bool verbose)
     {
-        var updates = group.Members("Updates").Where(update => update.Value.ValueKind == JsonValueKind.Number && update.Value.GetInt64() > 0).Select(update =>
+        var updates = group.Updates.Where(update => update.Value > 0).Select(update =>
         {
-            var text = $"{update.Value.Show()} {update.Name}";
+            var text = $"{update.Value} {update.Name}";
             return update.Name switch
             {
                 "create" or "in-place update" => cli.Paint(Paint.Green, text),
@@ -36,46 +36,47 @@ internal static class JobDiffView
                 _ => text,
             };
         }).ToList();
-        lines.Add($"{Mark(group, cli)}Task Group: \"{group.Text("Name")}\"{(updates.Count == 0 ? "" : $" ({string.Join(", ", updates)})")}");
-        if (verbose || group.Text("Type") == "Edited")
+        lines.Add($"{Mark(group, cli)}Task Group: \"{group.Name}\"{(updates.Count == 0 ? "" : $" ({string.Join(", ", updates)})")}");
+        if (verbose || group.Type == "Edited")
             AddContent(lines, group, "  ", cli);
-        foreach (var task in group.Items("Tasks"))
+        foreach (var task in group.Tasks)
         {
-            if (task.Text("Type") == "None" && !verbose)
+            if (task.Type == "None" && !verbose)
                 continue;
-            var annotations = task.Items("Annotations").Select(annotation => annotation.Show()).ToList();
-            lines.Add($"  {Mark(task, cli)}Task: \"{task.Text("Name")}\"{(annotations.Count == 0 ? "" : $" ({string.Join(", ", annotations)})")}");
-            if (verbose || task.Text("Type") == "Edited" || group.Text("Type") == "Edited")
+            var annotations = task.Annotations.ToList();
+            var remark = annotations.Count == 0 ? "" : $" ({string.Join(", ", annotations)})";
+            lines.Add($"  {Mark(task, cli)}Task: \"{task.Name}\"{remark}");
+            if (verbose || task.Type == "Edited" || group.Type == "Edited")
                 AddContent(lines, task, "    ", cli);
         }
     }
 
-    private static void AddContent(List<string> lines, JsonElement diff, string indent, CliContext cli)
+    private static void AddContent(List<string> lines, ApiDiff diff, string indent, CliContext cli)
     {
-        var fields = diff.Items("Fields").Where(field => field.Text("Type") != "None" || field.Items("Annotations").Any()).ToList();
-        var width = fields.Count == 0 ? 0 : fields.Max(field => field.Text("Name").Length);
+        var fields = diff.Fields.Where(field => field.Type != "None" || field.Annotations.Any()).ToList();
+        var width = fields.Count == 0 ? 0 : fields.Max(field => field.Name.Length);
         foreach (var field in fields)
         {
-            var annotations = field.Items("Annotations").Select(annotation => annotation.Show()).ToList();
-            var value = field.Text("Type") switch
+            var annotations = field.Annotations.ToList();
+            var value = field.Type switch
             {
-                "Added" => $"\"{field.Text("New")}\"",
-                "Deleted" => $"\"{field.Text("Old")}\"",
-                "Edited" => $"\"{field.Text("Old")}\" => \"{field.Text("New")}\"",
-                _ => $"\"{field.Text("New")}\"",
+                "Added" => $"\"{field.New}\"",
+                "Deleted" => $"\"{field.Old}\"",
+                "Edited" => $"\"{field.Old}\" => \"{field.New}\"",
+                _ => $"\"{field.New}\"",
             };
-            lines.Add($"{indent}{Mark(field, cli)}{(field.Text("Name") + ":").PadRight(width + 1)} {value}{(annotations.Count == 0 ? "" : $" ({string.Join(", ", annotations)})")}");
+            lines.Add($"{indent}{Mark(field, cli)}{(field.Name + ":").PadRight(width + 1)} {value}{(annotations.Count == 0 ? "" : $" ({string.Join(", ", annotations)})")}");
         }
 
-        foreach (var child in diff.Items("Objects").Where(child => child.Text("Type") != "None"))
+        foreach (var child in diff.Objects.Where(child => child.Type != "None"))
         {
-            lines.Add($"{indent}{Mark(child, cli)}{child.Text("Name")} {{");
+            lines.Add($"{indent}{Mark(child, cli)}{child.Name} {{");
             AddContent(lines, child, indent + "  ", cli);
             lines.Add($"{indent}{Blank(child)}}}");
         }
     }
 
-    private static string Mark(JsonElement diff, CliContext cli) => diff.Text("Type") switch
+    private static string Mark(ApiDiff diff, CliContext cli) => diff.Type switch
     {
         "Added" => cli.Paint(Paint.Green, "+") + " ",
         "Deleted" => cli.Paint(Paint.Red, "-") + " ",
@@ -83,7 +84,7 @@ internal static class JobDiffView
         _ => "",
     };
 
-    private static string Blank(JsonElement diff) => diff.Text("Type") switch
+    private static string Blank(ApiDiff diff) => diff.Type switch
     {
         "Added" or "Deleted" => "  ",
         "Edited" => "    ",

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Http;
@@ -56,10 +57,11 @@ internal static class JobDispatchCommand
             ("idempotency_token", invocation.Flags.Text("idempotency-token"))).ConfigureAwait(false);
 
         // Scripts read both lines, also where the rest is followed.
-        await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([("Dispatched Job ID", answer.Body.Text("DispatchedJobID")), .. answer.Body.Text("EvalID") is { Length: > 0 } evaluation ? [("Evaluation ID", evaluation)] : Array.Empty<(string, string)>()])).ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([("Dispatched Job ID", answer.As<ApiChange>().DispatchedJobId), .. answer
+            .As<ApiChange>().EvalId is { Length: > 0 } evaluation ? [("Evaluation ID", evaluation)] : Array.Empty<(string, string)>()])).ConfigureAwait(false);
         if (invocation.Flags.IsOn("detach"))
             return 0;
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Job \"{id}\" dispatched").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" dispatched").ConfigureAwait(false);
     }
 
     private static async Task<byte[]> ReadAsync(Invocation invocation, string path)

@@ -1,17 +1,16 @@
 using System.Net;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Jobs;
 
 /// <summary>The region's verdict on whether the groups of services work.</summary>
-internal sealed class JobHealthView(IReadOnlyList<JsonElement> groups)
+internal sealed class JobHealthView(IReadOnlyList<ApiGroupHealth> groups)
 {
-    private readonly ILookup<(string Namespace, string Id), JsonElement> _failing =
-        groups.Where(group => group.Text("Status") is "degraded" or "down").ToLookup(group => (group.Text("Namespace"), group.Text("JobID")));
+    private readonly ILookup<(string Namespace, string Id), ApiGroupHealth> _failing =
+        groups.Where(group => group.Status is "degraded" or "down").ToLookup(group => (group.Namespace, group.JobId));
 
-    public IReadOnlyList<JsonElement> Groups => groups;
+    public IReadOnlyList<ApiGroupHealth> Groups => groups;
 
     /// <summary>Reads the groups of one job.</summary>
     public static Task<JobHealthView> OfJobAsync(ApiClient api, string id, string ns, CancellationToken cancellation) =>
@@ -24,21 +23,21 @@ internal sealed class JobHealthView(IReadOnlyList<JsonElement> groups)
 
     /// <summary>A job's status, such as <c>running (db is down)</c>.</summary>
     /// <param name="job">A job, or its entry in the list of jobs.</param>
-    public string StatusOf(JsonElement job, JsonElement summary)
+    public string StatusOf(ApiJob job, ApiJobSummary summary)
     {
         var status = JobStatusText.Of(job, summary);
-        var remarks = _failing[(job.Text("Namespace"), job.Text("ID"))].Select(group => $"{group.Text("Group")} is {group.Text("Status")}").ToList();
+        var remarks = _failing[(job.Namespace, job.Id)].Select(group => $"{group.Group} is {group.Status}").ToList();
         return status is "running" or "starting" && remarks.Count > 0 ? $"{status} ({string.Join(", ", remarks)})" : status;
     }
 
     /// <summary>One line for each group that is degraded or down.</summary>
-    public IEnumerable<string> Lines(bool withJob) => _failing.SelectMany(job => job).Select(group => (withJob ? $"{group.Text("JobID")}: " : "") + group.Text("Text"));
+    public IEnumerable<string> Lines(bool withJob) => _failing.SelectMany(job => job).Select(group => (withJob ? $"{group.JobId}: " : "") + group.Text);
 
     private static async Task<JobHealthView> ReadAsync(ApiClient api, CancellationToken cancellation, params (string, string?)[] query)
     {
         try
         {
-            return new JobHealthView([.. (await api.GetAsync("/v1/jobs/health", cancellation, query).ConfigureAwait(false)).Body.EnumerateArray()]);
+            return new JobHealthView([.. (await api.GetAsync("/v1/jobs/health", cancellation, query).ConfigureAwait(false)).AsList<ApiGroupHealth>()]);
         }
         catch (ApiException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -39,26 +40,29 @@ internal static class JobHistoryCommand
         // Nomad's command shows no differences as JSON: here they are as the API has them.
         if (withDiff && Output.TryRaw(invocation, answer.Body))
             return 0;
-        var versions = answer.Body.Items("Versions").ToList();
-        var diffs = answer.Body.Items("Diffs").ToList();
+        var versions = answer.As<ApiJobVersions>().Versions.ToList();
+        var diffs = answer.As<ApiJobVersions>().Diffs.ToList();
         var only = invocation.Flags.Number("version");
-        var shown = versions.Select((version, i) => (Version: version, Place: i)).Where(entry => only is null || entry.Version.Number("Version") == only).ToList();
+        var shown = versions.Select((version, i) => (Version: version, Place: i)).Where(entry => only is null || entry.Version.Version == only).ToList();
         if (shown.Count == 0)
-            throw new CommandFailedException(only is null ? $"job \"{id}\" has no versions" : $"job \"{id}\" has no version {only}; there are: {string.Join(", ", versions.Select(version => version.Number("Version")))}");
-        if (Output.TryRaw(invocation, () => only is null ? JsonText.Array(versions) : shown[0].Version))
+            throw new CommandFailedException(only is null
+                ? $"job \"{id}\" has no versions"
+                : $"job \"{id}\" has no version {only}; there are: {string.Join(", ", versions.Select(version => version.Version))}");
+        if (Output.TryRaw(invocation, () => only is null ? JsonText.Array(versions.Select(version => version.Json)) : shown[0].Version.Json))
             return 0;
         for (var i = 0; i < shown.Count; i++)
         {
             if (i > 0)
                 await invocation.Cli.Out.WriteLineAsync().ConfigureAwait(false);
             var (version, place) = shown[i];
-            var submission = await JobStatusCommand.PartAsync(invocation, api, $"/v1/job/{Uri.EscapeDataString(id)}", ns, "submission", ("version", version.Text("Version"))).ConfigureAwait(false);
+            var submission = await JobStatusCommand.PartAsync(
+                invocation, api, $"/v1/job/{Uri.EscapeDataString(id)}", ns, "submission", ("version", $"{version.Version}")).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([
-                ("Version", version.Text("Version")),
-                ("Stable", version.Flag("Stable") ? "true" : "false"),
-                ("Submit Date", Times.Show(version.Time("SubmitTime"), invocation.Cli.Time)),
-                .. JobStatusCommand.Source(submission),
-                .. version.Child("VersionTag") is { } tag ? [("Tag Name", tag.Text("Name")), ("Tag Description", tag.Text("Description"))] : Array.Empty<(string, string)>(),
+                ("Version", $"{version.Version}"),
+                ("Stable", version.Stable ? "true" : "false"),
+                ("Submit Date", Times.Show(version.SubmitTime, invocation.Cli.Time)),
+                .. JobStatusCommand.Source(submission.As<ApiSubmission>()),
+                .. version.VersionTag is { } tag ? [("Tag Name", tag.Name), ("Tag Description", tag.Description)] : Array.Empty<(string, string)>(),
             ])).ConfigureAwait(false);
             if (withDiff && place < diffs.Count)
                 await invocation.Cli.Out.WriteLineAsync("Diff        =\n" + string.Join('\n', JobDiffView.Lines(diffs[place], invocation.Cli, verbose: false))).ConfigureAwait(false);

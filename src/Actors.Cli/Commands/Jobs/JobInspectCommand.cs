@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -32,18 +33,19 @@ internal static class JobInspectCommand
 
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var path = "/v1/job/" + Uri.EscapeDataString(id);
-        JsonElement job;
+        ApiJob? job;
         if (invocation.Flags.Number("version") is { } version)
         {
-            var versions = (await api.GetAsync(path + "/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
-            var all = versions.Items("Versions").ToList();
-            job = all.Find(candidate => candidate.Number("Version") == version);
-            if (job.ValueKind == JsonValueKind.Undefined)
-                throw new CommandFailedException($"job \"{id}\" has no version {version}; there are: {string.Join(", ", all.Select(candidate => candidate.Number("Version")))}");
+            var versions = (await api.GetAsync(path + "/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJobVersions>();
+            var all = versions.Versions.ToList();
+            job = all.Find(candidate => candidate.Version == version);
+            if (job is null)
+                throw new CommandFailedException(
+                    $"job \"{id}\" has no version {version}; there are: {string.Join(", ", all.Select(candidate => candidate.Version))}");
         }
         else
         {
-            job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
+            job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
         }
 
         if (invocation.Flags.IsOn("hcl"))
@@ -56,7 +58,7 @@ internal static class JobInspectCommand
                 return 0;
             }
 
-            var read = job.Deserialize(JobJson.Default.Job) ?? throw new CommandFailedException($"the answer has no job \"{id}\"");
+            var read = job.Json.Deserialize(JobJson.Default.Job) ?? throw new CommandFailedException($"the answer has no job \"{id}\"");
             await invocation.Cli.Out.WriteAsync(JobHcl.Write(read)).ConfigureAwait(false);
             return 0;
         }
@@ -67,12 +69,13 @@ internal static class JobInspectCommand
     }
 
     // Null: the version was not made from a text, or not from one in HCL.
-    private static async Task<string?> SourceAsync(ApiClient api, string path, string ns, JsonElement job, CancellationToken cancellation)
+    private static async Task<string?> SourceAsync(ApiClient api, string path, string ns, ApiJob job, CancellationToken cancellation)
     {
         try
         {
-            var submission = (await api.GetAsync(path + "/submission", cancellation, ("namespace", ns), ("version", job.Text("Version"))).ConfigureAwait(false)).Body;
-            return submission.Text("Format") == "hcl2" ? submission.Text("Source") : null;
+            var submission = (await api.GetAsync(path + "/submission", cancellation, ("namespace", ns), ("version", $"{job.Version}")).ConfigureAwait(false))
+                .As<ApiSubmission>();
+            return submission.Format == "hcl2" ? submission.Source : null;
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -81,11 +84,11 @@ internal static class JobInspectCommand
     }
 
     // {"Job": …}, as registering takes it.
-    private static JsonElement Wrapped(JsonElement job) => JsonText.Element(writer =>
+    private static JsonElement Wrapped(ApiJob job) => JsonText.Element(writer =>
     {
         writer.WriteStartObject();
         writer.WritePropertyName("Job");
-        job.WriteTo(writer);
+        job.Json.WriteTo(writer);
         writer.WriteEndObject();
     });
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Http;
@@ -23,7 +24,7 @@ internal static class JobPeriodicForceCommand
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var answer = await api.PutAsync($"/v1/job/{Uri.EscapeDataString(id)}/periodic/force", default(ReadOnlyMemory<byte>), invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Job \"{id}\" launched").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" launched").ConfigureAwait(false);
     }
 }
 
@@ -104,19 +105,22 @@ internal static class JobScalingEventsCommand
         var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/scale", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer.Body))
             return 0;
-        var events = answer.Body.Members("TaskGroups").SelectMany(group => group.Value.Items("Events").Select(scaling => (Group: group.Name, Event: scaling))).OrderByDescending(e => e.Event.Number("Time")).ToList();
+        var events = answer
+            .As<ApiScaleStatus>().TaskGroups
+            .SelectMany(group => group.Value.Events.Select(scaling => (Group: group.Name, Event: scaling)))
+            .OrderByDescending(e => e.Event.Time).ToList();
         await invocation.Cli.Out.WriteLineAsync(events.Count == 0
             ? "No events"
             : Columns.Table([
                 ["Task Group", "Count", "PrevCount", "Error", "Message", "Eval ID", "Date"],
                 .. events.Select(e => Output.Row(
                     e.Group,
-                    e.Event.Text("Count"),
-                    e.Event.Text("PreviousCount"),
-                    e.Event.Flag("Error") ? "true" : "false",
-                    e.Event.Text("Message"),
-                    Output.Id(e.Event.Text("EvalID"), invocation.Flags.IsOn("verbose")),
-                    Times.Show(e.Event.Time("Time"), invocation.Cli.Time)))])).ConfigureAwait(false);
+                    $"{e.Event.Count}",
+                    $"{e.Event.PreviousCount}",
+                    e.Event.Error ? "true" : "false",
+                    e.Event.Message,
+                    Output.Id(e.Event.EvalId, invocation.Flags.IsOn("verbose")),
+                    Times.Show(e.Event.Time, invocation.Cli.Time)))])).ConfigureAwait(false);
         return 0;
     }
 }
@@ -151,14 +155,15 @@ internal static class JobStartCommand
     {
         var (id, ns) = await Lookup.JobAsync(api, argument, invocation.Cancellation).ConfigureAwait(false);
         var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var versions = (await api.GetAsync(path + "/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body.Items("Versions").ToList();
-        if (versions.Count > 0 && !versions[0].Flag("Stop"))
-            throw new CommandFailedException($"job \"{id}\" is not stopped: it is {versions[0].Text("Status")}");
-        var earlier = versions.Find(version => !version.Flag("Stop"));
-        if (earlier.ValueKind != JsonValueKind.Object)
+        var versions = (await api.GetAsync(path + "/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false))
+            .As<ApiJobVersions>().Versions.ToList();
+        if (versions.Count > 0 && !versions[0].Stop)
+            throw new CommandFailedException($"job \"{id}\" is not stopped: it is {versions[0].Status}");
+        var earlier = versions.Find(version => !version.Stop);
+        if (earlier is null)
             throw new CommandFailedException($"job \"{id}\" has no version to start. Run its job file again");
-        var answer = await JobRevertCommand.SendAsync(api, id, ns, (ulong)earlier.Number("Version"), versions[0].Number("Version"), invocation.Cancellation).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Job \"{id}\" started").ConfigureAwait(false);
+        var answer = await JobRevertCommand.SendAsync(api, id, ns, (ulong)earlier.Version, versions[0].Version, invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" started").ConfigureAwait(false);
     }
 }
 
@@ -178,17 +183,18 @@ internal static class JobPromoteCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var deployment = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/deployment", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
-        if (deployment.ValueKind != JsonValueKind.Object)
+        var deployment = (await api.GetAsync(
+            $"/v1/job/{Uri.EscapeDataString(id)}/deployment", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiDeployment>();
+        if (!deployment.Exists)
             throw new CommandFailedException($"job \"{id}\" has no deployment to promote");
         void Body(Utf8JsonWriter writer)
         {
             writer.WriteStartObject();
-            DeploymentPromoteCommand.WriteMembers(invocation, writer, deployment.Text("ID"));
+            DeploymentPromoteCommand.WriteMembers(invocation, writer, deployment.Id);
             writer.WriteEndObject();
         }
 
-        var answer = await api.PutAsync($"/v1/deployment/promote/{deployment.Text("ID")}", Body, invocation.Cancellation).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, $"Deployment {deployment.Text("ID")} promoted").ConfigureAwait(false);
+        var answer = await api.PutAsync($"/v1/deployment/promote/{deployment.Id}", Body, invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Deployment {deployment.Id} promoted").ConfigureAwait(false);
     }
 }

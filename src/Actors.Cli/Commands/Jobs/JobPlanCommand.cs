@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -52,10 +53,11 @@ internal static class JobPlanCommand
             writer.WriteEndObject();
         }
 
-        var plan = (await api.PutAsync($"/v1/job/{Uri.EscapeDataString(loaded.Job.Id)}/plan", Body, invocation.Cancellation, loaded.Place(invocation)).ConfigureAwait(false)).Body;
-        var changes = plan.Child("Annotations") is { } annotations && annotations.Members("DesiredTGUpdates").Any(HasChange) ? 1 : 0;
+        var plan = (await api.PutAsync($"/v1/job/{Uri.EscapeDataString(loaded.Job.Id)}/plan", Body, invocation.Cancellation,
+            loaded.Place(invocation)).ConfigureAwait(false)).As<ApiPlan>();
+        var changes = plan.Annotations is { } annotations && annotations.GroupUpdates.Any(HasChange) ? 1 : 0;
         if (invocation.Flags.IsOn("json-output"))
-            await invocation.Cli.Out.WriteLineAsync(plan.Indented()).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync(plan.Json.Indented()).ConfigureAwait(false);
         else if (invocation.Flags.Text("t") is { } template)
             await invocation.Cli.Out.WriteLineAsync(GoTemplate.Parse(template).Render(plan)).ConfigureAwait(false);
         else
@@ -63,20 +65,21 @@ internal static class JobPlanCommand
         return changes;
     }
 
-    private static bool HasChange(JsonProperty group) =>
-        group.Value.Number("Place") + group.Value.Number("Stop") + group.Value.Number("Migrate") + group.Value.Number("DestructiveUpdate") + group.Value.Number("Canary") + group.Value.Number("Preemptions") > 0;
+    private static bool HasChange(Named<ApiGroupUpdates> group) =>
+        group.Value.Place + group.Value.Stop + group.Value.Migrate + group.Value.DestructiveUpdate + group.Value.Canary + group.Value.Preemptions > 0;
 
     // The servers don't count nodes that are out by a constraint as failures.
-    private static bool IsNowhere(JsonElement plan) =>
-        plan.Child("Annotations") is { } annotations && annotations.Members("DesiredTGUpdates") is { Count: > 0 } groups && groups.All(group => !HasChange(group) && group.Value.Number("Ignore") + group.Value.Number("InPlaceUpdate") == 0);
+    private static bool IsNowhere(ApiPlan plan) =>
+        plan.Annotations is { } annotations && annotations.GroupUpdates is { Count: > 0 } groups
+            && groups.All(group => !HasChange(group) && group.Value.Ignore + group.Value.InPlaceUpdate == 0);
 
-    private static void Show(Invocation invocation, JsonElement plan, bool withDiff, LoadedJob loaded)
+    private static void Show(Invocation invocation, ApiPlan plan, bool withDiff, LoadedJob loaded)
     {
         var (cli, output) = (invocation.Cli, invocation.Cli.Out);
-        if (withDiff && plan.Child("Diff") is { } diff)
+        if (withDiff && plan.Diff is { } diff)
             output.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, invocation.Flags.IsOn("verbose"))) + "\n");
         output.WriteLine(cli.Paint(Paint.Bold, "Scheduler dry-run:"));
-        var failures = PlacementFailures.Describe(plan, plan.Members("Failed").ToDictionary(group => group.Name, group => group.Value, StringComparer.Ordinal)).ToList();
+        var failures = PlacementFailures.Describe(plan.FailedGroups, plan.Failed).ToList();
         if (failures.Count == 0 && loaded.Job.Type is Contracts.Jobs.JobTypes.System or Contracts.Jobs.JobTypes.SysBatch && IsNowhere(plan))
         {
             output.WriteLine(cli.Paint(Paint.Yellow, "- WARNING: No node can run this job now. It will start on suitable nodes as they join."));
@@ -92,17 +95,18 @@ internal static class JobPlanCommand
                 output.WriteLine("  " + line);
         }
 
-        if (plan.Time("NextPeriodicLaunch") is { } launch)
+        if (plan.NextPeriodicLaunch is { } launch)
             output.WriteLine($"- If submitted now, next periodic launch would be at {Times.Show(launch, cli.Time)} ({Times.Ago(launch, cli.Time)}).");
-        if (plan.Child("Annotations")?.Items("PreemptedAllocs").ToList() is { Count: > 0 } preempted)
+        if (plan.Annotations?.PreemptedAllocs.ToList() is { Count: > 0 } preempted)
         {
             output.WriteLine("\n" + cli.Paint(Paint.Bold, "Preemptions:"));
-            output.WriteLine(Columns.Table([["Alloc ID", "Job ID", "Task Group"], .. preempted.Select(allocation => Output.Row(Output.Id(allocation.Text("ID"), invocation.Flags.IsOn("verbose")), allocation.Text("JobID"), allocation.Text("TaskGroup")))]));
+            output.WriteLine(Columns.Table([["Alloc ID", "Job ID", "Task Group"], .. preempted
+                .Select(allocation => Output.Row(Output.Id(allocation.Id, invocation.Flags.IsOn("verbose")), allocation.JobId, allocation.TaskGroup))]));
         }
 
-        if (FollowUp.Warnings(plan, loaded.Warnings).ToList() is { Count: > 0 } warnings)
+        if (FollowUp.Warnings(plan.Warnings, loaded.Warnings).ToList() is { Count: > 0 } warnings)
             output.WriteLine($"\n{cli.Paint(Paint.Yellow, "Job Warnings:")}\n{string.Join('\n', warnings.Select(warning => "* " + warning))}");
-        var index = plan.Number("JobModifyIndex");
+        var index = plan.JobModifyIndex;
         output.WriteLine($"\nJob Modify Index: {index}");
         output.WriteLine($"""
             To run exactly this plan:

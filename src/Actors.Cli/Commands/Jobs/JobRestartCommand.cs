@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Allocations;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Jobs;
 
@@ -55,11 +55,13 @@ internal static class JobRestartCommand
         };
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var all = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
+        var all = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false))
+            .AsList<ApiAllocation>();
         var groups = flags.List("group");
-        var running = all.EnumerateArray()
-            .Where(allocation => allocation.Text("ClientStatus") == "running" && allocation.Text("DesiredStatus") == "run" && (groups.Count == 0 || groups.Contains(allocation.Text("TaskGroup"))))
-            .Select(allocation => allocation.Text("ID"))
+        var running = all
+            .Where(allocation => allocation.ClientStatus == "running" && allocation.DesiredStatus == "run"
+                && (groups.Count == 0 || groups.Contains(allocation.TaskGroup)))
+            .Select(allocation => allocation.Id)
             .ToList();
         if (running.Count == 0)
             throw new CommandFailedException($"job \"{id}\" has no running allocations to restart");

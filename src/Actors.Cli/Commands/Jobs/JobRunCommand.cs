@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Contracts.Jobs;
@@ -85,6 +86,7 @@ internal static class JobRunCommand
 
         if (loaded.Text.Length > JobSubmission.MaxSource)
             await invocation.Cli.Error.WriteLineAsync($"The job file has {loaded.Text.Length} characters. The region keeps files of up to {JobSubmission.MaxSource}, so it cannot show this one later.").ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.Body, "Job registration successful" + Next(invocation, loaded), loaded.Warnings).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), "Job registration successful"
+            + Next(invocation, loaded), loaded.Warnings).ConfigureAwait(false);
     }
 }

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.Commands.Volumes;
 using Actors.Contracts.Jobs;
 using System.Net;
@@ -57,16 +58,16 @@ internal static class JobStatusCommand
         }
 
         var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).Body;
+        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
         var output = invocation.Cli.Out;
-        var summary = await PartAsync(invocation, api, path, ns, "summary").ConfigureAwait(false);
-        var submission = await PartAsync(invocation, api, path, ns, "submission").ConfigureAwait(false);
+        var summary = (await PartAsync(invocation, api, path, ns, "summary").ConfigureAwait(false)).As<ApiJobSummary>();
+        var submission = (await PartAsync(invocation, api, path, ns, "submission").ConfigureAwait(false)).As<ApiSubmission>();
         var health = await JobHealthView.OfJobAsync(api, id, ns, invocation.Cancellation).ConfigureAwait(false);
         await output.WriteLineAsync(Facts(job, health.StatusOf(job, summary), ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: false)).ConfigureAwait(false);
         if (invocation.Flags.IsOn("short"))
             return 0;
-        if (job.Child("Periodic") is not null || IsParameterized(job))
+        if (job.Periodic is not null || IsParameterized(job))
             await ShowChildrenAsync(invocation, api, job, summary, ns).ConfigureAwait(false);
         else
             await ShowAllAsync(invocation, api, summary, path, ns).ConfigureAwait(false);
@@ -80,34 +81,38 @@ internal static class JobStatusCommand
     }
 
     // A parent has no allocations of its own: what it launched takes their place.
-    private static async Task ShowChildrenAsync(Invocation invocation, ApiClient api, JsonElement job, JsonElement summary, string ns)
+    private static async Task ShowChildrenAsync(Invocation invocation, ApiClient api, ApiJob job, ApiJobSummary summary, string ns)
     {
-        var (output, id) = (invocation.Cli.Out, job.Text("ID"));
+        var (output, id) = (invocation.Cli.Out, job.Id);
         var isParameterized = IsParameterized(job);
-        if (isParameterized && job.Child("ParameterizedJob") is { } takes)
+        if (isParameterized && job.ParameterizedJob is { } takes)
         {
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Parameterized Job")}\n{Columns.Pairs([
-                ("Payload", takes.Text("Payload")),
-                ("Required Metadata", Listed(takes.Items("MetaRequired"))),
-                ("Optional Metadata", Listed(takes.Items("MetaOptional"))),
+                ("Payload", takes.Payload),
+                ("Required Metadata", Listed(takes.MetaRequired)),
+                ("Optional Metadata", Listed(takes.MetaOptional)),
             ])}").ConfigureAwait(false);
         }
 
-        await output.WriteLineAsync($"\n{Output.Heading(invocation, "Children Job Summary")}\n{Columns.Table([["Pending", "Running", "Dead"], [Count(summary, "Pending"), Count(summary, "Running"), Count(summary, "Dead")]])}").ConfigureAwait(false);
+        await output.WriteLineAsync(ChildrenSummary(invocation, summary.Children ?? new())).ConfigureAwait(false);
 
-        var children = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("namespace", ns), ("prefix", id + "/")).ConfigureAwait(false)).Body;
-        var launched = children.ValueKind == JsonValueKind.Array ? children.EnumerateArray().Where(child => child.Text("ParentID") == id).ToList() : [];
+        var children = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("namespace", ns), ("prefix", id + "/")).ConfigureAwait(false))
+            .AsList<ApiJob>();
+        var launched = children.Where(child => child.ParentId == id).ToList();
         var heading = isParameterized ? "Dispatched Jobs" : "Previously Launched Jobs";
+        var table = Columns.Table([["ID", "Status"], .. launched.Select(child => Output.Row(child.Id, JobStatusText.Of(child, child.JobSummary ?? new())))]);
         await output.WriteLineAsync(launched.Count == 0
             ? $"\nNo {(isParameterized ? "dispatched instances" : "previously launched jobs")} of the job found"
-            : $"\n{Output.Heading(invocation, heading)}\n{Columns.Table([["ID", "Status"], .. launched.Select(child => Output.Row(child.Text("ID"), JobStatusText.Of(child, child.Child("JobSummary") ?? default)))])}").ConfigureAwait(false);
+            : $"\n{Output.Heading(invocation, heading)}\n{table}").ConfigureAwait(false);
     }
 
-    private static bool IsParameterized(JsonElement job) => job.Child("ParameterizedJob") is not null && !job.Flag("Dispatched");
+    private static bool IsParameterized(ApiJob job) => job.ParameterizedJob is not null && !job.Dispatched;
 
-    private static string Count(JsonElement summary, string name) => summary.Child("Children") is { } children ? children.Text(name) : "0";
+    private static string ChildrenSummary(Invocation invocation, ApiChildren children) =>
+        $"\n{Output.Heading(invocation, "Children Job Summary")}\n"
+        + Columns.Table([["Pending", "Running", "Dead"], [$"{children.Pending}", $"{children.Running}", $"{children.Dead}"]]);
 
-    private static string Listed(IEnumerable<JsonElement> keys) => string.Join(", ", keys.Select(key => key.Show())) is { Length: > 0 } list ? list : "<none>";
+    private static string Listed(IEnumerable<string> keys) => string.Join(", ", keys) is { Length: > 0 } list ? list : "<none>";
 
     /// <summary>A token that may not read the default namespace gets the jobs of those that it may read.</summary>
     private static async Task<int> ListReadableAsync(Invocation invocation, ApiClient api)
@@ -131,18 +136,18 @@ internal static class JobStatusCommand
 
     private static async Task<int> ListAsync(Invocation invocation, ApiClient api)
     {
-        var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiJob>();
         if (Output.IsRaw(invocation))
         {
             var all = new List<JsonElement>();
-            foreach (var job in jobs.EnumerateArray())
-                all.Add(await DataAsync(invocation, api, job.Text("ID"), job.Text("Namespace")).ConfigureAwait(false));
+            foreach (var job in jobs)
+                all.Add(await DataAsync(invocation, api, job.Id, job.Namespace).ConfigureAwait(false));
             Output.TryRaw(invocation, JsonText.Array(all));
             return 0;
         }
 
         var health = await JobHealthView.OfFailingAsync(api, null, invocation.Cancellation).ConfigureAwait(false);
-        await invocation.Cli.Out.WriteLineAsync(jobs.ValueKind != JsonValueKind.Array || jobs.GetArrayLength() == 0
+        await invocation.Cli.Out.WriteLineAsync(jobs.Count == 0
             ? "No running jobs"
             : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
@@ -151,38 +156,38 @@ internal static class JobStatusCommand
         return 0;
     }
 
-    private static string List(JsonElement jobs, JobHealthView health, bool withNamespace, TimeProvider clock) => Columns.Table([
+    private static string List(ApiList<ApiJob> jobs, JobHealthView health, bool withNamespace, TimeProvider clock) => Columns.Table([
         withNamespace ? ["ID", "Namespace", "Type", "Priority", "Status", "Submit Date"] : ["ID", "Type", "Priority", "Status", "Submit Date"],
-        .. jobs.EnumerateArray().Select(job =>
+        .. jobs.Select(job =>
         {
-            var type = job.Text("Type") + (job.Flag("Periodic") ? "/periodic" : "") + (job.Flag("ParameterizedJob") ? "/parameterized" : "");
-            var status = health.StatusOf(job, job.Child("JobSummary") ?? default);
-            string[] rest = [type, job.Text("Priority"), status, Times.Show(job.Time("SubmitTime"), clock)];
-            return withNamespace ? Output.Row([job.Text("ID"), job.Text("Namespace"), .. rest]) : Output.Row([job.Text("ID"), .. rest]);
+            var type = job.Type + (job.Periodic is not null ? "/periodic" : "") + (job.ParameterizedJob is not null ? "/parameterized" : "");
+            var status = health.StatusOf(job, job.JobSummary ?? new());
+            string[] rest = [type, $"{job.Priority}", status, Times.Show(job.SubmitTime, clock)];
+            return withNamespace ? Output.Row([job.Id, job.Namespace, .. rest]) : Output.Row([job.Id, .. rest]);
         })]);
 
     /// <summary>The job's own facts.</summary>
-    /// <param name="submission">From what the version was made, or undefined.</param>
-    private static string Facts(JsonElement job, string status, string ns, TimeProvider clock, JsonElement submission) => Columns.Pairs([
-        ("ID", job.Text("ID")),
-        ("Name", job.Text("Name")),
-        ("Submit Date", Times.Show(job.Time("SubmitTime"), clock)),
-        ("Type", job.Text("Type")),
-        ("Priority", job.Text("Priority")),
-        ("Datacenters", string.Join(",", job.Items("Datacenters").Select(name => name.Show()))),
-        ("Namespace", job.Text("Namespace") is { Length: > 0 } own ? own : ns),
-        ("Node Pool", job.Text("NodePool")),
+    /// <param name="submission">From what the version was made; empty if that is unknown.</param>
+    private static string Facts(ApiJob job, string status, string ns, TimeProvider clock, ApiSubmission submission) => Columns.Pairs([
+        ("ID", job.Id),
+        ("Name", job.Name),
+        ("Submit Date", Times.Show(job.SubmitTime, clock)),
+        ("Type", job.Type),
+        ("Priority", $"{job.Priority}"),
+        ("Datacenters", string.Join(",", job.Datacenters)),
+        ("Namespace", job.Namespace is { Length: > 0 } own ? own : ns),
+        ("Node Pool", job.NodePool),
         ("Status", status),
-        ("Periodic", job.Child("Periodic") is null ? "false" : "true"),
+        ("Periodic", job.Periodic is null ? "false" : "true"),
         ("Parameterized", IsParameterized(job) ? "true" : "false"),
         .. NextLaunch(job, clock),
         .. Origin(job, submission),
     ]);
 
     // What runs, and who brought it there.
-    private static IEnumerable<(string, string)> Origin(JsonElement job, JsonElement submission)
+    private static IEnumerable<(string, string)> Origin(ApiJob job, ApiSubmission submission)
     {
-        var images = job.Items("TaskGroups").SelectMany(group => group.Items("Tasks")).Select(task => task.Child("Config")?.Text("image") ?? "").Where(image => image.Length > 0).Distinct().ToList();
+        var images = job.TaskGroups.SelectMany(group => group.Tasks).Select(task => task.Config["image"]).Where(image => image.Length > 0).Distinct().ToList();
         if (images.Count > 0)
             yield return (images.Count == 1 ? "Image" : "Images", string.Join(", ", images.Select(ImageUse.Shorten)));
         foreach (var fact in Source(submission))
@@ -190,16 +195,18 @@ internal static class JobStatusCommand
     }
 
     /// <summary>The commit of a job's version, and who deployed it.</summary>
-    public static IEnumerable<(string, string)> Source(JsonElement submission)
+    public static IEnumerable<(string, string)> Source(ApiSubmission submission)
     {
-        if (submission.Text("Commit") is { Length: > 0 } commit)
+        if (submission.Commit is { Length: > 0 } commit)
             yield return ("Commit", commit);
-        if (submission.Text("SubmittedBy") is { Length: > 0 } user)
+        if (submission.SubmittedBy is { Length: > 0 } user)
             yield return ("Deployed By", user);
     }
 
-    private static IEnumerable<(string, string)> NextLaunch(JsonElement job, TimeProvider clock) =>
-        job.Child("Periodic") is not { } periodic || IsParameterized(job) || job.Flag("Stop") ? [] : [("Next Periodic Launch", NextLaunch(periodic.Deserialize(Contracts.Jobs.JobJson.Default.PeriodicConfig), clock))];
+    private static IEnumerable<(string, string)> NextLaunch(ApiJob job, TimeProvider clock) =>
+        job.Periodic is not { } periodic || IsParameterized(job) || job.Stop
+            ? []
+            : [("Next Periodic Launch", NextLaunch(periodic.Json.Deserialize(Contracts.Jobs.JobJson.Default.PeriodicConfig), clock))];
 
     public static string NextLaunch(Contracts.Jobs.PeriodicConfig? periodic, TimeProvider clock)
     {
@@ -210,50 +217,60 @@ internal static class JobStatusCommand
     }
 
     /// <summary>The summary of a job's groups.</summary>
-    public static string Summary(JsonElement summary)
+    public static string Summary(ApiJobSummary summary)
     {
-        string[] counts = ["Queued", "Starting", "Running", "Failed", "Complete", "Lost", "Unknown"];
         return Columns.Table([
-            ["Task Group", .. counts],
-            .. summary.Members("Summary").Select(group => Output.Row([group.Name, .. counts.Select(name => group.Value.Text(name) is { Length: > 0 } count ? count : "0")]))]);
+            ["Task Group", "Queued", "Starting", "Running", "Failed", "Complete", "Lost", "Unknown"],
+            .. summary.Summary.Select(group => Output.Row([group.Name, .. Counts(group.Value)]))]);
+
+        static string[] Counts(ApiGroupSummary group) =>
+            [$"{group.Queued}", $"{group.Starting}", $"{group.Running}", $"{group.Failed}", $"{group.Complete}", $"{group.Lost}", $"{group.Unknown}"];
     }
 
     /// <summary>Shows a list of allocations, as data if that is asked for.</summary>
-    public static async Task<int> ShowAsync(Invocation invocation, JsonElement allocations)
+    public static async Task<int> ShowAsync(Invocation invocation, ApiList<ApiAllocation> allocations)
     {
-        if (!Output.TryRaw(invocation, () => Output.NewestFirst(allocations)))
+        if (!Output.TryRaw(invocation, () => Output.NewestFirst(allocations.Json)))
         {
-            await invocation.Cli.Out.WriteLineAsync(allocations.GetArrayLength() == 0
+            await invocation.Cli.Out.WriteLineAsync(allocations.Count == 0
                 ? "No allocations placed"
-                : Allocations(allocations.EnumerateArray(), invocation.Flags.IsOn("verbose"), invocation.Cli.Time)).ConfigureAwait(false);
+                : Allocations(allocations, invocation.Flags.IsOn("verbose"), invocation.Cli.Time)).ConfigureAwait(false);
         }
 
         return 0;
     }
 
     /// <summary>Allocations, newest first.</summary>
-    public static string Allocations(IEnumerable<JsonElement> allocations, bool whole, TimeProvider clock) => Columns.Table([
+    public static string Allocations(IEnumerable<ApiAllocation> allocations, bool whole, TimeProvider clock) => Columns.Table([
         whole
             ? ["ID", "Eval ID", "Node ID", "Node Name", "Task Group", "Version", "Desired", "Status", "Created", "Modified"]
             : ["ID", "Node ID", "Task Group", "Version", "Desired", "Status", "Created", "Modified"],
-        .. allocations.OrderByDescending(allocation => allocation.Number("CreateIndex")).ThenBy(allocation => allocation.Text("Name"), StringComparer.Ordinal).Select(allocation =>
+        .. allocations
+            .OrderByDescending(allocation => allocation.CreateIndex)
+            .ThenBy(allocation => allocation.Name, StringComparer.Ordinal)
+            .Select(allocation =>
         {
-            string[] tail = [allocation.Text("TaskGroup"), allocation.Text("JobVersion") is { Length: > 0 } version ? version : "0", allocation.Text("DesiredStatus"), allocation.Text("ClientStatus"), Times.Ago(allocation.Time("CreateTime"), clock), Times.Ago(allocation.Time("ModifyTime"), clock)];
+            string[] tail = [allocation.TaskGroup, $"{allocation.JobVersion}", allocation.DesiredStatus, allocation.ClientStatus,
+                Times.Ago(allocation.CreateTime, clock), Times.Ago(allocation.ModifyTime, clock)];
             return whole
-                ? Output.Row([allocation.Text("ID"), allocation.Text("EvalID"), allocation.Text("NodeID"), allocation.Text("NodeName"), .. tail])
-                : Output.Row([Output.Id(allocation.Text("ID"), false), Output.Id(allocation.Text("NodeID"), false), .. tail]);
+                ? Output.Row([allocation.Id, allocation.EvalId, allocation.NodeId, allocation.NodeName, .. tail])
+                : Output.Row([Output.Id(allocation.Id, false), Output.Id(allocation.NodeId, false), .. tail]);
         })]);
 
     /// <summary>A job as <c>nomad job status -json</c> has it.</summary>
     private static async Task<JsonElement> DataAsync(Invocation invocation, ApiClient api, string id, string ns)
     {
         var path = "/v1/job/" + Uri.EscapeDataString(id);
+        var all = invocation.Flags.IsOn("all-allocs") ? "true" : null;
+        async Task<JsonElement> ReadAsync(string part, params (string, string?)[] query) =>
+            (await PartAsync(invocation, api, path, ns, part, query).ConfigureAwait(false)).Body;
+
         (string Name, JsonElement Value)[] parts =
         [
-            ("Summary", await PartAsync(invocation, api, path, ns, "summary").ConfigureAwait(false)),
-            ("Allocations", Output.NewestFirst(await PartAsync(invocation, api, path, ns, "allocations", ("all", invocation.Flags.IsOn("all-allocs") ? "true" : null)).ConfigureAwait(false))),
-            ("LatestDeployment", await PartAsync(invocation, api, path, ns, "deployment").ConfigureAwait(false)),
-            ("Evaluations", Output.NewestFirst(await PartAsync(invocation, api, path, ns, "evaluations").ConfigureAwait(false))),
+            ("Summary", await ReadAsync("summary").ConfigureAwait(false)),
+            ("Allocations", Output.NewestFirst(await ReadAsync("allocations", ("all", all)).ConfigureAwait(false))),
+            ("LatestDeployment", await ReadAsync("deployment").ConfigureAwait(false)),
+            ("Evaluations", Output.NewestFirst(await ReadAsync("evaluations").ConfigureAwait(false))),
         ];
         return JsonText.Element(writer =>
         {
@@ -271,11 +288,11 @@ internal static class JobStatusCommand
         });
     }
 
-    public static async Task<JsonElement> PartAsync(Invocation invocation, ApiClient api, string path, string ns, string part, params (string, string?)[] query)
+    public static async Task<Answer> PartAsync(Invocation invocation, ApiClient api, string path, string ns, string part, params (string, string?)[] query)
     {
         try
         {
-            return (await api.GetAsync($"{path}/{part}", invocation.Cancellation, [("namespace", ns), .. query]).ConfigureAwait(false)).Body;
+            return await api.GetAsync($"{path}/{part}", invocation.Cancellation, [("namespace", ns), .. query]).ConfigureAwait(false);
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {
@@ -283,67 +300,71 @@ internal static class JobStatusCommand
         }
     }
 
-    private static async Task ShowAllAsync(Invocation invocation, ApiClient api, JsonElement summary, string path, string ns)
+    private static async Task ShowAllAsync(Invocation invocation, ApiClient api, ApiJobSummary summary, string path, string ns)
     {
         var (output, clock, whole) = (invocation.Cli.Out, invocation.Cli.Time, invocation.Flags.IsOn("verbose"));
-        Task<JsonElement> Get(string part, params (string, string?)[] query) => PartAsync(invocation, api, path, ns, part, query);
+        Task<Answer> Get(string part, params (string, string?)[] query) => PartAsync(invocation, api, path, ns, part, query);
 
-        if (summary.ValueKind == JsonValueKind.Object)
+        if (summary.Exists)
         {
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Summary")}\n{Summary(summary)}").ConfigureAwait(false);
-            if (summary.Child("Children") is { } children && children.Number("Pending") + children.Number("Running") + children.Number("Dead") > 0)
-                await output.WriteLineAsync($"\n{Output.Heading(invocation, "Children Job Summary")}\n{Columns.Table([["Pending", "Running", "Dead"], [children.Text("Pending"), children.Text("Running"), children.Text("Dead")]])}").ConfigureAwait(false);
+            if (summary.Children is { } children && children.Pending + children.Running + children.Dead > 0)
+                await output.WriteLineAsync(ChildrenSummary(invocation, children)).ConfigureAwait(false);
         }
 
-        var evaluations = await Get("evaluations").ConfigureAwait(false);
-        var list = evaluations.ValueKind == JsonValueKind.Array ? evaluations.EnumerateArray().OrderByDescending(evaluation => evaluation.Number("CreateIndex")).ToList() : [];
+        var evaluations = (await Get("evaluations").ConfigureAwait(false)).AsList<ApiEvaluation>();
+        var list = evaluations.OrderByDescending(evaluation => evaluation.CreateIndex).ToList();
         if (invocation.Flags.IsOn("evals") || whole)
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Evaluations")}\n{Evaluations(list, whole)}").ConfigureAwait(false);
         await ShowFailuresAsync(invocation, api, list).ConfigureAwait(false);
-        var deployment = await Get("deployment").ConfigureAwait(false);
-        if (deployment.ValueKind == JsonValueKind.Object)
+        var deployment = (await Get("deployment").ConfigureAwait(false)).As<ApiDeployment>();
+        if (deployment.Exists)
         {
-            await output.WriteLineAsync($"\n{Output.Heading(invocation, "Latest Deployment")}\n{Columns.Pairs([("ID", Output.Id(deployment.Text("ID"), whole)), ("Status", deployment.Text("Status")), ("Description", deployment.Text("StatusDescription")), .. DeploymentView.Details(deployment)])}").ConfigureAwait(false);
+            var facts = Columns.Pairs([
+                ("ID", Output.Id(deployment.Id, whole)), ("Status", deployment.Status), ("Description", deployment.StatusDescription),
+                .. DeploymentView.Details(deployment)]);
+            await output.WriteLineAsync($"\n{Output.Heading(invocation, "Latest Deployment")}\n{facts}").ConfigureAwait(false);
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Deployed")}\n{DeploymentView.Groups(deployment, clock)}").ConfigureAwait(false);
         }
 
-        var allocations = await Get("allocations", ("all", invocation.Flags.IsOn("all-allocs") ? "true" : null)).ConfigureAwait(false);
+        var allocations = (await Get("allocations", ("all", invocation.Flags.IsOn("all-allocs") ? "true" : null)).ConfigureAwait(false))
+            .AsList<ApiAllocation>();
         await output.WriteLineAsync($"\n{Output.Heading(invocation, "Allocations")}").ConfigureAwait(false);
-        await output.WriteLineAsync(allocations.ValueKind != JsonValueKind.Array || allocations.GetArrayLength() == 0
+        await output.WriteLineAsync(allocations.Count == 0
             ? "No allocations placed"
-            : Allocations(allocations.EnumerateArray(), whole, clock)).ConfigureAwait(false);
-        if (allocations.ValueKind == JsonValueKind.Array && Problems(allocations.EnumerateArray(), whole) is { Length: > 0 } problems)
+            : Allocations(allocations, whole, clock)).ConfigureAwait(false);
+        if (Problems(allocations, whole) is { Length: > 0 } problems)
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Problems")}\n{problems}").ConfigureAwait(false);
     }
 
     /// <summary>The root cause of what fails, each once with its newest allocation. What was replaced is history.</summary>
-    public static string Problems(IEnumerable<JsonElement> allocations, bool whole) => string.Join('\n', allocations
-        .Where(allocation => allocation.Text("Problem").Length > 0 && allocation.Text("NextAllocation").Length == 0 && allocation.Text("DesiredStatus") == "run")
-        .GroupBy(allocation => allocation.Text("Problem"), StringComparer.Ordinal)
-        .Select(group => (Newest: group.MaxBy(allocation => allocation.Number("CreateIndex")), Problem: group.Key, More: group.Count() - 1))
-        .Select(problem => $"{Output.Id(problem.Newest.Text("ID"), whole)}{(problem.More > 0 ? $" and {problem.More} more" : "")}: {problem.Problem}"));
+    public static string Problems(IEnumerable<ApiAllocation> allocations, bool whole) => string.Join('\n', allocations
+        .Where(allocation => allocation.Problem.Length > 0 && allocation.NextAllocation.Length == 0 && allocation.DesiredStatus == "run")
+        .GroupBy(allocation => allocation.Problem, StringComparer.Ordinal)
+        .Select(group => (Newest: group.MaxBy(allocation => allocation.CreateIndex)!, Problem: group.Key, More: group.Count() - 1))
+        .Select(problem => $"{Output.Id(problem.Newest.Id, whole)}{(problem.More > 0 ? $" and {problem.More} more" : "")}: {problem.Problem}"));
 
     // What is still waiting for room, and why: the latest evaluation that blocks, told by what its forerunner saw.
-    private static async Task ShowFailuresAsync(Invocation invocation, ApiClient api, List<JsonElement> evaluations)
+    private static async Task ShowFailuresAsync(Invocation invocation, ApiClient api, List<ApiEvaluation> evaluations)
     {
-        var blocked = evaluations.Find(evaluation => evaluation.Text("Status") == "blocked");
-        if (blocked.ValueKind != JsonValueKind.Object)
+        var blocked = evaluations.Find(evaluation => evaluation.Status == "blocked");
+        if (blocked is null)
             return;
-        var failed = evaluations.Find(evaluation => evaluation.Text("BlockedEval") == blocked.Text("ID") && evaluation.Members("FailedTGAllocs").Count > 0);
-        if (failed.ValueKind != JsonValueKind.Object)
-            failed = blocked.Members("FailedTGAllocs").Count > 0 ? blocked : evaluations.Find(evaluation => evaluation.Members("FailedTGAllocs").Count > 0);
-        if (failed.ValueKind != JsonValueKind.Object)
+        var failed = evaluations.Find(evaluation => evaluation.BlockedEval == blocked.Id && evaluation.FailedGroups.Count > 0);
+        failed ??= blocked.FailedGroups.Count > 0 ? blocked : evaluations.Find(evaluation => evaluation.FailedGroups.Count > 0);
+        if (failed is null)
             return;
         var explanations = await PlacementFailures.ExplainAsync(api, failed, invocation.Cancellation).ConfigureAwait(false);
-        await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Placement Failures")}\n{string.Join('\n', PlacementFailures.Describe(failed, explanations))}").ConfigureAwait(false);
+        var failures = string.Join('\n', PlacementFailures.Describe(failed.FailedGroups, explanations));
+        await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Placement Failures")}\n{failures}").ConfigureAwait(false);
     }
 
-    private static string Evaluations(IEnumerable<JsonElement> evaluations, bool whole) => Columns.Table([
+    private static string Evaluations(IEnumerable<ApiEvaluation> evaluations, bool whole) => Columns.Table([
         ["ID", "Priority", "Triggered By", "Status", "Placement Failures"],
         .. evaluations.Select(evaluation => Output.Row(
-            Output.Id(evaluation.Text("ID"), whole),
-            evaluation.Text("Priority"),
-            evaluation.Text("TriggeredBy"),
-            evaluation.Text("Status"),
-            evaluation.Text("Status") == "blocked" ? "N/A - In Progress" : evaluation.Members("FailedTGAllocs").Count > 0 ? "true" : "false"))]);
+            Output.Id(evaluation.Id, whole),
+            $"{evaluation.Priority}",
+            evaluation.TriggeredBy,
+            evaluation.Status,
+            evaluation.Status == "blocked" ? "N/A - In Progress" : evaluation.FailedGroups.Count > 0 ? "true" : "false"))]);
 }

@@ -1,5 +1,4 @@
-using System.Text.Json;
-using Actors.Cli.Terminal;
+using Actors.Cli.Answers;
 
 namespace Actors.Cli.Commands.Jobs;
 
@@ -11,25 +10,25 @@ internal static class JobStatusText
 {
     /// <param name="job">A job, or its entry in the list of jobs.</param>
     /// <param name="summary">The allocations of the job by group and status, or undefined.</param>
-    public static string Of(JsonElement job, JsonElement summary)
+    public static string Of(ApiJob job, ApiJobSummary summary)
     {
-        var status = job.Text("Status");
-        if (job.Flag("Stop"))
+        var status = job.Status;
+        if (job.Stop)
             return status + " (stopped)";
-        if (status == "running" && job.Child("Periodic") is { ValueKind: not JsonValueKind.False })
+        if (status == "running" && job.Periodic is not null)
             return "running (scheduled)";
-        if (status == "running" && job.Child("ParameterizedJob") is { ValueKind: not JsonValueKind.False } && !job.Flag("Dispatched"))
+        if (status == "running" && job.ParameterizedJob is not null && !job.Dispatched)
             return "running (ready)";
 
-        var groups = summary.Members("Summary").Select(group => group.Value).ToList();
-        if (status == "dead" && groups.Any(group => HasFailed(group) && group.Number("Complete") == 0))
+        var groups = summary.Summary.Select(group => group.Value).ToList();
+        if (status == "dead" && groups.Any(group => HasFailed(group) && group.Complete == 0))
             return "dead (failed)";
         if (status == "dead")
-            return groups.Any(group => group.Number("Complete") > 0) ? "dead (complete)" : status;
-        if (groups.Count == 0 || groups.Any(group => group.Number("Running") > 0))
+            return groups.Any(group => group.Complete > 0) ? "dead (complete)" : status;
+        if (groups.Count == 0 || groups.Any(group => group.Running > 0))
             return status;
-        return groups.Any(HasFailed) ? "failing" : groups.Any(group => group.Number("Starting") > 0) ? "starting" : status;
+        return groups.Any(HasFailed) ? "failing" : groups.Any(group => group.Starting > 0) ? "starting" : status;
     }
 
-    private static bool HasFailed(JsonElement group) => group.Number("Failed") + group.Number("Lost") > 0;
+    private static bool HasFailed(ApiGroupSummary group) => group.Failed + group.Lost > 0;
 }

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Allocations;
 using Actors.Cli.Http;
@@ -41,7 +42,7 @@ internal static class JobStopCommand
                 ("global", invocation.Flags.IsOn("global") ? "true" : null),
                 ("no_shutdown_delay", invocation.Flags.IsOn("no-shutdown-delay") ? "true" : null),
                 ("eval_priority", invocation.Flags.Text("eval-priority"))).ConfigureAwait(false);
-            var ended = await FollowUp.RunAsync(invocation, api, answer.Body, $"Job \"{id}\" stopped").ConfigureAwait(false);
+            var ended = await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" stopped").ConfigureAwait(false);
             code = code == 0 ? ended : code;
         }
 

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -16,9 +16,9 @@ internal static class DoctorCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/nodes/doctor", invocation.Cancellation).ConfigureAwait(false)).Body;
-        var findings = answer.Items("Findings").ToList();
-        var hasNodes = answer.Text("Nodes") != "0";
+        var answer = (await api.GetAsync("/v1/nodes/doctor", invocation.Cancellation).ConfigureAwait(false)).As<ApiDiagnosis>();
+        var findings = answer.Findings.ToList();
+        var hasNodes = answer.Nodes != 0;
         var exitCode = hasNodes && !findings.Exists(IsProblem) ? 0 : 1;
         if (Output.TryRaw(invocation, answer))
             return exitCode;
@@ -28,18 +28,18 @@ internal static class DoctorCommand
         foreach (var finding in findings)
         {
             var mark = IsProblem(finding) ? cli.Paint(Paint.Red, "✗") : cli.Paint(Paint.Yellow, "!");
-            lines.Add($"{mark} {finding.Text("Text")}\n  {finding.Text("Advice")}");
+            lines.Add($"{mark} {finding.Text}\n  {finding.Advice}");
         }
 
-        if (answer.Text("Omitted") != "0")
-            lines.Add($"{answer.Text("Omitted")} more findings are not shown.");
+        if (answer.Omitted != 0)
+            lines.Add($"{answer.Omitted} more findings are not shown.");
         if (!hasNodes)
             lines.Add($"{cli.Paint(Paint.Red, "✗")} The region has no nodes.\n  Start an agent with -client.");
         else if (exitCode == 0)
-            lines.Add($"{cli.Paint(Paint.Green, "✓")} All nodes ({answer.Text("Nodes")}) are ready, and none reports a problem.");
+            lines.Add($"{cli.Paint(Paint.Green, "✓")} All nodes ({answer.Nodes}) are ready, and none reports a problem.");
         await cli.Out.WriteLineAsync(string.Join('\n', lines)).ConfigureAwait(false);
         return exitCode;
     }
 
-    private static bool IsProblem(JsonElement finding) => finding.GetProperty("IsProblem").GetBoolean();
+    private static bool IsProblem(ApiFinding finding) => finding.IsProblem;
 }

@@ -1,7 +1,7 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Nodes;
 
@@ -134,27 +134,28 @@ internal static class NodeDrainCommand
         {
             var allocations = await api.GetAfterAsync($"/v1/node/{id}/allocations", index, Wait, invocation.Cancellation).ConfigureAwait(false);
             index = Math.Max(1, allocations.Index);
-            foreach (var allocation in allocations.Body.EnumerateArray())
+            foreach (var allocation in allocations.AsList<ApiAllocation>())
             {
-                var shown = Output.Id(allocation.Text("ID"), false);
-                var ended = allocation.Text("ClientStatus") is not ("running" or "pending");
-                var now = ended ? "has stopped" : allocation.Text("DesiredStatus") == "run" ? "is waiting to move to another node" : "is stopping";
+                var shown = Output.Id(allocation.Id, false);
+                var ended = allocation.ClientStatus is not ("running" or "pending");
+                var now = ended ? "has stopped" : allocation.DesiredStatus == "run" ? "is waiting to move to another node" : "is stopping";
                 if (known.TryGetValue(shown, out var before) ? before != now : !ended)
-                    Output.Say(cli, $"Allocation \"{shown}\" ({allocation.Text("Name")}) {now}");
+                    Output.Say(cli, $"Allocation \"{shown}\" ({allocation.Name}) {now}");
                 known[shown] = now;
             }
 
-            var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).Body;
+            var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiNode>();
             await volumes.ShowProgressAsync().ConfigureAwait(false);
-            if (node.Child("DrainStrategy") is not null)
+            if (node.DrainStrategy is not null)
                 continue;
-            Output.Say(cli, node.Child("LastDrain")?.Text("Status") switch
+            Output.Say(cli, node.LastDrain?.Status switch
             {
-                "canceled" => $"The drain of node \"{node.Text("Name")}\" was cancelled",
-                "complete" => $"Drain complete: node \"{node.Text("Name")}\" is empty and ineligible. To accept new allocations: pbm node eligibility -enable {Output.Id(id, false)}",
-                _ => $"Node \"{node.Text("Name")}\" is not being drained",
+                "canceled" => $"The drain of node \"{node.Name}\" was cancelled",
+                "complete" => $"Drain complete: node \"{node.Name}\" is empty and ineligible. "
+                    + $"To accept new allocations: pbm node eligibility -enable {Output.Id(id, false)}",
+                _ => $"Node \"{node.Name}\" is not being drained",
             });
-            if (node.Text("SchedulingEligibility") == "ineligible" && node.Child("LastDrain")?.Text("Status") == "complete")
+            if (node.SchedulingEligibility == "ineligible" && node.LastDrain?.Status == "complete")
                 volumes.ShowWhatStays();
             return 0;
         }

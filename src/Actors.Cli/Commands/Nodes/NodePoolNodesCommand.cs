@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -15,9 +16,12 @@ internal static class NodePoolNodesCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var nodes = (await api.GetAsync($"/v1/node/pool/{Uri.EscapeDataString(invocation.Arguments[0])}/nodes", invocation.Cancellation).ConfigureAwait(false)).Body;
+            var nodes = (await api.GetAsync(
+                $"/v1/node/pool/{Uri.EscapeDataString(invocation.Arguments[0])}/nodes", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiNode>();
             if (!Output.TryRaw(invocation, nodes))
-                await invocation.Cli.Out.WriteLineAsync(nodes.GetArrayLength() == 0 ? "No nodes" : NodeStatusCommand.List(nodes, invocation.Flags.IsOn("verbose"), null)).ConfigureAwait(false);
+                await invocation.Cli.Out.WriteLineAsync(nodes.Count == 0
+                    ? "No nodes"
+                    : NodeStatusCommand.List(nodes, invocation.Flags.IsOn("verbose"), null)).ConfigureAwait(false);
             return 0;
         });
 }

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
@@ -22,9 +23,9 @@ internal static class NodePurgeCommand
         var (cli, cancellation) = (invocation.Cli, invocation.Cancellation);
         using var api = new ApiClient(invocation);
         var id = await Lookup.IdAsync(api, ThingKind.Node, invocation.Arguments[0], cancellation).ConfigureAwait(false);
-        var node = (await api.GetAsync($"/v1/node/{id}", cancellation).ConfigureAwait(false)).Body;
-        var name = node.Text("Name");
-        if (node.Text("Status") == "ready")
+        var node = (await api.GetAsync($"/v1/node/{id}", cancellation).ConfigureAwait(false)).As<ApiNode>();
+        var name = node.Name;
+        if (node.Status == "ready")
             throw new CommandFailedException($"Node {name} is ready, and would register again. Drain it and stop its agent first.");
 
         var volumes = await VolumeDataView.ReadAsync(api, cancellation, ("namespace", "*")).ConfigureAwait(false);

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
@@ -47,17 +47,17 @@ internal static class NodeStatusCommand
             ("filter", invocation.Flags.Text("filter")),
             ("per_page", invocation.Flags.Text("per-page")),
             ("next_token", invocation.Flags.Text("page-token"))).ConfigureAwait(false);
-        var nodes = answer.Body;
+        var nodes = answer.AsList<ApiNode>();
         if (Output.TryRaw(invocation, nodes))
             return 0;
         if (invocation.Flags.IsOn("quiet"))
         {
-            foreach (var node in nodes.EnumerateArray())
-                await invocation.Cli.Out.WriteLineAsync(Output.Id(node.Text("ID"), invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
+            foreach (var node in nodes)
+                await invocation.Cli.Out.WriteLineAsync(Output.Id(node.Id, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
             return 0;
         }
 
-        if (nodes.ValueKind != JsonValueKind.Array || nodes.GetArrayLength() == 0)
+        if (nodes.Count == 0)
         {
             await invocation.Cli.Out.WriteLineAsync("No nodes registered").ConfigureAwait(false);
             return 0;
@@ -66,10 +66,10 @@ internal static class NodeStatusCommand
         var counts = invocation.Flags.IsOn("allocs") ? await RunningAsync(api, invocation.Cancellation).ConfigureAwait(false) : null;
         await invocation.Cli.Out.WriteLineAsync(List(nodes, invocation.Flags.IsOn("verbose"), counts, invocation.Flags.IsOn("os"))).ConfigureAwait(false);
         Output.ShowNextPage(invocation, "pbm node status", answer);
-        foreach (var node in nodes.EnumerateArray())
+        foreach (var node in nodes)
         {
-            await RegionWarnings.WriteClockAsync(invocation.Cli, node.Text("Name"), node.Text("ClockOffset"), "the servers").ConfigureAwait(false);
-            await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Text("Name"), node.Text("CopiedTo")).ConfigureAwait(false);
+            await RegionWarnings.WriteClockAsync(invocation.Cli, node.Name, node.ClockOffset, "the servers").ConfigureAwait(false);
+            await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Name, node.CopiedTo).ConfigureAwait(false);
         }
 
         await RegionWarnings.WriteHealthAsync(api, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
@@ -80,12 +80,12 @@ internal static class NodeStatusCommand
     /// <exception cref="CommandFailedException">The agent is no client.</exception>
     public static async Task<string> SelfAsync(ApiClient api, CancellationToken cancellation)
     {
-        var self = (await api.GetAsync("/v1/agent/self", cancellation).ConfigureAwait(false)).Body;
-        var id = self.Child("stats")?.Child("client")?.Text("node_id") ?? "";
+        var self = (await api.GetAsync("/v1/agent/self", cancellation).ConfigureAwait(false)).As<ApiAgent>();
+        var id = self.Stats?.Client["node_id"] ?? "";
         return id.Length > 0 ? id : throw new CommandFailedException($"the agent at {api.Address} is not a client, so it has no node");
     }
 
-    public static string List(JsonElement nodes, bool whole, IReadOnlyDictionary<string, int>? running, bool withSystem = false)
+    public static string List(ApiList<ApiNode> nodes, bool whole, IReadOnlyDictionary<string, int>? running, bool withSystem = false)
     {
         List<string> header = ["ID", "Node Pool", "DC", "Name", "Class"];
         if (withSystem)
@@ -96,16 +96,16 @@ internal static class NodeStatusCommand
         if (running is not null)
             header.Add("Running Allocs");
         List<IReadOnlyList<string>> rows = [header];
-        foreach (var node in nodes.EnumerateArray())
+        foreach (var node in nodes)
         {
-            List<string> row = [Output.Id(node.Text("ID"), whole), node.Text("NodePool"), node.Text("Datacenter"), node.Text("Name"), node.Text("NodeClass")];
+            List<string> row = [Output.Id(node.Id, whole), node.NodePool, node.Datacenter, node.Name, node.NodeClass];
             if (withSystem)
-                row.Add(node.Child("Attributes")?.Text("os.name") ?? "");
+                row.Add(node.Attributes["os.name"]);
             if (whole)
-                row.AddRange([node.Text("Address"), node.Text("Version")]);
-            row.AddRange([node.Flag("Drain") ? "true" : "false", node.Text("SchedulingEligibility"), node.Text("Status")]);
+                row.AddRange([node.Address, node.Version]);
+            row.AddRange([node.Drain ? "true" : "false", node.SchedulingEligibility, node.Status]);
             if (running is not null)
-                row.Add(running.GetValueOrDefault(node.Text("ID")).ToString(CultureInfo.InvariantCulture));
+                row.Add(running.GetValueOrDefault(node.Id).ToString(CultureInfo.InvariantCulture));
             rows.Add(row);
         }
 
@@ -114,21 +114,24 @@ internal static class NodeStatusCommand
 
     private static async Task<IReadOnlyDictionary<string, int>> RunningAsync(ApiClient api, CancellationToken cancellation)
     {
-        var allocations = (await api.GetAsync("/v1/allocations", cancellation, ("namespace", "*")).ConfigureAwait(false)).Body;
-        return allocations.EnumerateArray().Where(allocation => allocation.Text("ClientStatus") == "running").GroupBy(allocation => allocation.Text("NodeID")).ToDictionary(group => group.Key, group => group.Count());
+        var allocations = (await api.GetAsync("/v1/allocations", cancellation, ("namespace", "*")).ConfigureAwait(false)).AsList<ApiAllocation>();
+        return allocations
+            .Where(allocation => allocation.ClientStatus == "running")
+            .GroupBy(allocation => allocation.NodeId)
+            .ToDictionary(group => group.Key, group => group.Count());
     }
 
     private static async Task<int> OneAsync(Invocation invocation, ApiClient api, string id)
     {
-        var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiNode>();
         if (Output.TryRaw(invocation, node))
             return 0;
-        var allocations = (await api.GetAsync($"/v1/node/{id}/allocations", invocation.Cancellation).ConfigureAwait(false)).Body;
-        var list = allocations.ValueKind == JsonValueKind.Array ? allocations.EnumerateArray().ToList() : [];
+        var allocations = (await api.GetAsync($"/v1/node/{id}/allocations", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiAllocation>();
+        var list = allocations.ToList();
         var (output, whole) = (invocation.Cli.Out, invocation.Flags.IsOn("verbose"));
         await output.WriteLineAsync(NodeView.Facts(node)).ConfigureAwait(false);
-        await RegionWarnings.WriteClockAsync(invocation.Cli, node.Text("Name"), node.Child("Attributes")?.Text(NodeAttributes.ClockOffset) ?? "", "the servers").ConfigureAwait(false);
-        await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Text("Name"), node.Child("Attributes")?.Text(NodeAttributes.CopiedTo) ?? "").ConfigureAwait(false);
+        await RegionWarnings.WriteClockAsync(invocation.Cli, node.Name, node.Attributes[NodeAttributes.ClockOffset], "the servers").ConfigureAwait(false);
+        await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Name, node.Attributes[NodeAttributes.CopiedTo]).ConfigureAwait(false);
         if (!invocation.Flags.IsOn("short"))
         {
             foreach (var (heading, text) in NodeView.Sections(node, list, whole, invocation.Cli.Time))
@@ -137,7 +140,7 @@ internal static class NodeStatusCommand
 
         if (invocation.Flags.IsOn("stats"))
         {
-            var usage = (await api.GetAsync("/v1/client/stats", invocation.Cancellation, ("node_id", id)).ConfigureAwait(false)).Body;
+            var usage = (await api.GetAsync("/v1/client/stats", invocation.Cancellation, ("node_id", id)).ConfigureAwait(false)).As<ApiHostUsage>();
             foreach (var (heading, text) in UsageView.Host(usage))
                 await output.WriteLineAsync($"\n{Output.Heading(invocation, heading)}\n{text}").ConfigureAwait(false);
         }

@@ -1,5 +1,5 @@
 using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Nodes;
@@ -8,82 +8,83 @@ namespace Actors.Cli.Commands.Nodes;
 internal static class NodeView
 {
     /// <summary>The node's own facts.</summary>
-    public static string Facts(JsonElement node)
+    public static string Facts(ApiNode node)
     {
-        var drivers = node.Members("Drivers").Where(driver => driver.Value.Flag("Detected")).Select(driver => driver.Name + (driver.Value.Flag("Healthy") ? "" : " (unhealthy)")).ToList();
+        var drivers = node.Drivers.Where(driver => driver.Value.Detected).Select(driver => driver.Name + (driver.Value.Healthy ? "" : " (unhealthy)")).ToList();
         return Columns.Pairs([
-            ("ID", node.Text("ID")),
-            ("Name", node.Text("Name")),
-            ("Node Pool", node.Text("NodePool")),
-            ("Class", node.Text("NodeClass")),
-            ("DC", node.Text("Datacenter")),
-            ("Drain", node.Child("DrainStrategy") is { } drain ? $"true{Until(drain)}" : node.Flag("Drain") ? "true" : "false"),
-            ("Eligibility", node.Text("SchedulingEligibility")),
-            ("Status", node.Text("Status") + (node.Text("StatusDescription") is { Length: > 0 } why ? $" ({why})" : "")),
-            ("Host Volumes", string.Join(",", node.Members("HostVolumes").Select(volume => volume.Name))),
+            ("ID", node.Id),
+            ("Name", node.Name),
+            ("Node Pool", node.NodePool),
+            ("Class", node.NodeClass),
+            ("DC", node.Datacenter),
+            ("Drain", node.DrainStrategy is { } drain ? $"true{Until(drain)}" : node.Drain ? "true" : "false"),
+            ("Eligibility", node.SchedulingEligibility),
+            ("Status", node.Status + (node.StatusDescription is { Length: > 0 } why ? $" ({why})" : "")),
+            ("Host Volumes", string.Join(",", node.HostVolumes.Select(volume => volume.Name))),
             ("Drivers", string.Join(",", drivers)),
         ]);
     }
 
     /// <summary>The sections between the facts and the allocations: heading and text.</summary>
-    public static IEnumerable<(string Heading, string Text)> Sections(JsonElement node, IReadOnlyList<JsonElement> allocations, bool verbose, TimeProvider clock)
+    public static IEnumerable<(string Heading, string Text)> Sections(ApiNode node, IReadOnlyList<ApiAllocation> allocations, bool verbose, TimeProvider clock)
     {
-        if (verbose || node.Members("Drivers").Any(driver => driver.Value.Flag("Detected") && !driver.Value.Flag("Healthy")))
+        if (verbose || node.Drivers.Any(driver => driver.Value.Detected && !driver.Value.Healthy))
             yield return ("Drivers", Drivers(node, clock));
         if (Events(node, verbose, clock) is { } events)
             yield return ("Node Events", events);
         yield return ("Allocated Resources", Allocated(node, allocations));
         if (!verbose)
             yield break;
-        yield return ("Attributes", Columns.Pairs(node.Members("Attributes").Select(attribute => (attribute.Name, attribute.Value.Show()))));
-        yield return ("Meta", Columns.Pairs(node.Members("Meta").Select(entry => (entry.Name, entry.Value.Show()))));
+        yield return ("Attributes", Columns.Pairs(node.Attributes.Select(attribute => (attribute.Name, attribute.Value))));
+        yield return ("Meta", Columns.Pairs(node.Meta.Select(entry => (entry.Name, entry.Value))));
     }
 
-    private static string Until(JsonElement drain) => drain.Text("ForceDeadline") is { Length: > 0 } deadline && !deadline.StartsWith("0001", StringComparison.Ordinal) ? $"; until {deadline}" : "";
+    private static string Until(ApiDrain drain) =>
+        drain.ForceDeadline is { Length: > 0 } deadline && !deadline.StartsWith("0001", StringComparison.Ordinal) ? $"; until {deadline}" : "";
 
-    private static string Drivers(JsonElement node, TimeProvider clock) => Columns.Table([
+    private static string Drivers(ApiNode node, TimeProvider clock) => Columns.Table([
         ["Driver", "Detected", "Healthy", "Message", "Time"],
-        .. node.Members("Drivers").Select(driver => Output.Row(
+        .. node.Drivers.Select(driver => Output.Row(
             driver.Name,
-            driver.Value.Flag("Detected") ? "true" : "false",
-            driver.Value.Flag("Healthy") ? "true" : "false",
-            driver.Value.Text("HealthDescription"),
-            Times.Show(driver.Value.Time("UpdateTime"), clock)))]);
+            driver.Value.Detected ? "true" : "false",
+            driver.Value.Healthy ? "true" : "false",
+            driver.Value.HealthDescription,
+            Times.Show(driver.Value.UpdateTime, clock)))]);
 
-    private static string? Events(JsonElement node, bool verbose, TimeProvider clock)
+    private static string? Events(ApiNode node, bool verbose, TimeProvider clock)
     {
-        var events = node.Items("Events").Reverse().ToList();
+        var events = node.Events.Reverse().ToList();
         if (events.Count == 0)
             return null;
         return Columns.Table([
             verbose ? ["Time", "Subsystem", "Message", "Details"] : ["Time", "Subsystem", "Message"],
             .. events.Select(happened =>
             {
-                string[] row = [Times.Show(happened.Time("Timestamp"), clock), happened.Text("Subsystem"), happened.Text("Message")];
-                return verbose ? Output.Row([.. row, string.Join(",", happened.Members("Details").Select(detail => $"{detail.Name}: {detail.Value.Show()}"))]) : Output.Row(row);
+                string[] row = [Times.Show(happened.Timestamp, clock), happened.Subsystem, happened.Message];
+                return verbose ? Output.Row([.. row, string.Join(",", happened.Details.Select(detail => $"{detail.Name}: {detail.Value}"))]) : Output.Row(row);
             })]);
     }
 
-    private static string Allocated(JsonElement node, IReadOnlyList<JsonElement> allocations)
+    private static string Allocated(ApiNode node, IReadOnlyList<ApiAllocation> allocations)
     {
         long cpu = 0, memory = 0, disk = 0;
-        foreach (var allocation in allocations.Where(allocation => allocation.Text("ClientStatus") is not ("complete" or "failed" or "lost")))
+        foreach (var allocation in allocations.Where(allocation => allocation.ClientStatus is not ("complete" or "failed" or "lost")))
         {
-            if (allocation.Child("AllocatedResources") is not { } resources)
+            if (allocation.AllocatedResources is not { } resources)
                 continue;
-            disk += resources.Child("Shared")?.Number("DiskMB") ?? 0;
-            foreach (var task in resources.Members("Tasks"))
+            disk += resources.Shared?.DiskMb ?? 0;
+            foreach (var task in resources.Tasks)
             {
-                cpu += task.Value.Child("Cpu")?.Number("CpuShares") ?? 0;
-                memory += task.Value.Child("Memory")?.Number("MemoryMB") ?? 0;
+                cpu += task.Value.Cpu?.CpuShares ?? 0;
+                memory += task.Value.Memory?.MemoryMb ?? 0;
             }
         }
 
-        var whole = node.Child("NodeResources");
-        var reserved = node.Child("ReservedResources");
-        var totalCpu = (whole?.Child("Cpu")?.Number("CpuShares") ?? 0) - (reserved?.Child("Cpu")?.Number("CpuShares") ?? 0);
-        var totalMemory = (whole?.Child("Memory")?.Number("MemoryMB") ?? 0) - (reserved?.Child("Memory")?.Number("MemoryMB") ?? 0);
-        var totalDisk = (whole?.Child("Disk")?.Number("DiskMB") ?? 0) - (reserved?.Child("Disk")?.Number("DiskMB") ?? 0);
+        var whole = node.NodeResources;
+        var reserved = node.ReservedResources;
+        var totalCpu = (whole?.Cpu?.CpuShares ?? 0) - (reserved?.Cpu?.CpuShares ?? 0);
+        var totalMemory = (whole?.Memory?.MemoryMb ?? 0) - (reserved?.Memory?.MemoryMb ?? 0);
+        var totalDisk = (whole?.Disk?.DiskMb ?? 0) - (reserved?.Disk?.DiskMb ?? 0);
         return Columns.Table([
             ["CPU", "Memory", "Disk"],
             [$"{cpu}/{totalCpu} MHz", $"{Size(memory)}/{Size(totalMemory)}", $"{Size(disk)}/{Size(totalDisk)}"]]);

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -34,11 +35,14 @@ internal static class AutopilotCommands
     private static async Task<int> GetAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var config = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var config = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiAutopilot>();
         if (Output.TryRaw(invocation, config))
             return 0;
-        foreach (var name in (string[])["CleanupDeadServers", "LastContactThreshold", "MaxTrailingLogs", "MinQuorum", "ServerStabilizationTime"])
-            await invocation.Cli.Out.WriteLineAsync($"{name} = {config.Text(name)}").ConfigureAwait(false);
+        invocation.Cli.Out.WriteLine($"CleanupDeadServers = {Output.Word(config.CleanupDeadServers)}");
+        invocation.Cli.Out.WriteLine($"LastContactThreshold = {config.LastContactThreshold}");
+        invocation.Cli.Out.WriteLine($"MaxTrailingLogs = {config.MaxTrailingLogs}");
+        invocation.Cli.Out.WriteLine($"MinQuorum = {config.MinQuorum}");
+        invocation.Cli.Out.WriteLine($"ServerStabilizationTime = {config.ServerStabilizationTime}");
         return 0;
     }
 
@@ -53,29 +57,29 @@ internal static class AutopilotCommands
             var other => throw new UsageException($"flag -cleanup-dead-servers: found \"{other}\", expected true or false"),
         };
         using var api = new ApiClient(invocation);
-        var config = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var config = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiAutopilot>();
         var answer = (await api.PutAsync(
             Path,
             writer =>
             {
                 writer.WriteStartObject();
-                writer.WriteBoolean("CleanupDeadServers", cleanup ?? config.Flag("CleanupDeadServers"));
-                writer.WriteNumber("MinQuorum", flags.Number("min-quorum") ?? config.Number("MinQuorum"));
-                writer.WriteNumber("MaxTrailingLogs", flags.Number("max-trailing-logs") ?? config.Number("MaxTrailingLogs"));
-                WriteDuration(writer, "ServerStabilizationTime", flags.Duration("server-stabilization-time"), config);
-                WriteDuration(writer, "LastContactThreshold", flags.Duration("last-contact-threshold"), config);
+                writer.WriteBoolean("CleanupDeadServers", cleanup ?? config.CleanupDeadServers);
+                writer.WriteNumber("MinQuorum", flags.Number("min-quorum") ?? config.MinQuorum);
+                writer.WriteNumber("MaxTrailingLogs", flags.Number("max-trailing-logs") ?? config.MaxTrailingLogs);
+                WriteDuration(writer, "ServerStabilizationTime", flags.Duration("server-stabilization-time"), config.ServerStabilizationTime);
+                WriteDuration(writer, "LastContactThreshold", flags.Duration("last-contact-threshold"), config.LastContactThreshold);
                 writer.WriteEndObject();
             },
             invocation.Cancellation,
-            ("cas", config.Text("ModifyIndex"))).ConfigureAwait(false)).Body;
+            ("cas", $"{config.ModifyIndex}")).ConfigureAwait(false)).Body;
         if (answer.ValueKind != JsonValueKind.True)
             throw new CommandFailedException("The configuration was changed at the same time. Try again.");
         await invocation.Cli.Out.WriteLineAsync("Configuration updated!").ConfigureAwait(false);
         return 0;
     }
 
-    private static void WriteDuration(Utf8JsonWriter writer, string name, TimeSpan? chosen, JsonElement config) =>
-        writer.WriteString(name, chosen is { } duration ? GoDuration.Format(duration) : config.Text(name));
+    private static void WriteDuration(Utf8JsonWriter writer, string name, TimeSpan? chosen, string current) =>
+        writer.WriteString(name, chosen is { } duration ? GoDuration.Format(duration) : current);
 
     private static async Task<int> HealthAsync(Invocation invocation)
     {
@@ -87,18 +91,19 @@ internal static class AutopilotCommands
         if (!response.IsSuccessStatusCode && response.StatusCode != System.Net.HttpStatusCode.TooManyRequests)
             throw new ApiException(response.StatusCode, await response.Content.ReadAsStringAsync(invocation.Cancellation).ConfigureAwait(false));
         using var answer = await JsonDocument.ParseAsync(await response.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false), default, invocation.Cancellation).ConfigureAwait(false);
-        var health = answer.RootElement;
-        var isHealthy = health.Flag("Healthy");
+        var health = new ApiAutopilotHealth { Json = answer.RootElement };
+        var isHealthy = health.Healthy;
         if (Output.TryRaw(invocation, health))
             return isHealthy ? 0 : 2;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([
             ("Healthy", isHealthy ? "true" : "false"),
-            ("Failure Tolerance", health.Number("FailureTolerance").ToString(CultureInfo.InvariantCulture)),
+            ("Failure Tolerance", health.FailureTolerance.ToString(CultureInfo.InvariantCulture)),
         ])).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync("\n" + Columns.Table([
             ["Name", "Address", "Status", "Healthy", "Leader", "Voter", "Last Entry"],
-            .. health.Items("Servers").Select(server => Output.Row(
-                server.Text("ID"), server.Text("Address"), server.Text("SerfStatus"), server.Text("Healthy"), server.Text("Leader"), server.Text("Voter"), server.Text("LastIndex"))),
+            .. health.Servers.Select(server => Output.Row(
+                server.Id, server.Address, server.SerfStatus, Output.Word(server.Healthy), Output.Word(server.Leader), Output.Word(server.Voter),
+                    $"{server.LastIndex}")),
         ])).ConfigureAwait(false);
         return isHealthy ? 0 : 2;
     }

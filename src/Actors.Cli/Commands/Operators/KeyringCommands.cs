@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -32,18 +31,21 @@ internal static class KeyringCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var keys = (await api.GetAsync("/v1/operator/keyring/keys", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var keys = (await api.GetAsync("/v1/operator/keyring/keys", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiKey>();
         if (Output.TryRaw(invocation, keys)) return 0;
-        await invocation.Cli.Out.WriteLineAsync(keys.GetArrayLength() == 0 ? "No keys yet. The first one is created with the first variable or identity." : TableOf(invocation, keys.EnumerateArray())).ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync(keys.Count == 0
+            ? "No keys yet. The first one is created with the first variable or identity."
+            : TableOf(invocation, keys)).ConfigureAwait(false);
         return 0;
     }
 
     private static async Task<int> RotateAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.PutAsync("/v1/operator/keyring/rotate", "{}"u8.ToArray(), invocation.Cancellation, ("full", invocation.Flags.IsOn("full") ? "true" : null)).ConfigureAwait(false)).Body;
+        var answer = (await api.PutAsync("/v1/operator/keyring/rotate", "{}"u8.ToArray(), invocation.Cancellation,
+            ("full", invocation.Flags.IsOn("full") ? "true" : null)).ConfigureAwait(false)).As<ApiKeyRotation>();
         if (Output.TryRaw(invocation, answer)) return 0;
-        await invocation.Cli.Out.WriteLineAsync(TableOf(invocation, [answer.Child("Key")!.Value])).ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync(TableOf(invocation, [answer.Key!])).ConfigureAwait(false);
         return 0;
     }
 
@@ -55,9 +57,9 @@ internal static class KeyringCommands
         return 0;
     }
 
-    private static string TableOf(Invocation invocation, IEnumerable<JsonElement> keys) => Columns.Table(
+    private static string TableOf(Invocation invocation, IEnumerable<ApiKey> keys) => Columns.Table(
     [
         ["Key", "State", "Create Time"],
-        .. keys.Select(key => Output.Row(key.Text("KeyID"), key.Text("State"), Times.Show(DateTimeOffset.UnixEpoch.AddTicks(long.Parse(key.Text("CreateTime"), CultureInfo.InvariantCulture) / TimeSpan.NanosecondsPerTick), invocation.Cli.Time))),
+        .. keys.Select(key => Output.Row(key.KeyId, key.State, Times.Show(key.CreateTime, invocation.Cli.Time))),
     ]);
 }

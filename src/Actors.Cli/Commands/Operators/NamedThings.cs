@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
@@ -44,31 +45,32 @@ internal sealed record NamedThings(string Command, string Word, string List, str
     private async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var all = (await api.GetAsync(List, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var all = (await api.GetAsync(List, invocation.Cancellation).ConfigureAwait(false)).AsList<ApiNamedThing>();
         if (!Output.TryRaw(invocation, all))
-            await invocation.Cli.Out.WriteLineAsync(Columns.Table([["Name", "Description"], .. all.EnumerateArray().Select(one => Output.Row(one.Text("Name"), one.Text("Description")))])).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync(
+                Columns.Table([["Name", "Description"], .. all.Select(one => Output.Row(one.Name, one.Description))])).ConfigureAwait(false);
         return 0;
     }
 
     private async Task<int> ShowAsync(Invocation invocation, bool whole)
     {
         using var api = new ApiClient(invocation);
-        var one = (await api.GetAsync(One + Uri.EscapeDataString(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false)).Body;
+        var one = (await api.GetAsync(One + Uri.EscapeDataString(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false)).As<ApiNamedThing>();
         if (Output.TryRaw(invocation, one))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(whole
-            ? one.Indented()
+            ? one.Json.Indented()
             : Columns.Pairs([
-                ("Name", one.Text("Name")),
-                ("Description", one.Text("Description")),
-                .. one.Text("Quota") is { Length: > 0 } quota ? [("Quota", quota)] : Array.Empty<(string, string)>(),
+                ("Name", one.Name),
+                ("Description", one.Description),
+                .. one.Quota is { Length: > 0 } quota ? [("Quota", quota)] : Array.Empty<(string, string)>(),
                 .. Capabilities(one),
-                .. one.Members("Meta").Select(meta => ($"Meta {meta.Name}", meta.Value.Show())),
+                .. one.Meta.Select(meta => ($"Meta {meta.Name}", meta.Value)),
             ])).ConfigureAwait(false);
         return 0;
     }
 
-    private static IEnumerable<(string, string)> Capabilities(JsonElement one) => one.Child("Capabilities") is not { } may
+    private static IEnumerable<(string, string)> Capabilities(ApiNamedThing one) => one.Capabilities is not { } may
         ? []
         : new[] { "EnabledTaskDrivers", "DisabledTaskDrivers", "EnabledNetworkModes", "DisabledNetworkModes" }
             .Select(name => (name, string.Join(", ", may.Items(name).Select(item => item.Show()))))
@@ -80,29 +82,31 @@ internal sealed record NamedThings(string Command, string Word, string List, str
         var name = invocation.Arguments[0];
         if (name == "-" || File.Exists(invocation.Cli.FullPath(name)) || Path.GetExtension(name) is ".hcl" or ".json")
             return await ApplyFileAsync(invocation, api, name).ConfigureAwait(false);
-        var known = (await api.GetAsync(List, invocation.Cancellation, ("prefix", name)).ConfigureAwait(false)).Body.EnumerateArray().FirstOrDefault(one => one.Text("Name") == name);
+        var known = (await api.GetAsync(List, invocation.Cancellation, ("prefix", name)).ConfigureAwait(false))
+            .AsList<ApiNamedThing>()
+            .FirstOrDefault(one => one.Name == name);
         void Body(Utf8JsonWriter writer)
         {
             writer.WriteStartObject();
             writer.WriteString("Name", name);
-            writer.WriteString("Description", invocation.Flags.Text("description") ?? (known.ValueKind == JsonValueKind.Object ? known.Text("Description") : ""));
-            if (known.ValueKind == JsonValueKind.Object && known.Child("Capabilities") is { } capabilities)
+            writer.WriteString("Description", invocation.Flags.Text("description") ?? known?.Description ?? "");
+            if (known?.Capabilities is { } capabilities)
             {
                 writer.WritePropertyName("Capabilities");
                 capabilities.WriteTo(writer);
             }
 
-            if ((invocation.Flags.Text("quota") ?? (known.ValueKind == JsonValueKind.Object ? known.Text("Quota") : "")) is { Length: > 0 } quota)
+            if ((invocation.Flags.Text("quota") ?? known?.Quota) is { Length: > 0 } quota)
                 writer.WriteString("Quota", quota);
 
             writer.WriteStartObject("Meta");
             foreach (var (key, value) in invocation.Flags.Pairs("meta"))
                 writer.WriteString(key, value);
 
-            if (!invocation.Flags.Has("meta") && known.ValueKind == JsonValueKind.Object)
+            if (!invocation.Flags.Has("meta") && known is not null)
             {
-                foreach (var meta in known.Members("Meta"))
-                    writer.WriteString(meta.Name, meta.Value.Show());
+                foreach (var meta in known.Meta)
+                    writer.WriteString(meta.Name, meta.Value);
             }
 
             writer.WriteEndObject();

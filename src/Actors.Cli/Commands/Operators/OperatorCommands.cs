@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net.Http.Headers;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -22,8 +22,8 @@ internal static class ServerMembersCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var members = (await api.GetAsync("/v1/agent/members", invocation.Cancellation).ConfigureAwait(false)).Body;
-        if (Output.TryRaw(invocation, () => JsonText.Array(members.Items("Members"))))
+        var members = (await api.GetAsync("/v1/agent/members", invocation.Cancellation).ConfigureAwait(false)).As<ApiServers>();
+        if (Output.TryRaw(invocation, () => JsonText.Array(members.Members.Select(member => member.Json))))
             return 0;
         var leader = "";
         string? trouble = null;
@@ -37,8 +37,8 @@ internal static class ServerMembersCommand
         }
 
         await invocation.Cli.Out.WriteLineAsync(Table(members, leader, invocation.Flags.IsOn("verbose") || invocation.Flags.IsOn("detailed"))).ConfigureAwait(false);
-        foreach (var member in members.Items("Members"))
-            await RegionWarnings.WriteClockAsync(invocation.Cli, member.Text("Name"), member.Child("Tags")?.Text("clock_offset") ?? "", members.Text("ServerName")).ConfigureAwait(false);
+        foreach (var member in members.Members)
+            await RegionWarnings.WriteClockAsync(invocation.Cli, member.Name, member.Tags["clock_offset"], members.ServerName).ConfigureAwait(false);
         if (leader.Length > 0)
             await RegionWarnings.WriteHealthAsync(api, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
 
@@ -48,28 +48,30 @@ internal static class ServerMembersCommand
     }
 
     /// <summary>The servers in a table. Where they replicate their log, it says how far each of them is.</summary>
-    public static string Table(JsonElement members, string leader, bool detailed)
+    public static string Table(ApiServers members, string leader, bool detailed)
     {
-        var last = members.Items("Members").Select(LastEntry).DefaultIfEmpty(null).Max();
+        var last = members.Members.Select(LastEntry).DefaultIfEmpty(null).Max();
         string[] log = last is null ? [] : ["Role", "Term", "Last Entry", "Lag"];
         return Columns.Table([
         detailed ? ["Name", "Address", "Port", "Status", "Leader", "Tags"] : Output.Row(["Name", "Address", "Port", "Status", "Leader", "Raft Version", "Build", "Datacenter", "Region", .. log]),
-        .. members.Items("Members").OrderBy(member => member.Text("Name"), StringComparer.Ordinal).Select(member =>
+        .. members.Members.OrderBy(member => member.Name, StringComparer.Ordinal).Select(member =>
         {
-            var tags = member.Child("Tags");
-            var rpc = $"{tags?.Text("rpc_addr") switch { { Length: > 0 } own => own, _ => member.Text("Addr") }}:{tags?.Text("port")}";
-            string[] row = [member.Text("Name"), member.Text("Addr"), member.Text("Port"), member.Text("Status"), (leader.Length > 0 && rpc == leader) || tags?.Text("leader") == "true" ? "true" : "false"];
+            var tags = member.Tags;
+            var rpc = $"{tags["rpc_addr"] switch { { Length: > 0 } own => own, _ => member.Addr }}:{tags["port"]}";
+            string[] row = [member.Name, member.Addr, $"{member.Port}", member.Status, (leader.Length > 0 && rpc == leader) || tags["leader"] == "true"
+                ? "true"
+                : "false"];
             return detailed
-                ? Output.Row([.. row, string.Join(",", member.Members("Tags").Select(tag => $"{tag.Name}={tag.Value.Show()}"))])
-                : Output.Row([.. row, tags?.Text("raft_vsn") ?? "", tags?.Text("build") ?? "", tags?.Text("dc") ?? "", tags?.Text("region") ?? "", .. LogOf(member, last)]);
+                ? Output.Row([.. row, string.Join(",", member.Tags.Select(tag => $"{tag.Name}={tag.Value}"))])
+                : Output.Row([.. row, tags["raft_vsn"], tags["build"], tags["dc"], tags["region"], .. LogOf(member, last)]);
         })]);
     }
 
-    private static long? LastEntry(JsonElement member) => long.TryParse(member.Child("Tags")?.Text("log_last"), CultureInfo.InvariantCulture, out var last) ? last : null;
+    private static long? LastEntry(ApiServer member) => long.TryParse(member.Tags["log_last"], CultureInfo.InvariantCulture, out var last) ? last : null;
 
-    private static string[] LogOf(JsonElement member, long? last) => last is null ? []
-        : LastEntry(member) is { } own && member.Child("Tags") is { } tags
-            ? [tags.Text("log_role"), tags.Text("log_term"), own.ToString(CultureInfo.InvariantCulture), (last.Value - own).ToString(CultureInfo.InvariantCulture)]
+    private static string[] LogOf(ApiServer member, long? last) => last is null ? []
+        : LastEntry(member) is { } own && member.Tags is var tags
+            ? [tags["log_role"], tags["log_term"], own.ToString(CultureInfo.InvariantCulture), (last.Value - own).ToString(CultureInfo.InvariantCulture)]
             : ["", "", "", ""];
 }
 
@@ -86,9 +88,9 @@ internal static class ServerForceLeaveCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var members = (await api.GetAsync("/v1/agent/members", invocation.Cancellation).ConfigureAwait(false)).Body;
+            var members = (await api.GetAsync("/v1/agent/members", invocation.Cancellation).ConfigureAwait(false)).As<ApiServers>();
             _ = await api.PutAsync("/v1/agent/force-leave", default(ReadOnlyMemory<byte>), invocation.Cancellation, ("node", invocation.Arguments[0])).ConfigureAwait(false);
-            var names = members.Items("Members").Select(member => member.Text("Name")).ToList();
+            var names = members.Members.Select(member => member.Name).ToList();
 
             // Nomad's API accepts any name.
             return names.Contains(invocation.Arguments[0]) || names.Any(name => name.StartsWith(invocation.Arguments[0] + ".", StringComparison.Ordinal))

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.Globalization;
 using System.IO.Compression;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -102,8 +103,8 @@ internal sealed class OperatorDebugCommand
             throw new UsageException("-interval must be longer than 0s");
 
         // An agent that does not answer at all has nothing to collect.
-        var self = (await _api.GetAsync("/v1/agent/self", _invocation.Cancellation).ConfigureAwait(false)).Body;
-        await File.WriteAllTextAsync(NewFile("cluster/agent-self.json"), self.Indented()).ConfigureAwait(false);
+        var self = (await _api.GetAsync("/v1/agent/self", _invocation.Cancellation).ConfigureAwait(false)).As<ApiAgent>();
+        await File.WriteAllTextAsync(NewFile("cluster/agent-self.json"), self.Json.Indented()).ConfigureAwait(false);
         foreach (var (file, path) in ReadOnce)
             await SaveAsync(file, path).ConfigureAwait(false);
         var servers = await ServersAsync(self).ConfigureAwait(false);
@@ -134,14 +135,14 @@ internal sealed class OperatorDebugCommand
     }
 
     /// <param name="self">What the agent says about itself.</param>
-    private async Task<IReadOnlyList<string>> ServersAsync(JsonElement self)
+    private async Task<IReadOnlyList<string>> ServersAsync(ApiAgent self)
     {
         var named = Names("server-id");
         if (named is not ["all"])
             return named;
         var members = await SaveAsync("cluster/members", "/v1/agent/members").ConfigureAwait(false);
-        var region = self.Child("config")?.Text("Region");
-        return members is { } found ? [.. found.Items("Members").Where(member => member.Child("Tags")?.Text("region") == region).Select(member => member.Text("Name"))] : [];
+        var region = self.Config?.Region;
+        return [.. new ApiServers { Json = members ?? default }.Members.Where(member => member.Tags["region"] == region).Select(member => member.Name)];
     }
 
     private async Task<IReadOnlyList<string>> NodesAsync()
@@ -150,7 +151,7 @@ internal sealed class OperatorDebugCommand
         if (named is not ["all"])
             return [.. await Task.WhenAll(named.Select(node => Lookup.IdAsync(_api, ThingKind.Node, node, _invocation.Cancellation))).ConfigureAwait(false)];
         var nodes = await SaveAsync("cluster/nodes", "/v1/nodes").ConfigureAwait(false);
-        var ready = nodes is { ValueKind: JsonValueKind.Array } found ? found.EnumerateArray().Where(node => node.Text("Status") == "ready").Select(node => node.Text("ID")) : [];
+        var ready = new ApiList<ApiNode>(nodes ?? default).Where(node => node.Status == "ready").Select(node => node.Id);
         return [.. most == 0 ? ready : ready.Take((int)most)];
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
@@ -139,9 +140,9 @@ internal static class QuotaCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var quotas = (await api.GetAsync("/v1/quotas", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var quotas = (await api.GetAsync("/v1/quotas", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiQuota>();
         if (Output.TryRaw(invocation, quotas)) return 0;
-        var rows = quotas.EnumerateArray().Select(quota => Output.Row(quota.Text("Name"), quota.Text("Description"))).ToList();
+        var rows = quotas.Select(quota => Output.Row(quota.Name, quota.Description)).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No quotas found" : Columns.Table([["Name", "Description"], .. rows])).ConfigureAwait(false);
         return 0;
     }
@@ -149,11 +150,12 @@ internal static class QuotaCommands
     private static async Task<int> StatusAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var quota = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body;
+        var quota = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiQuota>();
         if (Output.TryRaw(invocation, quota)) return 0;
-        var limit = quota.Items("Limits").First().Child("RegionLimit")!.Value;
-        var used = (await api.GetAsync(PathOf(invocation, "usage/"), invocation.Cancellation).ConfigureAwait(false)).Body.Members("Used")[0].Value.Child("RegionLimit")!.Value;
-        await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([("Name", quota.Text("Name")), ("Description", quota.Text("Description"))])).ConfigureAwait(false);
+        var limit = quota.Limits.First().RegionLimit!.Value;
+        var used = (await api.GetAsync(PathOf(invocation, "usage/"), invocation.Cancellation).ConfigureAwait(false))
+            .As<ApiQuota>().Used.First().Value.RegionLimit!.Value;
+        await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([("Name", quota.Name), ("Description", quota.Description)])).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync("\n" + Columns.Table(
         [
             ["Resource", "Used", "Limit"],
@@ -165,8 +167,8 @@ internal static class QuotaCommands
     private static async Task<int> InspectAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var quota = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).Body;
-        if (!Output.TryRaw(invocation, quota)) await invocation.Cli.Out.WriteLineAsync(quota.Indented()).ConfigureAwait(false);
+        var quota = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiQuota>();
+        if (!Output.TryRaw(invocation, quota)) await invocation.Cli.Out.WriteLineAsync(quota.Json.Indented()).ConfigureAwait(false);
         return 0;
     }
 

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -26,11 +27,11 @@ internal static class RaftCommands
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var answer = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).Body;
+            var answer = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).As<ApiPeers>();
             await invocation.Cli.Out.WriteLineAsync(Columns.Table([
                 ["Node", "ID", "Address", "State", "Voter", "RaftProtocol"],
-                .. answer.Items("Servers").Select(server => Output.Row(
-                    server.Text("Node"), server.Text("ID"), server.Text("Address"), server.Flag("Leader") ? "leader" : "follower", server.Flag("Voter") ? "true" : "false", server.Text("RaftProtocol"))),
+                .. answer.Servers.Select(server => Output.Row(
+                    server.Node, server.Id, server.Address, server.Leader ? "leader" : "follower", server.Voter ? "true" : "false", server.RaftProtocol)),
             ])).ConfigureAwait(false);
             return 0;
         });
@@ -63,8 +64,10 @@ internal static class RaftCommands
             using var api = new ApiClient(invocation);
             var peer = Peer(invocation);
             var answer = (await api.PutAsync(
-                "/v1/operator/raft/transfer-leadership", default(ReadOnlyMemory<byte>), invocation.Cancellation, peer is { } named ? [(named.Name, named.Value)] : []).ConfigureAwait(false)).Body;
-            await invocation.Cli.Out.WriteLineAsync($"Server {answer.GetProperty("To").Text("ID")} is the new leader").ConfigureAwait(false);
+                "/v1/operator/raft/transfer-leadership", default(ReadOnlyMemory<byte>), invocation.Cancellation, peer is { } named
+                    ? [(named.Name, named.Value)]
+                    : []).ConfigureAwait(false)).As<ApiLeaderTransfer>();
+            await invocation.Cli.Out.WriteLineAsync($"Server {answer.To?.Id} is the new leader").ConfigureAwait(false);
             return 0;
         });
 

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -19,18 +20,19 @@ internal static class ScalingPolicyListCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var policies = (await api.GetAsync("/v1/scaling/policies", invocation.Cancellation, ("job", invocation.Flags.Text("job")), ("type", invocation.Flags.Text("type"))).ConfigureAwait(false)).Body;
+        var policies = (await api.GetAsync("/v1/scaling/policies", invocation.Cancellation, ("job", invocation.Flags.Text("job")),
+            ("type", invocation.Flags.Text("type"))).ConfigureAwait(false)).AsList<ApiScalingPolicy>();
         if (Output.TryRaw(invocation, policies))
             return 0;
-        await invocation.Cli.Out.WriteLineAsync(policies.GetArrayLength() == 0
+        await invocation.Cli.Out.WriteLineAsync(policies.Count == 0
             ? "No policies found"
             : Columns.Table([
                 ["ID", "Enabled", "Type", "Target"],
-                .. policies.EnumerateArray().Select(policy => Output.Row(
-                    Output.Id(policy.Text("ID"), invocation.Flags.IsOn("verbose")),
-                    policy.Flag("Enabled") ? "true" : "false",
-                    policy.Text("Type"),
-                    string.Join(",", policy.Members("Target").Select(target => $"{target.Name}:{target.Value.Show()}"))))])).ConfigureAwait(false);
+                .. policies.Select(policy => Output.Row(
+                    Output.Id(policy.Id, invocation.Flags.IsOn("verbose")),
+                    policy.Enabled ? "true" : "false",
+                    policy.Type,
+                    string.Join(",", policy.Target.Select(target => $"{target.Name}:{target.Value}"))))])).ConfigureAwait(false);
         return 0;
     }
 }
@@ -44,25 +46,27 @@ internal static class ScalingPolicyInfoCommand
     {
         using var api = new ApiClient(invocation);
         var asked = invocation.Arguments[0];
-        var ids = (await api.GetAsync("/v1/scaling/policies", invocation.Cancellation, ("prefix", asked), ("namespace", "*")).ConfigureAwait(false)).Body.EnumerateArray().Select(policy => policy.Text("ID")).ToList();
+        var ids = (await api.GetAsync("/v1/scaling/policies", invocation.Cancellation, ("prefix", asked), ("namespace", "*")).ConfigureAwait(false))
+            .AsList<ApiScalingPolicy>()
+            .Select(policy => policy.Id).ToList();
         var id = ids.Count switch
         {
             1 => ids[0],
             0 => throw new CommandFailedException($"No scaling policies with prefix or ID \"{asked}\" found"),
             _ => throw new CommandFailedException($"Prefix \"{asked}\" matched multiple scaling policies: {string.Join(", ", ids)}"),
         };
-        var policy = (await api.GetAsync("/v1/scaling/policy/" + id, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var policy = (await api.GetAsync("/v1/scaling/policy/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiScalingPolicy>();
         if (Output.TryRaw(invocation, policy))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([
             ("ID", id),
-            ("Enabled", policy.Flag("Enabled") ? "true" : "false"),
-            ("Type", policy.Text("Type")),
-            ("Target", string.Join(",", policy.Members("Target").Select(target => $"{target.Name}:{target.Value.Show()}"))),
-            ("Min", policy.Text("Min")),
-            ("Max", policy.Text("Max")),
+            ("Enabled", policy.Enabled ? "true" : "false"),
+            ("Type", policy.Type),
+            ("Target", string.Join(",", policy.Target.Select(target => $"{target.Name}:{target.Value}"))),
+            ("Min", $"{policy.Min}"),
+            ("Max", $"{policy.Max}"),
         ])).ConfigureAwait(false);
-        if (policy.Child("Policy") is { } terms)
+        if (policy.Policy is { } terms)
             await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Policy")}\n{terms.Indented()}").ConfigureAwait(false);
         return 0;
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -16,26 +17,24 @@ internal static class SchedulerGetCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).Body;
+        var answer = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiSchedulerState>();
         if (Output.TryRaw(invocation, answer))
             return 0;
-        var config = answer.GetProperty("SchedulerConfig");
-        var preemption = config.GetProperty("PreemptionConfig");
+        var config = answer.SchedulerConfig ?? new();
+        var preemption = config.PreemptionConfig ?? new();
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([
-            ("Scheduler Algorithm", config.Text("SchedulerAlgorithm")),
-            ("Memory Oversubscription", Word(config, "MemoryOversubscriptionEnabled")),
-            ("Reject Job Registration", Word(config, "RejectJobRegistration")),
-            ("Pause Eval Broker", Word(config, "PauseEvalBroker")),
-            ("Preemption System Scheduler", Word(preemption, "SystemSchedulerEnabled")),
-            ("Preemption Service Scheduler", Word(preemption, "ServiceSchedulerEnabled")),
-            ("Preemption Batch Scheduler", Word(preemption, "BatchSchedulerEnabled")),
-            ("Preemption SysBatch Scheduler", Word(preemption, "SysBatchSchedulerEnabled")),
-            ("Modify Index", config.Text("ModifyIndex")),
+            ("Scheduler Algorithm", config.SchedulerAlgorithm),
+            ("Memory Oversubscription", Output.Word(config.MemoryOversubscriptionEnabled)),
+            ("Reject Job Registration", Output.Word(config.RejectJobRegistration)),
+            ("Pause Eval Broker", Output.Word(config.PauseEvalBroker)),
+            ("Preemption System Scheduler", Output.Word(preemption.SystemSchedulerEnabled)),
+            ("Preemption Service Scheduler", Output.Word(preemption.ServiceSchedulerEnabled)),
+            ("Preemption Batch Scheduler", Output.Word(preemption.BatchSchedulerEnabled)),
+            ("Preemption SysBatch Scheduler", Output.Word(preemption.SysBatchSchedulerEnabled)),
+            ("Modify Index", $"{config.ModifyIndex}"),
         ])).ConfigureAwait(false);
         return 0;
     }
-
-    private static string Word(JsonElement from, string name) => from.Flag(name) ? "true" : "false";
 }
 
 /// <summary><c>pbm operator scheduler set-config</c>.</summary>
@@ -69,27 +68,29 @@ internal static class SchedulerSetCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var config = (await api.GetAsync(SchedulerGetCommand.Path, invocation.Cancellation).ConfigureAwait(false)).Body.GetProperty("SchedulerConfig");
+        var config = (await api.GetAsync(SchedulerGetCommand.Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiSchedulerState>().SchedulerConfig
+            ?? new();
 
         // What was read is what is changed: another operator's change in between is not lost.
-        var index = invocation.Flags.Number("check-index")?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? config.Text("ModifyIndex");
-        var answer = (await api.PutAsync(SchedulerGetCommand.Path, writer => Write(writer, invocation, config), invocation.Cancellation, ("cas", index)).ConfigureAwait(false)).Body;
-        if (!answer.Flag("Updated"))
+        var index = invocation.Flags.Number("check-index")?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? $"{config.ModifyIndex}";
+        var answer = (await api.PutAsync(SchedulerGetCommand.Path, writer => Write(writer, invocation, config), invocation.Cancellation,
+            ("cas", index)).ConfigureAwait(false)).As<ApiSchedulerState>();
+        if (!answer.Updated)
             throw new CommandFailedException("Scheduler configuration could not be atomically updated, please try again");
         await invocation.Cli.Out.WriteLineAsync("Scheduler configuration updated!").ConfigureAwait(false);
         return 0;
     }
 
-    private static void Write(Utf8JsonWriter writer, Invocation invocation, JsonElement config)
+    private static void Write(Utf8JsonWriter writer, Invocation invocation, ApiSchedulerConfig config)
     {
         writer.WriteStartObject();
-        writer.WriteString("SchedulerAlgorithm", invocation.Flags.Text("scheduler-algorithm") ?? config.Text("SchedulerAlgorithm"));
-        writer.WriteNumber("NodeLimitForFeasibilityChecks", config.Number("NodeLimitForFeasibilityChecks"));
+        writer.WriteString("SchedulerAlgorithm", invocation.Flags.Text("scheduler-algorithm") ?? config.SchedulerAlgorithm);
+        writer.WriteNumber("NodeLimitForFeasibilityChecks", config.NodeLimitForFeasibilityChecks);
         foreach (var choice in Choices.Where(choice => !choice.Preemption))
-            writer.WriteBoolean(choice.Field, Chosen(invocation, choice.Flag) ?? config.Flag(choice.Field));
+            writer.WriteBoolean(choice.Field, Chosen(invocation, choice.Flag) ?? config.Json.Flag(choice.Field));
         writer.WriteStartObject("PreemptionConfig");
         foreach (var choice in Choices.Where(choice => choice.Preemption))
-            writer.WriteBoolean(choice.Field, Chosen(invocation, choice.Flag) ?? config.GetProperty("PreemptionConfig").Flag(choice.Field));
+            writer.WriteBoolean(choice.Field, Chosen(invocation, choice.Flag) ?? config.PreemptionConfig?.Json.Flag(choice.Field) ?? false);
         writer.WriteEndObject();
         writer.WriteEndObject();
     }

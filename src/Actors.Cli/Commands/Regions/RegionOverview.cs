@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
@@ -14,38 +14,40 @@ internal static class RegionOverview
     public static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation, region: "");
-        var regions = (await api.GetAsync("/v1/regions/health", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var regions = (await api.GetAsync("/v1/regions/health", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRegion>();
         if (Output.TryRaw(invocation, regions))
             return 0;
 
         var (output, clock) = (invocation.Cli.Out, invocation.Cli.Time);
         await output.WriteLineAsync(Columns.Table([
             ["Region", "Status", "Leader", "Servers", "Version"],
-            .. regions.EnumerateArray().Select(region => Output.Row(
-                region.Text("Name") + (region.Flag("Authoritative") ? " (authoritative)" : ""),
-                region.Time("UnreachableSince") is { } since ? $"unreachable since {Times.Show(since, clock)} ({Times.Ago(since, clock)})" : region.Text("Status"),
-                region.Text("Leader"),
-                $"{region.Text("ServersAlive")} of {region.Text("Servers")}",
-                string.Join(", ", region.Items("Versions").Select(version => version.Show())))),
+            .. regions.Select(region => Output.Row(
+                region.Name + (region.Authoritative ? " (authoritative)" : ""),
+                region.UnreachableSince is { } since ? $"unreachable since {Times.Show(since, clock)} ({Times.Ago(since, clock)})" : region.Status,
+                region.Leader,
+                $"{region.ServersAlive} of {region.Servers}",
+                string.Join(", ", region.Versions))),
         ])).ConfigureAwait(false);
 
         var prefix = invocation.Arguments.Count > 0 ? invocation.Arguments[0] : null;
-        var answers = await Task.WhenAll(regions.EnumerateArray().Where(region => region.Text("Status") != "unreachable").Select(async region =>
+        var answers = await Task.WhenAll(regions.Where(region => region.Status != "unreachable").Select(async region =>
         {
-            var name = region.Text("Name");
+            var name = region.Name;
             try
             {
-                var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("region", name), ("prefix", prefix)).ConfigureAwait(false)).Body;
+                var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("region", name), ("prefix", prefix)).ConfigureAwait(false))
+                    .AsList<ApiJob>();
                 var health = await JobHealthView.OfFailingAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
-                return (Region: name, Jobs: jobs.EnumerateArray().ToList(), Health: health, Problem: "");
+                return (Region: name, Jobs: jobs.ToList(), Health: health, Problem: "");
             }
             catch (ApiException e)
             {
-                return (Region: name, Jobs: (List<JsonElement>)[], Health: new JobHealthView([]), Problem: e.Message);
+                return (Region: name, Jobs: (List<ApiJob>)[], Health: new JobHealthView([]), Problem: e.Message);
             }
         })).ConfigureAwait(false);
         var rows = answers.SelectMany(answer => answer.Jobs.Select(job => Output.Row(
-            job.Text("ID"), answer.Region, job.Text("Type"), job.Text("Priority"), answer.Health.StatusOf(job, job.Child("JobSummary") ?? default), Times.Show(job.Time("SubmitTime"), clock)))).ToList();
+            job.Id, answer.Region, job.Type, $"{job.Priority}", answer.Health.StatusOf(job, job.JobSummary ?? new()),
+                Times.Show(job.SubmitTime, clock)))).ToList();
         await output.WriteLineAsync(rows.Count == 0
             ? "\nNo jobs"
             : $"\n{Output.Heading(invocation, "Jobs")}\n{Columns.Table([["ID", "Region", "Type", "Priority", "Status", "Submit Date"], .. rows.OrderBy(row => row[0], StringComparer.Ordinal)])}").ConfigureAwait(false);

@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -27,7 +27,7 @@ internal static class ServiceInfoCommand
         RunAsync);
 
     /// <summary>The tags of a service in Nomad's form.</summary>
-    public static string Tags(JsonElement service) => $"[{string.Join(',', service.Items("Tags").Select(tag => tag.Show()))}]";
+    public static string Tags(ApiServiceInstance service) => $"[{string.Join(',', service.Tags)}]";
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
@@ -38,37 +38,40 @@ internal static class ServiceInfoCommand
             ("per_page", invocation.Flags.Text("per-page")),
             ("next_token", invocation.Flags.Text("page-token")),
             ("filter", invocation.Flags.Text("filter"))).ConfigureAwait(false);
-        var instances = answer.Body;
+        var instances = answer.AsList<ApiServiceInstance>();
         if (Output.TryRaw(invocation, instances))
             return 0;
 
-        var text = instances.GetArrayLength() == 0 ? Nothing
-            : invocation.Flags.IsOn("verbose") ? string.Join("\n\n", instances.EnumerateArray().Select(Details))
-            : Columns.Table([Output.Row("Job ID", "Address", "Ready", "Tags", "Node ID", "Alloc ID"), .. instances.EnumerateArray().Select(Row)]);
+        var text = instances.Count == 0 ? Nothing
+            : invocation.Flags.IsOn("verbose") ? string.Join("\n\n", instances.Select(Details))
+            : Columns.Table([Output.Row("Job ID", "Address", "Ready", "Tags", "Node ID", "Alloc ID"), .. instances.Select(Row)]);
         await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
         Output.ShowNextPage(invocation, $"pbm service info {invocation.Arguments[0]}", answer);
         return 0;
     }
 
-    private static IReadOnlyList<string> Row(JsonElement instance) => Output.Row(
-        instance.Text("JobID"), Address(instance), instance.Text("Ready"), Tags(instance), Output.Id(instance.Text("NodeID"), whole: false), Output.Id(instance.Text("AllocID"), whole: false));
+    private static IReadOnlyList<string> Row(ApiServiceInstance instance) => Output.Row(
+        instance.JobId, Address(instance), Ready(instance), Tags(instance), Output.Id(instance.NodeId, whole: false),
+            Output.Id(instance.AllocId, whole: false));
 
-    private static string Details(JsonElement instance) => Columns.Pairs([
-        ("ID", instance.Text("ID")),
-        ("Service Name", instance.Text("ServiceName")),
-        ("Namespace", instance.Text("Namespace")),
-        ("Job ID", instance.Text("JobID")),
-        ("Alloc ID", instance.Text("AllocID")),
-        ("Node ID", instance.Text("NodeID")),
-        ("Datacenter", instance.Text("Datacenter")),
+    private static string Details(ApiServiceInstance instance) => Columns.Pairs([
+        ("ID", instance.Id),
+        ("Service Name", instance.ServiceName),
+        ("Namespace", instance.Namespace),
+        ("Job ID", instance.JobId),
+        ("Alloc ID", instance.AllocId),
+        ("Node ID", instance.NodeId),
+        ("Datacenter", instance.Datacenter),
         ("Address", Address(instance)),
-        ("Ready", instance.Text("Ready")),
+        ("Ready", Ready(instance)),
         ("Tags", Tags(instance)),
     ]);
 
-    private static string Address(JsonElement instance)
+    private static string Ready(ApiServiceInstance instance) => instance.Ready is { } isReady ? Output.Word(isReady) : "";
+
+    private static string Address(ApiServiceInstance instance)
     {
-        var address = instance.Text("Address");
-        return $"{(address.Contains(':') ? $"[{address}]" : address)}:{instance.Text("Port")}";
+        var address = instance.Address;
+        return $"{(address.Contains(':') ? $"[{address}]" : address)}:{instance.Port}";
     }
 }

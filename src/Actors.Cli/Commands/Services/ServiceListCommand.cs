@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -12,13 +13,14 @@ internal static class ServiceListCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var namespaces = (await api.GetAsync("/v1/services", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var namespaces = (await api.GetAsync("/v1/services", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiNamespaceServices>();
         if (Output.TryRaw(invocation, namespaces))
             return 0;
 
         var showNamespace = invocation.Setting("namespace") == "*";
-        var rows = namespaces.EnumerateArray()
-            .SelectMany(ofNamespace => ofNamespace.Items("Services").Select(service => (Namespace: ofNamespace.Text("Namespace"), Name: service.Text("ServiceName"), Tags: ServiceInfoCommand.Tags(service))))
+        var rows = namespaces
+            .SelectMany(ofNamespace => ofNamespace.Services
+                .Select(service => (Namespace: ofNamespace.Namespace, Name: service.ServiceName, Tags: ServiceInfoCommand.Tags(service))))
             .Select(row => showNamespace ? Output.Row(row.Name, row.Namespace, row.Tags) : Output.Row(row.Name, row.Tags))
             .ToList();
         var heading = showNamespace ? Output.Row("Service Name", "Namespace", "Tags") : Output.Row("Service Name", "Tags");

@@ -1,3 +1,4 @@
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -56,7 +57,7 @@ internal static class JoinTokenCommands
         using var api = new ApiClient(invocation);
         try
         {
-            var folder = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).Body.Child("config")?.Text("DataDir") ?? "";
+            var folder = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).As<ApiAgent>().Config?.DataDir ?? "";
             return api.Address.IsLoopback || Directory.Exists(OwnCertificates.FolderIn(folder))
                 ? folder
                 : throw new CommandFailedException($"Join tokens are made on a server: ssh {api.Address.Host} sudo pbm {invocation.Command.Name}\n"

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -44,12 +45,12 @@ internal static class UpgradeCheckCommand
         var (settings, problems) = ReadConfiguration(invocation);
 
         using var api = new ApiClient(invocation);
-        var agent = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).Body.Child("config") ?? default;
-        var revision = agent.Child("Version")?.Text("Revision") ?? "";
+        var agent = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).As<ApiAgent>().Config ?? new();
+        var revision = agent.Version?.Revision ?? "";
         var known = given ?? UpgradeRules.Releases.FirstOrDefault(release => revision.StartsWith(release, StringComparison.Ordinal));
         var from = known ?? UpgradeRules.Releases[0];
         var jobs = await ReadJobsAsync(api, invocation.Cancellation).ConfigureAwait(false);
-        var hasAccessControl = agent.Child("ACL")?.Flag("Enabled") == true;
+        var hasAccessControl = agent.Acl?.Enabled == true;
         var region = new UpgradeSubject(jobs) { HasAccessControl = hasAccessControl, Settings = settings, ConfigProblems = problems };
 
         var findings = UpgradeRules.Check(region, from);
@@ -88,13 +89,13 @@ internal static class UpgradeCheckCommand
     private static async Task<List<Job>> ReadJobsAsync(ApiClient api, CancellationToken cancellation)
     {
         var jobs = new List<Job>();
-        var listed = (await api.GetAsync("/v1/jobs", cancellation, ("namespace", "*")).ConfigureAwait(false)).Body;
-        foreach (var entry in listed.EnumerateArray().Where(entry => entry.Text("ParentID").Length == 0))
+        var listed = (await api.GetAsync("/v1/jobs", cancellation, ("namespace", "*")).ConfigureAwait(false)).AsList<ApiJob>();
+        foreach (var entry in listed.Where(entry => entry.ParentId.Length == 0))
         {
             try
             {
-                var path = $"/v1/job/{Uri.EscapeDataString(entry.Text("ID"))}";
-                var answer = await api.GetAsync(path, cancellation, ("namespace", entry.Text("Namespace"))).ConfigureAwait(false);
+                var path = $"/v1/job/{Uri.EscapeDataString(entry.Id)}";
+                var answer = await api.GetAsync(path, cancellation, ("namespace", entry.Namespace)).ConfigureAwait(false);
                 jobs.Add(answer.Body.Deserialize(JobJson.Default.Job)!);
             }
             catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -52,18 +53,20 @@ internal static class VarCommands
         var spec = await VariableSpec.ReadAsync(invocation).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
         var index = invocation.Flags.IsOn("force") ? null : $"{invocation.Flags.Number("check-index") ?? (long)spec.ModifyIndex}";
-        JsonElement written;
+        ApiVariable written;
         try
         {
-            written = (await api.PutAsync(PathOf(spec.Path), writer => Write(writer, spec), invocation.Cancellation, ("cas", index), ("namespace", invocation.Setting("namespace") ?? spec.Namespace)).ConfigureAwait(false)).Body;
+            written = (await api.PutAsync(PathOf(spec.Path), writer => Write(writer, spec), invocation.Cancellation, ("cas", index),
+                ("namespace", invocation.Setting("namespace") ?? spec.Namespace)).ConfigureAwait(false)).As<ApiVariable>();
         }
         catch (ApiException e) when (e.Status == System.Net.HttpStatusCode.Conflict)
         {
             throw new CommandFailedException($"variable \"{spec.Path}\" exists or has changed, or is locked. Read it with \"pbm var get\" and give its Check Index with -check-index, or replace it with -force", 1, e);
         }
 
+        var verb = written.CreateIndex == written.ModifyIndex ? "Created" : "Updated";
         if (invocation.Cli.IsTerminal || invocation.Flags.IsOn("verbose"))
-            await invocation.Cli.Error.WriteLineAsync($"{(written.Text("CreateIndex") == written.Text("ModifyIndex") ? "Created" : "Updated")} variable \"{spec.Path}\" with modify index {written.Text("ModifyIndex")}").ConfigureAwait(false);
+            await invocation.Cli.Error.WriteLineAsync($"{verb} variable \"{spec.Path}\" with modify index {written.ModifyIndex}").ConfigureAwait(false);
         await VariableView.WriteAsync(invocation, written, "none").ConfigureAwait(false);
         return 0;
     }
@@ -71,14 +74,14 @@ internal static class VarCommands
     private static async Task<int> GetAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var variable = (await api.GetAsync(PathOf(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false)).Body;
+        var variable = (await api.GetAsync(PathOf(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false)).As<ApiVariable>();
         if (invocation.Flags.Text("item") is not { } key)
         {
             await VariableView.WriteAsync(invocation, variable, "table").ConfigureAwait(false);
             return 0;
         }
 
-        await invocation.Cli.Out.WriteAsync(variable.Members("Items").Where(item => item.Name == key).Select(item => item.Value.Show()).FirstOrDefault()
+        await invocation.Cli.Out.WriteAsync(variable.Items.Where(item => item.Name == key).Select(item => item.Value).FirstOrDefault()
             ?? throw new CommandFailedException($"variable \"{invocation.Arguments[0]}\" has no item \"{key}\"")).ConfigureAwait(false);
         return 0;
     }
@@ -86,15 +89,17 @@ internal static class VarCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var variables = (await api.GetAsync("/v1/vars", invocation.Cancellation, ("prefix", invocation.Arguments.FirstOrDefault())).ConfigureAwait(false)).Body;
+        var variables = (await api.GetAsync("/v1/vars", invocation.Cancellation, ("prefix", invocation.Arguments.FirstOrDefault())).ConfigureAwait(false))
+            .AsList<ApiVariable>();
         if (Output.TryRaw(invocation, variables)) return 0;
-        var all = variables.EnumerateArray().ToList();
+        var all = variables.ToList();
         await invocation.Cli.Out.WriteLineAsync(invocation.Flags.Text("out") switch
         {
-            "json" => variables.Indented(),
-            "terse" => string.Join('\n', all.Select(variable => variable.Text("Path"))),
+            "json" => variables.Json.Indented(),
+            "terse" => string.Join('\n', all.Select(variable => variable.Path)),
             null or "table" when all.Count == 0 => "No variables found",
-            null or "table" => Columns.Table([["Namespace", "Path", "Last Updated"], .. all.Select(variable => Output.Row(variable.Text("Namespace"), variable.Text("Path"), Times.Show(variable.Time("ModifyTime"), invocation.Cli.Time)))]),
+            null or "table" => Columns.Table([["Namespace", "Path", "Last Updated"], .. all
+                .Select(variable => Output.Row(variable.Namespace, variable.Path, Times.Show(variable.ModifyTime, invocation.Cli.Time)))]),
             var other => throw new UsageException($"-out: found \"{other}\", expected table, json or terse"),
         }).ConfigureAwait(false);
         return 0;

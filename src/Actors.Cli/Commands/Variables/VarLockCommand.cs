@@ -2,9 +2,9 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Cli.Commands.Variables;
@@ -58,8 +58,8 @@ internal static class VarLockCommand
                     VarCommands.PathOf(path),
                     writer => VarCommands.Write(writer, new VariableSpec(path, null, 0, []), w => WriteLock(w, null, ttl, invocation.Flags.Duration("delay") ?? DefaultTime)),
                     invocation.Cancellation,
-                    ("lock-acquire", "")).ConfigureAwait(false)).Body;
-                return locked.Child("Lock")!.Value.Text("ID");
+                    ("lock-acquire", "")).ConfigureAwait(false)).As<ApiVariable>();
+                return locked.Lock!.Id;
             }
             catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
             {

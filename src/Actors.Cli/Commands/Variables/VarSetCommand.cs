@@ -1,9 +1,9 @@
 using System.Net;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Commands.Deploy;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
 
@@ -100,8 +100,10 @@ internal static class VarSetCommand
     {
         try
         {
-            var variable = (await api.GetAsync(VarCommands.PathOf(path), invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).Body;
-            return (new SortedDictionary<string, string>(variable.Members("Items").ToDictionary(item => item.Name, item => item.Value.Show()), StringComparer.Ordinal), variable.Text("ModifyIndex"));
+            var variable = (await api.GetAsync(VarCommands.PathOf(path), invocation.Cancellation, ("namespace", place)).ConfigureAwait(false))
+                .As<ApiVariable>();
+            return (new SortedDictionary<string, string>(variable.Items.ToDictionary(item => item.Name, item => item.Value), StringComparer.Ordinal),
+                $"{variable.ModifyIndex}");
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
         {

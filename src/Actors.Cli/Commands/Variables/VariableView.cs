@@ -1,5 +1,5 @@
 using System.Text;
-using System.Text.Json;
+using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
 using Actors.Templates;
@@ -16,14 +16,14 @@ internal static class VariableView
     ];
 
     /// <param name="forPeople">The format on a terminal.</param>
-    public static async Task WriteAsync(Invocation invocation, JsonElement variable, string forPeople)
+    public static async Task WriteAsync(Invocation invocation, ApiVariable variable, string forPeople)
     {
         var template = invocation.Flags.Text("template");
         var format = invocation.Flags.Text("out") ?? (template is not null ? "go-template" : invocation.Cli.IsTerminal ? forPeople : "json");
         var text = format switch
         {
             "none" => null,
-            "json" => variable.Indented(),
+            "json" => variable.Json.Indented(),
             "hcl" => Hcl(variable),
             "table" => Table(invocation, variable),
             "go-template" => GoTemplate.Parse(template ?? throw new UsageException("-out go-template needs -template")).Render(variable),
@@ -32,24 +32,27 @@ internal static class VariableView
         if (text is not null) await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
     }
 
-    private static string Table(Invocation invocation, JsonElement variable)
+    private static string Table(Invocation invocation, ApiVariable variable)
     {
-        var times = new[] { ("Create Time", "CreateTime"), ("Modify Time", "ModifyTime") }.Where(time => time.Item2 == "CreateTime" || variable.Text("ModifyTime") != variable.Text("CreateTime"));
+        List<(string, string)> times = [("Create Time", Times.Show(variable.CreateTime, invocation.Cli.Time))];
+        if (variable.ModifyTime != variable.CreateTime)
+            times.Add(("Modify Time", Times.Show(variable.ModifyTime, invocation.Cli.Time)));
         var head = Columns.Pairs(
         [
-            ("Namespace", variable.Text("Namespace")),
-            ("Path", variable.Text("Path")),
-            .. times.Select(time => (time.Item1, Times.Show(variable.Time(time.Item2), invocation.Cli.Time))),
-            ("Check Index", variable.Text("ModifyIndex")),
+            ("Namespace", variable.Namespace),
+            ("Path", variable.Path),
+            .. times,
+            ("Check Index", $"{variable.ModifyIndex}"),
         ]);
-        return $"{head}\n\n{Output.Heading(invocation, "Items")}\n{Columns.Pairs(variable.Members("Items").Select(item => (item.Name, item.Value.Show())))}";
+        return $"{head}\n\n{Output.Heading(invocation, "Items")}\n{Columns.Pairs(variable.Items.Select(item => (item.Name, item.Value)))}";
     }
 
-    private static string Hcl(JsonElement variable)
+    private static string Hcl(ApiVariable variable)
     {
         var text = new StringBuilder();
-        text.Append($"namespace    = {Quoted(variable.Text("Namespace"))}\npath         = {Quoted(variable.Text("Path"))}\ncreate_index = {variable.Text("CreateIndex")}\nmodify_index = {variable.Text("ModifyIndex")}\n\nitems = {{\n");
-        foreach (var item in variable.Members("Items")) text.Append($"  {Quoted(item.Name)} = {Quoted(item.Value.Show())}\n");
+        text.Append($"namespace    = {Quoted(variable.Namespace)}\npath         = {Quoted(variable.Path)}\n");
+        text.Append($"create_index = {variable.CreateIndex}\nmodify_index = {variable.ModifyIndex}\n\nitems = {{\n");
+        foreach (var item in variable.Items) text.Append($"  {Quoted(item.Name)} = {Quoted(item.Value)}\n");
         return text.Append('}').ToString();
     }
 

@@ -1,0 +1,81 @@
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Answers;
+
+internal sealed class ApiNode : ApiObject
+{
+    public string Address => Json.Text("Address");
+    public TextMap Attributes => TextMap("Attributes");
+    public string ClockOffset => Json.Text("ClockOffset");
+    public string CopiedTo => Json.Text("CopiedTo");
+    public string Datacenter => Json.Text("Datacenter");
+    public bool Drain => Json.Flag("Drain");
+    public ApiDrain? DrainStrategy => Child<ApiDrain>("DrainStrategy");
+    public ApiMap<ApiDriver> Drivers => Map<ApiDriver>("Drivers");
+    public IReadOnlyList<ApiNodeEvent> Events => List<ApiNodeEvent>("Events");
+    public ApiMap<ApiNodeVolume> HostVolumes => Map<ApiNodeVolume>("HostVolumes");
+    public string Id => Json.Text("ID");
+    public ApiLastDrain? LastDrain => Child<ApiLastDrain>("LastDrain");
+    public TextMap Meta => TextMap("Meta");
+    public string Name => Json.Text("Name");
+    public string NodeClass => Json.Text("NodeClass");
+    public string NodePool => Json.Text("NodePool");
+    public ApiResources? NodeResources => Child<ApiResources>("NodeResources");
+    public ApiResources? ReservedResources => Child<ApiResources>("ReservedResources");
+    public string SchedulingEligibility => Json.Text("SchedulingEligibility");
+    public string Status => Json.Text("Status");
+    public string StatusDescription => Json.Text("StatusDescription");
+    public string Version => Json.Text("Version");
+}
+
+internal sealed class ApiDriver : ApiObject
+{
+    public bool Detected => Json.Flag("Detected");
+    public string HealthDescription => Json.Text("HealthDescription");
+    public bool Healthy => Json.Flag("Healthy");
+    public DateTimeOffset? UpdateTime => Json.Time("UpdateTime");
+}
+
+internal sealed class ApiNodeVolume : ApiObject
+{
+    public string Id => Json.Text("ID");
+    public string Path => Json.Text("Path");
+}
+
+internal sealed class ApiDrain : ApiObject
+{
+    public string ForceDeadline => Json.Text("ForceDeadline");
+}
+
+internal sealed class ApiLastDrain : ApiObject
+{
+    public string Status => Json.Text("Status");
+}
+
+internal sealed class ApiNodeEvent : ApiObject
+{
+    public TextMap Details => TextMap("Details");
+    public string Message => Json.Text("Message");
+    public string Subsystem => Json.Text("Subsystem");
+    public DateTimeOffset? Timestamp => Json.Time("Timestamp");
+}
+
+internal sealed class ApiVolume : ApiObject
+{
+    public string Name => Json.Text("Name");
+    public string NodeId => Json.Text("NodeID");
+}
+
+internal sealed class ApiDiagnosis : ApiObject
+{
+    public IReadOnlyList<ApiFinding> Findings => List<ApiFinding>("Findings");
+    public long? Nodes => OptionalNumber("Nodes");
+    public long? Omitted => OptionalNumber("Omitted");
+}
+
+internal sealed class ApiFinding : ApiObject
+{
+    public string Advice => Json.Text("Advice");
+    public bool IsProblem => Json.Flag("IsProblem");
+    public string Text => Json.Text("Text");
+}

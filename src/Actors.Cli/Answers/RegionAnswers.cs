@@ -1,0 +1,119 @@
+using System.Text.Json;
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Answers;
+
+/// <summary>An entry of any list.</summary>
+internal sealed class ApiListed : ApiObject
+{
+    public string ClientStatus => Json.Text("ClientStatus");
+    public string Datacenter => Json.Text("Datacenter");
+    public string Id => Json.Text("ID");
+    public string JobId => Json.Text("JobID");
+    public string Name => Json.Text("Name");
+    public string Namespace => Json.Text("Namespace");
+    public string Status => Json.Text("Status");
+}
+
+/// <summary>A namespace or a node pool.</summary>
+internal sealed class ApiNamedThing : ApiObject
+{
+    public JsonElement? Capabilities => Json.Child("Capabilities");
+    public string Description => Json.Text("Description");
+    public TextMap Meta => TextMap("Meta");
+    public string Name => Json.Text("Name");
+    public string Quota => Json.Text("Quota");
+}
+
+internal sealed class ApiQuota : ApiObject
+{
+    public string Description => Json.Text("Description");
+    public IReadOnlyList<ApiQuotaLimit> Limits => List<ApiQuotaLimit>("Limits");
+    public string Name => Json.Text("Name");
+    public ApiMap<ApiQuotaLimit> Used => Map<ApiQuotaLimit>("Used");
+}
+
+internal sealed class ApiQuotaLimit : ApiObject
+{
+    public JsonElement? RegionLimit => Json.Child("RegionLimit");
+}
+
+internal sealed class ApiVariable : ApiObject
+{
+    public long? CreateIndex => OptionalNumber("CreateIndex");
+    public DateTimeOffset? CreateTime => Json.Time("CreateTime");
+    public TextMap Items => TextMap("Items");
+    public ApiLock? Lock => Child<ApiLock>("Lock");
+    public long? ModifyIndex => OptionalNumber("ModifyIndex");
+    public DateTimeOffset? ModifyTime => Json.Time("ModifyTime");
+    public string Namespace => Json.Text("Namespace");
+    public string Path => Json.Text("Path");
+}
+
+internal sealed class ApiLock : ApiObject
+{
+    public string Id => Json.Text("ID");
+}
+
+internal sealed class ApiImage : ApiObject
+{
+    public string Digest => Json.Text("Digest");
+    public bool Incomplete => Json.Flag("Incomplete");
+    public string Name => Json.Text("Name");
+    public string Namespace => Json.Text("Namespace");
+    public IReadOnlyList<ApiImageUser> NeededBy => List<ApiImageUser>("NeededBy");
+    public DateTimeOffset? PushedAt => Json.Time("PushedAt");
+    public long Size => Json.Number("Size");
+    public IReadOnlyList<string> Tags => Texts("Tags");
+}
+
+internal sealed class ApiImageUser : ApiObject
+{
+    public string JobId => Json.Text("JobID");
+    public long Version => Json.Number("Version");
+}
+
+internal sealed class ApiAlerts : ApiObject
+{
+    public string CertificateWarning => Json.Text("CertificateWarning");
+    public string Format => Json.Text("Format");
+    public long? GivenUp => OptionalNumber("GivenUp");
+    public string Host => Json.Text("Host");
+    public string Interval => Json.Text("Interval");
+    public DateTimeOffset? LastDelivery => Json.Time("LastDelivery");
+    public string Problem => Json.Text("Problem");
+    public long? Waiting => OptionalNumber("Waiting");
+}
+
+internal sealed class ApiFollow : ApiObject
+{
+    public long Answered => Json.Number("Answered");
+    public string Branch => Json.Text("Branch");
+    public string Commit => Json.Text("Commit");
+    public string CommitStatus => Json.Text("CommitStatus");
+    public string CommitStatusProblem => Json.Text("CommitStatusProblem");
+    public string CommitSubject => Json.Text("CommitSubject");
+    public bool Enforce => Json.Flag("Enforce");
+    public string Folder => Json.Text("Folder");
+    public IReadOnlyList<string> HostVolumes => Texts("HostVolumes");
+    public string Interval => Json.Text("Interval");
+    public IReadOnlyList<ApiFollowedJob> Jobs => List<ApiFollowedJob>("Jobs");
+    public string Name => Json.Text("Name");
+    public IReadOnlyList<string> Namespaces => Texts("Namespaces");
+    public bool Prune => Json.Flag("Prune");
+    public string Reason => Json.Text("Reason");
+    public long Requests => Json.Number("Requests");
+    public string State => Json.Text("State");
+    public string Url => Json.Text("URL");
+    public bool Webhook => Json.Flag("Webhook");
+}
+
+internal sealed class ApiFollowedJob : ApiObject
+{
+    public string Commit => Json.Text("Commit");
+    public string File => Json.Text("File");
+    public string Id => Json.Text("ID");
+    public string Namespace => Json.Text("Namespace");
+    public string Reason => Json.Text("Reason");
+    public string State => Json.Text("State");
+}

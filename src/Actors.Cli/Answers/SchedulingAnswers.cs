@@ -1,0 +1,147 @@
+using Actors.Cli.Terminal;
+
+namespace Actors.Cli.Answers;
+
+/// <summary>The answer to a command that changes a job, an allocation or a deployment.</summary>
+internal sealed class ApiChange : ApiObject
+{
+    public string DispatchedJobId => Json.Text("DispatchedJobID");
+    public string EvalId => Json.Text("EvalID");
+    public long JobModifyIndex => Json.Number("JobModifyIndex");
+    public string NoEffect => Json.Text("NoEffect");
+    public long? RevertedJobVersion => OptionalNumber("RevertedJobVersion");
+    public string Warnings => Json.Text("Warnings");
+}
+
+internal sealed class ApiPlan : ApiObject
+{
+    public ApiPlanAnnotations? Annotations => Child<ApiPlanAnnotations>("Annotations");
+    public ApiDiff? Diff => Child<ApiDiff>("Diff");
+    public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
+    public ApiMap<ApiPlacement> FailedGroups => Map<ApiPlacement>("FailedTGAllocs");
+    public long JobModifyIndex => Json.Number("JobModifyIndex");
+    public DateTimeOffset? NextPeriodicLaunch => Json.Time("NextPeriodicLaunch");
+    public string Warnings => Json.Text("Warnings");
+}
+
+internal sealed class ApiPlanAnnotations : ApiObject
+{
+    public ApiMap<ApiGroupUpdates> GroupUpdates => Map<ApiGroupUpdates>("DesiredTGUpdates");
+    public IReadOnlyList<ApiAllocation> PreemptedAllocs => List<ApiAllocation>("PreemptedAllocs");
+}
+
+internal sealed class ApiGroupUpdates : ApiObject
+{
+    public long Canary => Json.Number("Canary");
+    public long DestructiveUpdate => Json.Number("DestructiveUpdate");
+    public long Ignore => Json.Number("Ignore");
+    public long InPlaceUpdate => Json.Number("InPlaceUpdate");
+    public long Migrate => Json.Number("Migrate");
+    public long Place => Json.Number("Place");
+    public long Preemptions => Json.Number("Preemptions");
+    public long Stop => Json.Number("Stop");
+}
+
+/// <summary>What differs in a job, a group, a task, a block or a field.</summary>
+internal sealed class ApiDiff : ApiObject
+{
+    public IReadOnlyList<string> Annotations => Texts("Annotations");
+    public IReadOnlyList<ApiDiff> Fields => List<ApiDiff>("Fields");
+    public string Id => Json.Text("ID");
+    public string Name => Json.Text("Name");
+    public string New => Json.Text("New");
+    public IReadOnlyList<ApiDiff> Objects => List<ApiDiff>("Objects");
+    public string Old => Json.Text("Old");
+    public IReadOnlyList<ApiDiff> TaskGroups => List<ApiDiff>("TaskGroups");
+    public IReadOnlyList<ApiDiff> Tasks => List<ApiDiff>("Tasks");
+    public string Type => Json.Text("Type");
+    public ApiMap<double> Updates => Numbers("Updates");
+}
+
+internal sealed class ApiEvaluation : ApiObject
+{
+    public string BlockedEval => Json.Text("BlockedEval");
+    public long CreateIndex => Json.Number("CreateIndex");
+    public DateTimeOffset? CreateTime => Json.Time("CreateTime");
+    public string DeploymentId => Json.Text("DeploymentID");
+    public ApiMap<ApiPlacement> FailedGroups => Map<ApiPlacement>("FailedTGAllocs");
+    public string Id => Json.Text("ID");
+    public string JobId => Json.Text("JobID");
+    public DateTimeOffset? ModifyTime => Json.Time("ModifyTime");
+    public string Namespace => Json.Text("Namespace");
+    public string NextEval => Json.Text("NextEval");
+    public string NodeId => Json.Text("NodeID");
+    public string PreviousEval => Json.Text("PreviousEval");
+    public long? Priority => OptionalNumber("Priority");
+    public string Status => Json.Text("Status");
+    public string StatusDescription => Json.Text("StatusDescription");
+    public string TriggeredBy => Json.Text("TriggeredBy");
+    public string Type => Json.Text("Type");
+    public DateTimeOffset? WaitUntil => Json.Time("WaitUntil");
+}
+
+/// <summary>What the scheduler saw when it searched a node for a group.</summary>
+internal sealed class ApiPlacement : ApiObject
+{
+    public ApiMap<double> ClassExhausted => Numbers("ClassExhausted");
+    public ApiMap<double> ClassFiltered => Numbers("ClassFiltered");
+    public long CoalescedFailures => Json.Number("CoalescedFailures");
+    public ApiMap<double> ConstraintFiltered => Numbers("ConstraintFiltered");
+    public ApiMap<double> DimensionExhausted => Numbers("DimensionExhausted");
+    public ApiMap<double> NodesAvailable => Numbers("NodesAvailable");
+    public long NodesEvaluated => Json.Number("NodesEvaluated");
+    public long NodesExhausted => Json.Number("NodesExhausted");
+    public IReadOnlyList<string> QuotaExhausted => Texts("QuotaExhausted");
+    public IReadOnlyList<ApiNodeScore> ScoreMetaData => List<ApiNodeScore>("ScoreMetaData");
+    public IReadOnlyList<ApiVerdict> Verdicts => List<ApiVerdict>("Verdicts");
+}
+
+internal sealed class ApiVerdict : ApiObject
+{
+    public string Remedy => Json.Text("Remedy");
+    public string Text => Json.Text("Text");
+}
+
+internal sealed class ApiNodeScore : ApiObject
+{
+    public string Check => Json.Text("Check");
+    public string Had => Json.Text("Had");
+    public string Needed => Json.Text("Needed");
+    public string NodeId => Json.Text("NodeID");
+    public string NodeName => Json.Text("NodeName");
+    public double? NormScore => Json.Child("NormScore")?.GetDouble();
+    public ApiMap<double> Scores => Numbers("Scores");
+}
+
+internal sealed class ApiExplanation : ApiObject
+{
+    public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
+    public ApiMap<ApiList<ApiNodeScore>> Nodes => new(Member("Nodes"), nodes => new(nodes));
+    public IReadOnlyList<string> Text => Texts("Text");
+    public IReadOnlyList<string> Unplaced => Texts("Unplaced");
+}
+
+internal sealed class ApiDeployment : ApiObject
+{
+    public string Id => Json.Text("ID");
+    public string JobId => Json.Text("JobID");
+    public long JobVersion => Json.Number("JobVersion");
+    public long ModifyIndex => Json.Number("ModifyIndex");
+    public string Namespace => Json.Text("Namespace");
+    public string Status => Json.Text("Status");
+    public string StatusDescription => Json.Text("StatusDescription");
+    public string StatusDetails => Json.Text("StatusDetails");
+    public ApiMap<ApiDeploymentGroup> TaskGroups => Map<ApiDeploymentGroup>("TaskGroups");
+}
+
+internal sealed class ApiDeploymentGroup : ApiObject
+{
+    public bool AutoRevert => Json.Flag("AutoRevert");
+    public long DesiredCanaries => Json.Number("DesiredCanaries");
+    public long DesiredTotal => Json.Number("DesiredTotal");
+    public long HealthyAllocs => Json.Number("HealthyAllocs");
+    public long PlacedAllocs => Json.Number("PlacedAllocs");
+    public bool Promoted => Json.Flag("Promoted");
+    public DateTimeOffset? RequireProgressBy => Json.Time("RequireProgressBy");
+    public long UnhealthyAllocs => Json.Number("UnhealthyAllocs");
+}
