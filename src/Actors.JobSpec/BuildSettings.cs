@@ -4,7 +4,7 @@ using Actors.JobSpec.Decoding;
 namespace Actors.JobSpec;
 
 /// <summary>How <c>pbm up</c> builds a Dockerfile.</summary>
-/// <param name="Context">The folder from which it copies, relative to the settings file; "": <c>pbm up</c> finds it.</param>
+/// <param name="Context">The folder from which it copies, relative to the settings file. Default: <c>pbm up</c> finds it.</param>
 /// <param name="Secrets">What <c>RUN --mount=type=secret</c> can read, by ID.</param>
 public sealed record BuildSettings(string Context, EquatableMap<BuildSecret> Secrets)
 {
@@ -20,5 +20,6 @@ public sealed record BuildSettings(string Context, EquatableMap<BuildSecret> Sec
 }
 
 /// <summary>Where this machine has a secret of a build. One of the two is "".</summary>
+/// <param name="File">The file that has the secret.</param>
 /// <param name="Variable">The name of an environment variable.</param>
 public sealed record BuildSecret(string File, string Variable);

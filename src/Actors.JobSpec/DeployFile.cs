@@ -12,25 +12,25 @@ namespace Actors.JobSpec;
 /// <summary>How <c>pbm up</c> runs an application. Everything is optional.</summary>
 public sealed record DeploySettings
 {
-    /// <summary>The job's ID; "" for the folder's name.</summary>
+    /// <summary>The job's ID. Default: the name of the solution or folder.</summary>
     public string Name { get; init; } = "";
 
-    /// <summary>Namespace of the job; "" for the caller's.</summary>
+    /// <summary>The job's namespace. Default: the caller's.</summary>
     public string Namespace { get; init; } = "";
 
-    /// <summary>The context of the region; "" for the caller's current one.</summary>
+    /// <summary>The <see href="machines.md#contexts">context</see> of the region. Default: the current one.</summary>
     public string Context { get; init; } = "";
 
     /// <summary>Values for the variables of a job file.</summary>
     public EquatableMap<string> Variables { get; init; } = EquatableMap<string>.Empty;
 
-    /// <summary>Settings of single services by name.</summary>
+    /// <summary>A service, as <c>pbm up</c> calls it, or a group of a job file.</summary>
     public EquatableMap<ServiceSettings> Services { get; init; } = EquatableMap<ServiceSettings>.Empty;
 
-    /// <summary>How Dockerfiles are built, or null.</summary>
+    /// <summary>How <see href="building.md#dockerfiles">Dockerfiles</see> are built.</summary>
     public BuildSettings? Build { get; init; }
 
-    /// <summary>What is different in an environment, by its name.</summary>
+    /// <summary>What differs with <c>pbm up -env</c>. Without a name or namespace, it gets a job such as <c>shop-staging</c>.</summary>
     public EquatableMap<DeploySettings> Environments { get; init; } = EquatableMap<DeploySettings>.Empty;
 
     /// <summary>The settings in an environment: what it sets wins.</summary>
@@ -52,22 +52,22 @@ public sealed record ServiceSettings
     public const string Always = "always";
     public const string Once = "once";
 
-    /// <summary>Commands that run at set times, by name.</summary>
+    /// <summary>A <see href="daily.md#scheduled-commands">command that runs at set times</see>.</summary>
     public EquatableMap<ScheduledCommand> Schedules { get; init; } = EquatableMap<ScheduledCommand>.Empty;
 
-    /// <summary>Number of instances.</summary>
+    /// <summary>Instances. Default: as many as run; at first 2 for web services, if there are several nodes.</summary>
     public int? Count { get; init; }
 
-    /// <summary>Public addresses, as in <c>meta.ingress</c> of a service.</summary>
+    /// <summary><see href="ingress.md">Public addresses</see>, such as <c>https://shop.example.com</c>.</summary>
     public string Address { get; init; } = "";
 
-    /// <summary>Hosts that redirect to <see cref="Address"/>, as in <c>meta.ingress_redirect</c> of a service.</summary>
+    /// <summary>Hosts that redirect to the address, such as <c>www</c>. An environment with another address does not inherit them.</summary>
     public string Redirect { get; init; } = "";
 
-    /// <summary>How long an instance that is replaced may take for its last requests; null: the default.</summary>
+    /// <summary>How long an instance that is replaced may take for its last requests, up to 1 h. Default: 30 s.</summary>
     public TimeSpan? Drain { get; init; }
 
-    /// <summary>Path that answers with 200 when an instance is healthy; "": it is healthy when it listens.</summary>
+    /// <summary>Path that answers with 200 when an instance is healthy. Default: it is healthy when it listens.</summary>
     public string Health { get; init; } = "";
 
     /// <summary>Port on which the program listens.</summary>
@@ -85,40 +85,40 @@ public sealed record ServiceSettings
     /// <summary>Environment variables whose values are items of the region's variable <c>nomad/jobs/&lt;job&gt;</c>.</summary>
     public EquatableList<string> Secrets { get; init; } = [];
 
-    /// <summary>As <c>meta.ingress_sticky</c> of a service, or <see cref="NotSticky"/>; "": detected.</summary>
+    /// <summary>What keeps a caller at its instance: <c>cookie</c>, <c>ip</c>, <c>header:&lt;name&gt;</c> or <c>none</c>. Default: detected.</summary>
     public string Sticky { get; init; } = "";
 
-    /// <summary>As <c>meta.ingress_protocol</c> of a service; "": detected.</summary>
+    /// <summary>What the ingress speaks to the instances: <c>http</c>, <c>h2c</c>, <c>https</c> or <c>tcp</c>. Default: detected.</summary>
     public string Protocol { get; init; } = "";
 
-    /// <summary>The time between the signal to stop and the kill; null: the default.</summary>
+    /// <summary>The time between the signal to stop and the kill. Default: 30 s for .NET programs.</summary>
     public TimeSpan? StopTimeout { get; init; }
 
-    /// <summary>Whether the instances of ASP.NET Core get Data Protection keys from the region; null: detected.</summary>
+    /// <summary>Whether instances of ASP.NET Core share <see href="dotnet.md#keys">Data Protection keys</see>. Default: detected.</summary>
     public bool? KeyRing { get; init; }
 
-    /// <summary>Whether it gets the addresses of the other services; null: detected.</summary>
+    /// <summary>Whether it gets the <see href="dotnet.md#calling-other-projects">addresses of other projects</see>. Default: detected.</summary>
     public bool? Discovery { get; init; }
 
-    /// <summary>Whether its migrations of EF Core are applied before a new version starts; null: detected.</summary>
+    /// <summary>Whether its <see href="dotnet.md#migrations">migrations</see> are applied before a new version starts. Default: detected.</summary>
     public bool? Migrate { get; init; }
 
-    /// <summary>As <c>meta.ingress_port</c> of a service, or null.</summary>
+    /// <summary>The port on 127.0.0.1 of every node that leads to the service.</summary>
     public int? LocalPort { get; init; }
 
-    /// <summary><see cref="Always"/>, <see cref="Once"/>, or "".</summary>
+    /// <summary><c>always</c> for a service, or <c>once</c> for a <see href="dotnet.md#which-projects-run">program that ends</see>.</summary>
     public string Run { get; init; } = "";
 
     /// <summary>A folder that outlives updates: absolute, or relative to the program.</summary>
     public string Volume { get; init; } = "";
 
-    /// <summary>How the volumes that it writes are backed up; null: as the region has it.</summary>
+    /// <summary>How the volumes that it writes are <see href="volumes.md#settings">backed up</see>.</summary>
     public BackupSettings? Backup { get; init; }
 
-    /// <summary>The image of a service that is not built, such as a database.</summary>
+    /// <summary>The image of a service that is not built, such as a <see href="dotnet.md#databases">database</see>.</summary>
     public string Image { get; init; } = "";
 
-    /// <summary>The name of the connection string that leads to <see cref="Image"/>; "": the name of the service.</summary>
+    /// <summary>The name of the connection string that leads to its image. Default: the name of the service.</summary>
     public string Connection { get; init; } = "";
 
     /// <summary>The metadata of a service with what these settings say about the ingress.</summary>

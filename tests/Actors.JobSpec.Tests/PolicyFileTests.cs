@@ -51,6 +51,7 @@ public sealed class PolicyFileTests
     [InlineData("namespace \"a\" { policy = read }", "expected a text in quotes")]
     [InlineData("namespace \"a\" { policy = \"read\"", "found the end of the text")]
     [InlineData("namespace \"a\" { policy = \"${x}\" }", "without escapes")]
+    [InlineData("agent { policy = \"read\" }\0 node { policy = \"deny\" }", "expected a key")]
     [InlineData("agent = \"read\"", "must be a block")]
     [InlineData("namespace \"a\" { variables { paths \"x\" {} } }", "unknown key \"paths\"")]
     public void A_mistake_is_named(string text, string problem)
@@ -58,6 +59,19 @@ public sealed class PolicyFileTests
         var result = PolicyFile.Parse(text, "policy");
         Assert.Null(result.Rules);
         Assert.Contains(result.Diagnostics, d => d.Message.Contains(problem, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_brace_may_stand_on_the_next_line() => Assert.Equal(Parse(Text), Parse(Text.Replace(" {", "\r\n{", StringComparison.Ordinal)));
+
+    [Theory]
+    [InlineData("a {")]
+    [InlineData("a ")]
+    public void Nesting_is_limited(string level)
+    {
+        var text = string.Concat(Enumerable.Repeat(level, 50_000)) + "{}";
+
+        Assert.Equal(DiagnosticCodes.TooDeep, Assert.Single(PolicyFile.Parse(text, "policy").Diagnostics).Code);
     }
 
     [Fact]

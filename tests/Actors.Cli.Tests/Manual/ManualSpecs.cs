@@ -34,6 +34,22 @@ public sealed partial class ManualSpecs
         Assert.All(calls, call => Assert.True(IsKnown(call.Line.Split(' ', StringSplitOptions.RemoveEmptyEntries))));
     }
 
+    [Fact]
+    public void The_table_of_projects_has_their_dependencies()
+    {
+        var referenced = Directory.GetDirectories(Repository.At("src"), "Actors.*").SelectMany(folder => Directory.GetFiles(folder, "*.csproj")).ToDictionary(
+            file => Path.GetFileName(file).Split('.')[1],
+            file => Regex.Matches(File.ReadAllText(file), @"(\w+)\.csproj").Select(reference => reference.Groups[1].Value));
+        var listed = Regex.Matches(File.ReadAllText(Repository.At("src/README.md")), @"^\| `Actors\.(\w+)` \|.*\| (.*) \|$", RegexOptions.Multiline)
+            .ToDictionary(row => row.Groups[1].Value, row => row.Groups[2].Value.Split(", ").Where(referenced.ContainsKey));
+
+        Assert.Equal(referenced.Keys.Order(), listed.Keys.Order());
+        Assert.All(referenced.Keys, project => Assert.Equal(Reachable(referenced, project), Reachable(listed, project)));
+    }
+
+    private static SortedSet<string> Reachable(Dictionary<string, IEnumerable<string>> dependencies, string project) =>
+        [project, .. dependencies[project].SelectMany(other => Reachable(dependencies, other))];
+
     private static bool IsKnown(string[] words)
     {
         if (Catalogue.Find(words) is not ({ } entry, var used))

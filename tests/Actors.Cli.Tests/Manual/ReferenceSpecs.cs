@@ -3,6 +3,13 @@ using System.Text.RegularExpressions;
 using Actors.Agent.Configuration;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands;
+using Actors.Drivers.Config;
+using Actors.Drivers.Docker;
+using Actors.Drivers.Exec;
+using Actors.Drivers.Java;
+using Actors.Drivers.Podman;
+using Actors.Drivers.Qemu;
+using Actors.Drivers.RawExec;
 
 namespace Actors.Cli.Tests.Manual;
 
@@ -53,6 +60,40 @@ public sealed class ReferenceSpecs
 
         AssertCurrent("configuration.md", page.ToString());
         Assert.Empty(unexplained);
+    }
+
+    [Fact]
+    public void The_reference_of_drivers_is_current()
+    {
+        (string Name, ConfigSchema Schema)[] drivers =
+        [
+            ("docker", DockerSchema.Task), ("podman", PodmanSchema.Task), ("exec", ExecDriver.TaskSchema), ("raw_exec", RawExecDriver.TaskSchema),
+            ("java", JavaDriver.TaskSchema), ("qemu", QemuDriver.TaskSchema),
+        ];
+        var page = new StringBuilder("# Drivers\n\nThe keys in the `config` of a [task](job-reference.md#task). They are Nomad's. A dot leads into a block.\n");
+        foreach (var (name, schema) in drivers)
+            page.Append($"\n## {name}\n\n| key | value |\n|---|---|\n").AppendJoin("", RowsOf(schema, ""));
+
+        AssertCurrent("drivers.md", page.ToString());
+    }
+
+    private static IEnumerable<string> RowsOf(ConfigSchema schema, string prefix)
+    {
+        foreach (var field in schema.Fields.OrderBy(field => field.Name, StringComparer.Ordinal))
+        {
+            var value = field.Kind switch
+            {
+                _ when field.OneOf.Count > 0 => string.Join(", ", field.OneOf.Select(word => $"`\"{word}\"`")),
+                ConfigKind.Flag => "true or false",
+                ConfigKind.TextList => "list of texts",
+                ConfigKind.TextMap => "map of texts",
+                ConfigKind.IntegerMap => "map of integers",
+                _ => field.Kind.ToString().ToLowerInvariant(),
+            };
+            yield return $"| `{prefix}{field.Name}` | {value}{(field.Required ? ", required" : "")} |\n";
+            foreach (var row in RowsOf(field.Fields ?? new ConfigSchema(), $"{prefix}{field.Name}."))
+                yield return row;
+        }
     }
 
     // The parts of the key follow each other in the text, as blocks or with dots. A key may be commented out.

@@ -1,0 +1,77 @@
+using Actors.JobSpec.Decoding;
+using Actors.JobSpec.Evaluation;
+using Actors.JobSpec.Tests.Golden;
+using Xunit;
+
+namespace Actors.JobSpec.Tests.Manual;
+
+/// <summary>The references are made from the decoders. With <c>MANUAL_WRITE=1</c>, these tests write them anew.</summary>
+public sealed class ReferenceSpecs
+{
+    private static readonly string[] Operators = ["version", "semver", "regexp", "set_contains", "set_contains_all", "set_contains_any"];
+
+    [Fact]
+    public void The_reference_of_job_files_is_current()
+    {
+        var remarks = new Dictionary<string, (string, string)>
+        {
+            ["job.task"] = ("[blocks](#task)", "A task in a group of its own."),
+            ["job.vault"] = ("[block](#vault)", "Applies to all tasks without one of their own."),
+            ["job.secret"] = ("[blocks](#secret)", "Secrets of all tasks."),
+            ["constraint.distinct_hosts"] = ("true or false", "At most one instance runs on a node."),
+            ["constraint.distinct_property"] = ("text", "An attribute of nodes. At most `value` instances run for each of its values; default 1."),
+            ["constraint.is_set"] = ("true or false", "The node must have the attribute."),
+            ["constraint.is_not_set"] = ("true or false", "The node must not have the attribute."),
+            ["network.reserved_ports"] = ("[blocks](#port)", "Old form of a `port` with `static`."),
+            ["task.config"] = ("block", "The [settings of its driver](drivers.md)."),
+            ["service.meta"] = ("map", "Metadata. Its key `ingress` asks for a [public address](ingress.md)."),
+            ["update.stagger"] = ("duration", "Least time between two sets of `max_parallel` replacements; default none."),
+            ["check.delay"] = ("duration", "Old name of `interval`."),
+        };
+        (remarks["group.vault"], remarks["group.secret"]) = (remarks["job.vault"], remarks["job.secret"]);
+        foreach (var name in Operators)
+            remarks[$"constraint.{name}"] = remarks[$"affinity.{name}"] = ("text", $"Short for `operator = \"{name}\"` with this `value`.");
+
+        AssertCurrent("job-reference.md", $$"""
+            # Reference of job files
+
+            A file has one `job "<name>" { … }`, and may have `variable` and `locals` blocks. [Job files](jobs.md) is the introduction, and
+            [Drivers](drivers.md) lists the keys of a task's `config`. A duration is a text such as `"1h30m"`. A map may be written as a block.
+
+            All keys below are read, but some, such as those of CSI,
+                have no effect: see the [comparison with Nomad](nomad.md). `pbm job validate` checks a file.
+            {{new KeyReference(remarks).Write("job", JobDecoder.Job)}}
+            ## Functions
+
+            {{string.Join(", ", FunctionTable.Names.Order(StringComparer.Ordinal).Select(name => $"`{name}`"))}}
+
+            """);
+    }
+
+    [Fact]
+    public void The_reference_of_deploy_hcl_is_current()
+    {
+        var remarks = new Dictionary<string, (string, string)>
+        {
+            ["service.cpu"] = ("number", "CPU share in MHz."),
+            ["service.memory"] = ("number", "Memory in MiB, at least 10."),
+            ["backup.enabled"] = ("true or false", "Whether backups are made. Default: true."),
+            ["secret.env"] = ("text", "The environment variable that has the secret, instead of `file`."),
+        };
+
+        AssertCurrent("deploy-reference.md", $"""
+            # Reference of `deploy.hcl`
+
+            The file is beside the solution, Dockerfile or compose file. [Settings](deploy.md#settings) has an example.
+            A duration is a text such as `"1h30m"`. A map may be written as a block.
+            {new KeyReference(remarks).Write("top level", DeployDecoder.Settings)}
+            """);
+    }
+
+    private static void AssertCurrent(string name, string expected)
+    {
+        var file = Path.GetFullPath($"../../../src/docs/{name}", GoldenFile.Corpus);
+        if (Environment.GetEnvironmentVariable("MANUAL_WRITE") == "1") File.WriteAllText(file, expected);
+        Assert.True(File.ReadAllText(file) == expected, $"{name} is outdated. Run: MANUAL_WRITE=1 tests/run -edit JobSpec ReferenceSpecs");
+    }
+}
