@@ -58,8 +58,10 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         var digest = ImageDigest.Of(manifest);
         if (digest != stored.Digest)
         {
-            uploaded += await UploadAsync(repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
-            using var answer = await SendAsync(() => new HttpRequestMessage(HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.OciImage) }, cancellation).ConfigureAwait(false);
+            uploaded += await UploadAsync(
+                repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
+            using var answer = await SendAsync(() => new HttpRequestMessage(
+                HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.OciImage) }, cancellation).ConfigureAwait(false);
             await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
         }
 

@@ -2,7 +2,6 @@ using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
 using Actors.Contracts.Images;
-using Actors.Drivers.Docker;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 

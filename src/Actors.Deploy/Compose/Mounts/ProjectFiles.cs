@@ -28,7 +28,8 @@ public static class ProjectFiles
             var archive = Path.Combine(folder, Path.GetRandomFileName());
             await WriteSeedAsync(upload, archive, cancellation).ConfigureAwait(false);
             await using var written = File.OpenRead(archive);
-            return ProgramImage.OfFiles(new LocalLayer(await ImageDigest.OfAsync(written, cancellation).ConfigureAwait(false), false, () => File.OpenRead(archive)));
+            return ProgramImage.OfFiles(
+                new LocalLayer(await ImageDigest.OfAsync(written, cancellation).ConfigureAwait(false), false, () => File.OpenRead(archive)));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
