@@ -1,7 +1,7 @@
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json;
-using Actors.Drivers.Docker;
+using Actors.Contracts.Images;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 

@@ -1,5 +1,5 @@
+using Actors.AkkaSupport;
 using Actors.Contracts.Serialization;
-using Actors.Server.Serialization;
 using Akka.Configuration;
 
 namespace Actors.Sdk.Transport;
