@@ -77,7 +77,7 @@ internal sealed class ApiAlerts : ApiObject
 {
     public string CertificateWarning => Json.Text("CertificateWarning");
     public string Format => Json.Text("Format");
-    public long? GivenUp => OptionalNumber("GivenUp");
+    public string GivenUp => Json.Text("GivenUp");
     public string Host => Json.Text("Host");
     public string Interval => Json.Text("Interval");
     public DateTimeOffset? LastDelivery => Json.Time("LastDelivery");

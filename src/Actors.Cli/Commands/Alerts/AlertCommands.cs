@@ -64,7 +64,7 @@ internal static class AlertCommands
             ("Last Delivery", Times.Show(alerts.LastDelivery, invocation.Cli.Time)),
             ("Waiting", $"{alerts.Waiting}"),
             ("Problem", alerts.Problem),
-            ("Given Up", $"{alerts.GivenUp}"),
+            ("Given Up", alerts.GivenUp),
         ])).ConfigureAwait(false);
     }
 
