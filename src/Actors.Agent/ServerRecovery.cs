@@ -13,6 +13,8 @@ namespace Actors.Agent;
 /// <summary>Prepares a new machine as the first server of a region whose machines are all gone.</summary>
 internal static class ServerRecovery
 {
+    private static readonly string[] AgentFolders = ["server", "client"];
+
     /// <param name="keyFile">A copy of the region's master key.</param>
     /// <exception cref="AgentException">The machine has a region already, or the backup cannot be read.</exception>
     public static async Task<BackupSummary> RunAsync(AgentSettings settings, string keyFile, TimeProvider time, CancellationToken cancellationToken)
@@ -21,7 +23,7 @@ internal static class ServerRecovery
             throw new AgentException("The configuration needs data-dir, and the server.backups.target of the lost region.");
         if (settings.Server.Storage.Kind is not (StorageKind.Sqlite or StorageKind.Raft))
             throw new AgentException("A recovered region keeps its log on its servers. Remove server.storage from the configuration.");
-        if (Directory.Exists(Path.Combine(dataDir, "server")) || Directory.Exists(Path.Combine(dataDir, "client")))
+        if (AgentFolders.Any(name => Directory.Exists(Path.Combine(dataDir, name))))
             throw new AgentException($"An agent has used {dataDir} before. Stop it, and move that directory away.");
 
         try
@@ -29,8 +31,7 @@ internal static class ServerRecovery
             var (key, master) = (File.ReadAllText(keyFile).Trim(), AgentParts.MasterKeyFile(settings));
             if (File.Exists(master) && File.ReadAllText(master).Trim() != key) throw new AgentException($"{master} has another key. Move that file away.");
             using var folder = DataFolder.Hold(Path.GetFullPath(dataDir));
-            var restored = await RegionRecovery.RestoreAsync(settings.Server.Backups, settings.Region, keyFile, folder.Path, time, cancellationToken)
-                .ConfigureAwait(false);
+            var restored = await RestoreAsync(settings, keyFile, folder, time, cancellationToken).ConfigureAwait(false);
             Directory.CreateDirectory(Path.GetDirectoryName(master)!);
             PemFiles.Replace(master, key, isSecret: true);
 
@@ -44,6 +45,22 @@ internal static class ServerRecovery
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or KeyringException or StorageException)
         {
             throw new AgentException(e.Message, e);
+        }
+    }
+
+    private static async Task<BackupSummary> RestoreAsync(
+        AgentSettings settings, string keyFile, DataFolder folder, TimeProvider time, CancellationToken cancellationToken)
+    {
+        try
+        {
+            return await RegionRecovery.RestoreAsync(settings.Server.Backups, settings.Region, keyFile, folder.Path, time, cancellationToken)
+                .ConfigureAwait(false);
+        }
+        catch
+        {
+            // This attempt has created them, and the next one would take them for an agent's.
+            foreach (var name in AgentFolders) Directory.Delete(Path.Combine(folder.Path, name), recursive: true);
+            throw;
         }
     }
 }

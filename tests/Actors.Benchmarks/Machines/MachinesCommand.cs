@@ -10,7 +10,8 @@ internal sealed class MachinesCommand(IReadOnlyList<TestMachine> machines, Lapto
 {
     public const string Name = "machines";
 
-    public const string What = "Debian machines over SSH: \"setup NEW.deb\" interrupts, adds and removes; \"upgrade NEW.deb OLD.deb\" upgrades under load";
+    public const string What = "Debian machines over SSH: \"setup NEW.deb\" interrupts, adds and removes; \"upgrade NEW.deb OLD.deb\" upgrades under load; "
+        + "\"data NEW.deb\" drains and loses the machines of a database";
 
     private const string ManualConfiguration = """
         actors {
@@ -50,7 +51,7 @@ internal sealed class MachinesCommand(IReadOnlyList<TestMachine> machines, Lapto
     /// <returns>0 when all steps held, 1 when not and 2 for wrong arguments.</returns>
     public static async Task<int> RunAsync(string[] arguments)
     {
-        if (arguments is not (["setup", _] or ["upgrade", _, _]))
+        if (arguments is not (["setup" or "data", _] or ["upgrade", _, _]))
         {
             await Console.Error.WriteLineAsync($"{What}. It needs root, and what \"tests/run Machines\" installs.");
             return 2;
@@ -63,7 +64,12 @@ internal sealed class MachinesCommand(IReadOnlyList<TestMachine> machines, Lapto
         {
             await TestMachine.StartAllAsync(machines, laptop);
             var trial = new MachinesCommand(machines, laptop, Path.GetFullPath(arguments[1]), report);
-            await (arguments is [_, _, var released] ? trial.UpgradeAsync(released) : trial.SetUpAsync());
+            await (arguments switch
+            {
+                ["data", var package] => new DataTrial(machines, laptop, Path.GetFullPath(package), report).RunAsync(hosts.TestAddress),
+                [_, _, var released] => trial.UpgradeAsync(released),
+                _ => trial.SetUpAsync(),
+            });
             return report.Missed.Count == 0 ? 0 : 1;
         }
         catch (Exception e) when (e is InvalidOperationException or TimeoutException)

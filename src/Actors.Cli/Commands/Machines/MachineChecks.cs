@@ -6,12 +6,13 @@ namespace Actors.Cli.Commands.Machines;
 /// <summary>Finds what would prevent machines from forming a region, before any of them is changed.</summary>
 internal static class MachineChecks
 {
+    public const string HowToClear = "To give up what it has, stop its jobs and the unit actors, and move /var/lib/actors away.";
+
     /// <summary>A machine with 512 MB reports a little less.</summary>
     private const int MinMemoryMb = 400;
 
     private const int MinDiskMb = 1500;
     private const int MaxClockOffsetSeconds = 60;
-    private const string HowToClear = "To give up what it has, stop its jobs and the unit actors, and move /var/lib/actors away.";
 
     public static IEnumerable<string> OfMachines(IReadOnlyList<MachineFacts> machines, string? wantedInterface, string bridgeSubnet)
     {

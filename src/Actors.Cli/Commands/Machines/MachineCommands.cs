@@ -4,6 +4,7 @@ using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Connection;
 using Actors.Contracts.Jobs;
+using Actors.Machine;
 
 namespace Actors.Cli.Commands.Machines;
 
@@ -25,7 +26,11 @@ internal static class MachineCommands
         "<user@host>...",
         "Set up a region on machines with Debian or Ubuntu: check them, install Docker and Actors, prove that services reach each other, "
             + "and save a context.\n\nIt uses the ssh of this machine, as root or with sudo. If it is interrupted, run it again.",
-        [Flag.Text("context", "name", $"Name of the new context. Default: {DefaultContext}."), .. SetupFlags],
+        [
+            Flag.Text("context", "name", $"Name of the new context. Default: {DefaultContext}."),
+            Flag.Text("recover", "path", "Recovery key of a region whose machines are all gone. Brings it back from the backups that -server-config names."),
+            .. SetupFlags,
+        ],
         1,
         int.MaxValue,
         InitAsync,
@@ -99,22 +104,36 @@ internal static class MachineCommands
     {
         var (store, name) = (new ContextStore(invocation.Cli.Variable), invocation.Flags.Text("context") ?? DefaultContext);
         var (known, site) = (store.Find(name), SiteFiles.Read(invocation));
+        var recoveryKey = ReadRecoveryKey(invocation, site);
         var layout = await PlanAsync(invocation, invocation.Arguments, site).ConfigureAwait(false);
         ThrowIfAny(MachineChecks.OfNewRegion(layout));
-        if (known is not null && (known.Authority is null || !MachineChecks.IsSameAuthority(known.Authority, layout.Machines[0].Facts.Authority)))
-            ThrowIfAny([$"Context \"{name}\" leads to another region. Choose another name with -context, or run: pbm context remove {name}"]);
         var setup = new RegionSetup(invocation, layout, site);
+        if (recoveryKey is not null)
+            ThrowIfAny(await setup.FindRecoveryProblemsAsync(recoveryKey, known).ConfigureAwait(false));
+        else if (known is not null && (known.Authority is null || !MachineChecks.IsSameAuthority(known.Authority, layout.Machines[0].Facts.Authority)))
+            ThrowIfAny([$"Context \"{name}\" leads to another region. Choose another name with -context, or run: pbm context remove {name}"]);
         if (!await ConfirmAsync(invocation, layout, setup).ConfigureAwait(false))
             return 1;
 
-        await setup.ApplyAsync().ConfigureAwait(false);
+        await setup.ApplyAsync(recoveryKey).ConfigureAwait(false);
         var context = setup.Save(await setup.CreateContextAsync(name, known).ConfigureAwait(false));
         var keyFile = store.SaveRecoveryKey(name, await setup.ReadMasterKeyAsync().ConfigureAwait(false));
         ContextCommands.MakeCurrent(invocation.Cli, name);
         invocation.Cli.Out.WriteLine($"Saved    context \"{name}\". Keep a copy of {keyFile}: backups cannot be read without it.");
         if (site.Or(layout.Machines[0].Facts).ForServers is null && site.Settings.Server.Backups.Target is null)
             Deploy.UpSteps.Note(invocation.Cli, "The region makes no backups yet. Set server.backups.target with: pbm machine upgrade -server-config <file>");
+        if (recoveryKey is not null)
+            Deploy.UpSteps.Note(invocation.Cli, "Services start as soon as their volumes are restored. To follow that: pbm status");
         return await ProveAsync(invocation, context, layout).ConfigureAwait(false);
+    }
+
+    private static string? ReadRecoveryKey(Invocation invocation, SiteFiles site)
+    {
+        if (invocation.Flags.Text("recover") is not { } path)
+            return null;
+        return site.Settings.Server.Backups.Target is null
+            ? throw new UsageException("-recover needs -server-config with the server.backups.target of the lost region")
+            : TextFile.Read(invocation.Cli.FullPath(path), path).Trim();
     }
 
     private static async Task<int> AddAsync(Invocation invocation)

@@ -29,9 +29,12 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
         return problems.OfType<string>();
     }
 
-    public async Task ApplyAsync()
+    /// <param name="recoveryKey">The master key of a lost region that the machines continue, or null.</param>
+    public async Task ApplyAsync(string? recoveryKey = null)
     {
         await InstallAsync().ConfigureAwait(false);
+        if (recoveryKey is not null && !First.Facts.HasCertificate)
+            await RecoverAsync(recoveryKey).ConfigureAwait(false);
 
         // The first server creates the CA. All others join with a token, so that nobody trusts a first contact.
         await StartAsync(First, needsToken: false).ConfigureAwait(false);
@@ -42,6 +45,21 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
         foreach (var machine in clients)
             await StartAsync(machine, machine.NeedsToken).ConfigureAwait(false);
         await WaitAsync(clients).ConfigureAwait(false);
+    }
+
+    /// <summary>Names what forbids a recovery with this key. One that was interrupted may continue.</summary>
+    /// <param name="known">The context of the lost region, or null.</param>
+    public async Task<IEnumerable<string>> FindRecoveryProblemsAsync(string key, RegionContext? known)
+    {
+        if (First.Facts.HasCertificate)
+        {
+            var isRecovered = (await ReadMasterKeyAsync().ConfigureAwait(false)).Trim() == key;
+            return isRecovered ? [] : [$"{First.Facts.Destination} belongs to a region with another key. {MachineChecks.HowToClear}"];
+        }
+
+        return known is not null && await AnswersAsync(known).ConfigureAwait(false)
+            ? [$"The region of context \"{known.Name}\" still answers, and two regions must not share their backups. Switch its machines off."]
+            : [];
     }
 
     /// <summary>Saves the servers and machines in a context.</summary>
@@ -57,12 +75,15 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
     /// <param name="known">What an earlier run has saved, or null.</param>
     public async Task<RegionContext> CreateContextAsync(string name, RegionContext? known)
     {
+        var authority = await ShellOf(First).RunAsync("cat $data/tls/ca.pem").ConfigureAwait(false);
+        if (known is not null && !MachineChecks.IsSameAuthority(known.Authority, authority))
+            throw new CommandFailedException($"The region runs, but context \"{name}\" leads to another one. Repeat the command with another -context.");
         if (known is not null && await IsAcceptedAsync(known with { Servers = layout.ServerUrls }).ConfigureAwait(false))
             return known;
         var person = $"{Environment.UserName}@{Environment.MachineName}";
         return new RegionContext(name, layout.ServerUrls)
         {
-            Authority = await ShellOf(First).RunAsync("cat $data/tls/ca.pem").ConfigureAwait(false),
+            Authority = authority,
             ServerName = CertificateNames.Of("server", site.Settings.Region),
             Token = await ShellOf(First).RunAsync(Step("pbm acl token create -type management -t '{{.SecretID}}' -name", person)).ConfigureAwait(false),
         };
@@ -85,6 +106,25 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
         }
     }
 
+    private async Task<bool> AnswersAsync(RegionContext context)
+    {
+        try
+        {
+            await IsAcceptedAsync(context).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception e) when (e is ApiException or CommandFailedException)
+        {
+            return e is ApiException;
+        }
+    }
+
+    private async Task RecoverAsync(string key)
+    {
+        invocation.Cli.Out.WriteLine($"Recover  jobs, secrets, images and the CA from {site.Settings.Server.Backups.Target}");
+        await ShellOf(First).RunAsync([SetupStepOf(First), .. site.StepsFor(isServer: true), Step("recover", Encode(key))]).ConfigureAwait(false);
+    }
+
     private async Task InstallAsync()
     {
         var fresh = layout.Machines.Where(machine => !machine.Facts.HasData || !machine.Facts.IsInstalled).ToList();
@@ -103,7 +143,7 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
     // A running agent learns of other servers from the region, so its new list needs no restart. Its own settings are left to "machine upgrade".
     private async Task StartAsync(PlannedMachine machine, bool needsToken)
     {
-        List<string> steps = [Step("configure", RegionLayout.SetupFile, Encode(layout.SetupOf(machine)))];
+        List<string> steps = [SetupStepOf(machine)];
         if (machine.NeedsToken || !machine.Facts.IsRunning)
         {
             invocation.Cli.Out.WriteLine($"Start    {machine.Facts.Name} as a {(machine.IsServer ? "server" : "client")}");
@@ -132,6 +172,8 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
             await stop.CancelAsync().ConfigureAwait(false);
         }
     }
+
+    private string SetupStepOf(PlannedMachine machine) => Step("configure", RegionLayout.SetupFile, Encode(layout.SetupOf(machine)));
 
     private RemoteShell ShellOf(PlannedMachine machine) => new(invocation, machine.Facts.Destination);
 }

@@ -98,6 +98,14 @@ configure() {
   fi
 }
 
+# recover BASE64: fills the data directory from the backups of the region that has this master key.
+recover() (
+  key=$(mktemp -p /run)
+  trap 'rm -f "$key"' EXIT
+  echo "$1" | base64 -d >"$key"
+  pbm operator recover "$key"
+)
+
 # Lets the log of a single server be replicated.
 prepare_replication() {
   [ -e $data/server/region.db ] && [ ! -d $data/server/raft ] || return 0
