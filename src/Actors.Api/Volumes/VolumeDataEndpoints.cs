@@ -123,8 +123,10 @@ internal static class VolumeDataEndpoints
 
     private static async Task ExportAsync(ApiRequest request)
     {
-        var volume = VolumeEndpoints.Find(request, await request.ReadOnceAsync());
+        var state = await request.ReadOnceAsync();
+        var volume = VolumeEndpoints.Find(request, state);
         DemandFiles(request, volume, Capabilities.MountReadOnly);
+        if (state.NodeOf(volume) is { } node && VolumeOperations.WhyTooOld(node) is { } tooOld) throw ApiException.BadRequest(tooOld);
         var work = new VolumeWork([volume with { Backup = volume.Backup is { } settings ? settings with { Dump = [] } : null }]);
         await using var call = await request.Region.OpenAsync(NodeId.Parse(volume.NodeId), VolumeMethods.Export, work, request.Aborted);
 

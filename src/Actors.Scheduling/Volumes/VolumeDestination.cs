@@ -48,7 +48,7 @@ public static class VolumeDestination
             if (HostVolumePlacement.Choose(region, wanted) is (null, var why)) return $"Excluded: {why}";
         }
 
-        return node.Attributes.ContainsKey(VolumeData.NodeAttribute) ? null : $"Node {node.Name} must be upgraded first";
+        return VolumeOperations.WhyTooOld(node);
     }
 
     private static string? Misfit(Lazy<TrialPlacement> trial, RegionState region, Node node, IReadOnlyList<HostVolume> volumes, List<VolumeUser> users)

@@ -61,11 +61,11 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
         }
     }
 
-    /// <summary>Ends the operation, unless it has ended, and deletes what it has staged in vain.</summary>
+    /// <summary>Ends the operation, unless it has ended or has another leader, and deletes what it has staged in vain.</summary>
     public async Task FailAsync(string problem)
     {
         using var deadline = new CancellationTokenSource(CleanWithin, services.Time);
-        var ended = await services.Records.ChangeAsync(state => VolumeRecords.Of(state, id).Select(volume => volume.End(problem, Now)), deadline.Token)
+        var ended = await services.Records.ChangeAsync(state => OwnVolumes(state).Select(volume => volume.End(problem, Now)), deadline.Token)
             .ConfigureAwait(false);
         foreach (var volume in ended)
             services.Log.LogWarning("The {Operation} of volume {Volume} failed: {Problem}", volume.Data!.Ended[0].Kind.Word(), volume.Name, problem);
@@ -84,10 +84,11 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
 
     private async Task BeginAsync()
     {
+        var now = Now;
         await ChangeAsync((state, volume, operation) =>
         {
-            var obstacle = operation.Term != 0 ? "The leader changed meanwhile" : VolumeOperations.Obstacle(state, volume, operation);
-            return obstacle is null ? volume.With(operation with { Term = term }) : throw new VolumeException(obstacle);
+            var own = VolumeOperations.TakeOver(operation, term, now) ?? throw new VolumeException("The leader changed meanwhile");
+            return VolumeOperations.Obstacle(state, volume, own) is { } obstacle ? throw new VolumeException(obstacle) : volume.With(own);
         }).ConfigureAwait(false);
         var (node, why) = VolumeDestination.Choose(_region.State, _volumes, Operation, Now);
         if (node is null) throw new VolumeException(why);
@@ -217,10 +218,13 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
     private Task<byte[]> AskWithRepositoriesAsync(string method) =>
         _region.AskAsync(Worker, method, new VolumeWork(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]), cancellationToken);
 
+    // A replaced leader can still write through its successor, which may have started the operation again.
+    private IEnumerable<HostVolume> OwnVolumes(RegionState state) => state.Term == term ? VolumeRecords.Of(state, id) : [];
+
     private async Task ChangeAsync(Func<RegionState, HostVolume, VolumeOperation, HostVolume> step)
     {
         var changed = await services.Records.ChangeAsync(
-            state => VolumeRecords.Of(state, id).Select(volume => step(state, volume, volume.Data!.Operation!)), cancellationToken).ConfigureAwait(false);
+            state => OwnVolumes(state).Select(volume => step(state, volume, volume.Data!.Operation!)), cancellationToken).ConfigureAwait(false);
         _volumes = changed.Count > 0 ? changed : throw new OperationCanceledException();
     }
 }

@@ -6,6 +6,8 @@ namespace Actors.State.Volumes;
 /// <summary>When an operation on a volume may begin, and what its steps do to the volume's record.</summary>
 public static class VolumeOperations
 {
+    private const int MostRestarts = 5;
+
     public static string Word(this VolumeOperationKind kind) => kind == VolumeOperationKind.Verify ? "verification" : kind.ToString().ToLowerInvariant();
 
     public static VolumeOperation? Last(this HostVolume volume, VolumeOperationKind kind) => volume.Data?.Ended.FirstOrDefault(ended => ended.Kind == kind);
@@ -13,6 +15,26 @@ public static class VolumeOperations
     /// <summary>The generation comes from the clock, so that no attempt finds the directory of an earlier one, even after the log was restored.</summary>
     public static VolumeOperation New(Guid id, VolumeOperationKind kind, IEnumerable<HostVolume> volumes, DateTimeOffset now) =>
         new(id.ToString("D"), kind, now) { Generation = Math.Max(now.ToUnixTimeMilliseconds(), volumes.Max(volume => volume.Generation) + 1) };
+
+    /// <summary>The operation as the leader of a term runs it. What an earlier leader began starts again, in a directory of its own.</summary>
+    /// <returns>Null: it must fail. Stopped groups would wait for a whole copy, and only the caller has the files of an import.</returns>
+    public static VolumeOperation? TakeOver(VolumeOperation operation, long term, DateTimeOffset now) => operation switch
+    {
+        { Term: 0 } => operation with { Term = term },
+        { IsExclusive: true } or { Kind: VolumeOperationKind.Import } or { Failures: >= MostRestarts } => null,
+        _ => operation with
+        {
+            Term = term,
+            StartedAt = now,
+            Generation = Math.Max(now.ToUnixTimeMilliseconds(), operation.Generation + 1),
+            ExpectedPause = null,
+            Failures = operation.Failures + 1,
+        },
+    };
+
+    public static string? WhyTooOld(Node node) => node.Attributes.ContainsKey(VolumeData.NodeAttribute)
+        ? null
+        : $"Node {node.Name} runs a release that cannot back up, restore or move volumes. Upgrade it";
 
     /// <summary>Why an operation cannot be carried out; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume, VolumeOperation operation)
@@ -33,7 +55,7 @@ public static class VolumeOperations
                 : $"Node {nodeName} does not answer, and its tasks may still write to volume {name}. Switch the machine off, and confirm that";
         }
 
-        if (!node.Attributes.ContainsKey(VolumeData.NodeAttribute)) return $"Node {nodeName} runs a release without this feature. Upgrade it";
+        if (WhyTooOld(node) is { } tooOld) return tooOld;
         if (kind == VolumeOperationKind.Move && operation.NodeId == volume.NodeId) return $"Volume {name} is on node {nodeName} already";
         var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move;
         return readsFiles && region.StatusOf(volume) != HostVolumes.Ready ? $"Volume {name} is {region.StatusOf(volume)} on node {nodeName}" : null;

@@ -29,7 +29,7 @@ internal sealed class VolumeFaults(VolumeRegion region, Bank bank)
     public async Task LoseServersAsync()
     {
         await bank.ConfigureAsync("max_pause = \"2m\"\nkeep_daily = 0\nkeep_weekly = 0");
-        await _steps.BackUpUnderLoadAsync();
+        await ChangeLeaderDuringBackupAsync();
         var saved = await _steps.BackUpUnderLoadAsync();
         var exports = await region.PbmAsync("volume repository bank");
         foreach (var copy in Enumerable.Range(0, 3).Select(server => exports.Replace("backups-n0", $"backups-n{server}", StringComparison.Ordinal)))
@@ -40,6 +40,20 @@ internal sealed class VolumeFaults(VolumeRegion region, Bank bank)
         await _steps.LoseNodeAsync(saved);
         await region.WaitForNodesAsync();
         await _steps.RecoverRegionAsync(saved);
+    }
+
+    /// <summary>The leader stands still for longer than an election takes, as on an overloaded machine.</summary>
+    private async Task ChangeLeaderDuringBackupAsync()
+    {
+        var leader = await region.FindLeaderAsync();
+        region.Entry = (leader + 1) % 3;
+        var backup = region.PbmAsync("volume backup bank");
+        await WaitAsync(volume => (long?)volume["Data"]!["Operation"]?["Term"] > 0);
+        await region.Agent(leader).PauseAsync();
+        await Task.Delay(TimeSpan.FromSeconds(3));
+        await region.Agent(leader).ResumeAsync();
+        await backup;
+        region.Entry = 0;
     }
 
     /// <summary>Shows that the audit notices what the freeze prevents: the accounts are copied before a checkpoint, and the rest after it.</summary>

@@ -9,26 +9,29 @@ namespace Actors.Benchmarks.Volumes;
 /// <summary>The pauses of a backup and a move under load, the time of a backup beside restic alone, and the memory of the agents.</summary>
 internal static class VolumeMeasurement
 {
-    public static async Task RunAsync(VolumeRegion region, Bank bank)
+    private const int Rounds = 4;
+
+    public static async Task RunAsync(VolumeRegion region, Bank bank, Report report)
     {
-        var report = new Report(Console.Out);
         string[] directories = [await bank.FindDirectoryAsync(), await bank.FindDirectoryAsync("wal")];
         var size = directories.SelectMany(path => new DirectoryInfo(path).EnumerateFiles("*", SearchOption.AllDirectories)).Sum(file => file.Length);
         var system = (await VolumeRegion.ShellAsync($"findmnt -no FSTYPE -T {directories[0]}")).Trim();
-        report.Title($"{size / 1_000_000} MB on {system}, load average {File.ReadAllText("/proc/loadavg").Split(' ')[0]}");
+        report.Title($"{size / 1_000_000} MB on {system}");
 
-        foreach (var round in (string[])["first", "second"])
+        var ratios = new List<double>();
+        for (var round = 1; round <= Rounds; round++)
         {
-            await Eventually.IsSoAsync(
-                async () => (bool)(await region.GetAsync("/v1/operator/snapshot/scheduled"))["HasLatestVolumes"]!, "the region is idle");
-            var plain = await bank.UnderLoadAsync(() => BackUpWithResticAsync(region, directories));
-            await bank.UnderLoadAsync(() => region.PbmAsync("volume backup bank"));
+            var plain = await AfterChangesAsync(region, bank, () => BackUpWithResticAsync(region, directories));
+            await AfterChangesAsync(region, bank, () => region.PbmAsync("volume backup bank"));
             var data = (await bank.ReadVolumeAsync())["Data"]!;
             var took = (DateTimeOffset)data["Ended"]![0]!["EndedAt"]! - (DateTimeOffset)data["Ended"]![0]!["StartedAt"]!;
-            report.AtMost($"{round} backup: frozen", Milliseconds(data["Backups"]![0]!["Pause"]!), "ms");
-            report.AtMost($"{round} backup", took.TotalSeconds, "s", 1.5 * plain, ("restic alone", plain));
+            report.AtMost($"backup {round}: frozen", Milliseconds(data["Backups"]![0]!["Pause"]!), "ms");
+            report.AtMost($"backup {round}, at load average {ReadLoad()}", took.TotalSeconds, "s", baseline: ("restic alone", plain));
+            ratios.Add(took.TotalSeconds / plain);
         }
 
+        report.AtMost("first backup beside restic alone", ratios[0], "times", 1.5);
+        report.AtMost("later backups beside restic alone, median", ratios.Skip(1).Order().ElementAt((Rounds - 1) / 2), "times", 1.5);
         await bank.UnderLoadAsync(() => region.PbmAsync("volume move bank"));
         report.AtMost("move: predicted last pass", Milliseconds((await bank.ReadVolumeAsync())["Data"]!["Ended"]![0]!["ExpectedPause"]!), "ms");
         report.AtMost("move: time without a commit", bank.LongestGap.TotalSeconds, "s");
@@ -41,6 +44,19 @@ internal static class VolumeMeasurement
 
         await new BankSteps(region, bank).RestoreInPlaceAsync([]);
     }
+
+    /// <summary>A checkpoint lies between any two daily backups, so the files of the tables have changed.</summary>
+    private static async Task<T> AfterChangesAsync<T>(VolumeRegion region, Bank bank, Func<Task<T>> backUp)
+    {
+        await Eventually.IsSoAsync(async () => (bool)(await region.GetAsync("/v1/operator/snapshot/scheduled"))["HasLatestVolumes"]!, "the region is idle");
+        return await bank.UnderLoadAsync(async () =>
+        {
+            await bank.QueryAsync<object>("checkpoint");
+            return await backUp();
+        });
+    }
+
+    private static string ReadLoad() => File.ReadAllText("/proc/loadavg").Split(' ')[0];
 
     private static double Milliseconds(JsonNode duration) => TimeSpan.Parse((string)duration!, CultureInfo.InvariantCulture).TotalMilliseconds;
 

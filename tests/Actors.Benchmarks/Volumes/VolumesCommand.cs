@@ -31,10 +31,14 @@ internal static class VolumesCommand
                 await using (var bucket = new BucketFaults())
                     return await RunAsync(new VolumeRegion(isReplicated: false, Console.WriteLine, bucket.Settings), 1, bucket.RunAsync);
             case ["measure", var folder, _, ..] when Directory.Exists(folder) && arguments[2..].All(scale => ushort.TryParse(scale, out _)):
-                var code = 0;
+                var (code, report) = (0, new Report(Console.Out));
                 foreach (var scale in arguments[2..].Select(text => int.Parse(text, CultureInfo.InvariantCulture)))
-                    code |= await RunAsync(new VolumeRegion(isReplicated: false, _ => { }, parent: folder), scale, VolumeMeasurement.RunAsync);
-                return code;
+                {
+                    var measured = new VolumeRegion(isReplicated: false, _ => { }, parent: folder);
+                    code |= await RunAsync(measured, scale, (region, bank) => VolumeMeasurement.RunAsync(region, bank, report));
+                }
+
+                return report.Missed.Count > 0 ? 1 : code;
             default:
                 await Console.Error.WriteLineAsync($"Found \"{string.Join(' ', arguments)}\", expected: {Name} {What}");
                 return 2;
