@@ -27,7 +27,7 @@ public sealed class TreeCopyTests : IDisposable
     {
         var (random, bytes) = (new Random(seed), new MemoryStream());
         var wire = new TreeWire(new BinaryWriter(bytes));
-        var copy = new TreeCopy(Source, wire, TimeProvider.System, default);
+        var copy = new TreeCopy(Source, wire, TimeProvider.System, default) { MostPagedBytes = seed * 40L * TreeCopy.BlockSize };
         for (var i = 0; i < 300; i++)
         {
             Change(random);
@@ -42,18 +42,20 @@ public sealed class TreeCopyTests : IDisposable
         Assert.Equal(Describe(Source), Describe(Target));
     }
 
-    [Fact]
-    public void Holes_and_unchanged_blocks_are_not_sent()
+    [Theory]
+    [InlineData(long.MaxValue, TreeCopy.PageSize)]
+    [InlineData(0, TreeCopy.BlockSize)]
+    public void Holes_and_unchanged_blocks_are_not_sent(long mostPagedBytes, int sentPerChange)
     {
         using var file = File.OpenHandle($"{Source}/table", FileMode.Create, FileAccess.Write);
         var bytes = new MemoryStream();
-        var copy = new TreeCopy(Source, new TreeWire(new BinaryWriter(bytes)), TimeProvider.System, default);
+        var copy = new TreeCopy(Source, new TreeWire(new BinaryWriter(bytes)), TimeProvider.System, default) { MostPagedBytes = mostPagedBytes };
         RandomAccess.Write(file, [1], (50 * TreeCopy.BlockSize) - 1);
         copy.Pass();
         RandomAccess.Write(file, [2], 7);
         copy.LastPass();
 
-        Assert.Equal(2, bytes.Length / TreeCopy.BlockSize);
+        Assert.Equal(2, bytes.Length / sentPerChange);
     }
 
     [Fact]

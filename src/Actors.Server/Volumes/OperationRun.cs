@@ -153,12 +153,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
         await using var sender = await _region.OpenAsync(Source, VolumeMethods.Send, work, cancellationToken).ConfigureAwait(false);
         await using var transfer = new VolumeTransfer(sender, receiver);
 
-        // The first pass copies everything, the second what changed during that long time, and the third about as much as the last will.
-        await transfer.PassAsync(isLast: false, cancellationToken).ConfigureAwait(false);
-        await transfer.PassAsync(isLast: false, cancellationToken).ConfigureAwait(false);
-        var began = services.Time.GetTimestamp();
-        await transfer.PassAsync(isLast: false, cancellationToken).ConfigureAwait(false);
-        var expected = services.Time.GetElapsedTime(began);
+        var expected = await transfer.CatchUpAsync(services.Time, cancellationToken).ConfigureAwait(false);
         await ChangeAsync((_, volume, operation) => volume.With(operation with { ExpectedPause = expected })).ConfigureAwait(false);
         if (expected > Operation.MaxPause)
             throw new VolumeException($"The last pass would take about {expected.TotalSeconds:0.000} s, which is more than -max-pause. Nothing was stopped");

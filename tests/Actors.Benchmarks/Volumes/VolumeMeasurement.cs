@@ -24,7 +24,7 @@ internal static class VolumeMeasurement
             var plain = await AfterChangesAsync(region, bank, () => BackUpWithResticAsync(region, directories));
             await AfterChangesAsync(region, bank, () => region.PbmAsync("volume backup bank"));
             var data = (await bank.ReadVolumeAsync())["Data"]!;
-            var took = (DateTimeOffset)data["Ended"]![0]!["EndedAt"]! - (DateTimeOffset)data["Ended"]![0]!["StartedAt"]!;
+            var took = DurationOf(data["Ended"]![0]!);
             report.AtMost($"backup {round}: frozen", Milliseconds(data["Backups"]![0]!["Pause"]!), "ms");
             report.AtMost($"backup {round}, at load average {ReadLoad()}", took.TotalSeconds, "s", baseline: ("restic alone", plain));
             ratios.Add(took.TotalSeconds / plain);
@@ -33,7 +33,9 @@ internal static class VolumeMeasurement
         report.AtMost("first backup beside restic alone", ratios[0], "times", 1.5);
         report.AtMost("later backups beside restic alone, median", ratios.Skip(1).Order().ElementAt((Rounds - 1) / 2), "times", 1.5);
         await bank.UnderLoadAsync(() => region.PbmAsync("volume move bank"));
-        report.AtMost("move: predicted last pass", Milliseconds((await bank.ReadVolumeAsync())["Data"]!["Ended"]![0]!["ExpectedPause"]!), "ms");
+        var move = (await bank.ReadVolumeAsync())["Data"]!["Ended"]![0]!;
+        report.AtMost($"move, at load average {ReadLoad()}", DurationOf(move).TotalSeconds, "s");
+        report.AtMost("move: predicted last pass", Milliseconds(move["ExpectedPause"]!), "ms");
         report.AtMost("move: time without a commit", bank.LongestGap.TotalSeconds, "s");
         await bank.AuditAsync(bank.Acknowledged);
         foreach (var (number, role) in ((string[])["server", "target", "source"]).Index())
@@ -55,6 +57,8 @@ internal static class VolumeMeasurement
             return await backUp();
         });
     }
+
+    private static TimeSpan DurationOf(JsonNode operation) => (DateTimeOffset)operation["EndedAt"]! - (DateTimeOffset)operation["StartedAt"]!;
 
     private static string ReadLoad() => File.ReadAllText("/proc/loadavg").Split(' ')[0];
 

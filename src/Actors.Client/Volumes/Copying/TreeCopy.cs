@@ -13,6 +13,9 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 {
     public const int BlockSize = 128 * 1024;
 
+    /// <summary>Databases change scattered pages. With whole blocks, 50 pages a second are 6 MB/s, and a move over a slower link never catches up.</summary>
+    public const int PageSize = 16 * 1024;
+
     private const int MaxDepth = 256;
 
     /// <summary>A file that changed so recently may change again without a new time stamp.</summary>
@@ -27,6 +30,10 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private readonly Entry _top = new();
     private bool _isLast;
     private TimeSpan _flushing;
+    private long _pagedBytes;
+
+    /// <summary>Files are compared in pages until they add up to this size, which takes 8 MiB of hashes. The rest is compared in blocks.</summary>
+    public long MostPagedBytes { get; init; } = 8L << 30;
 
     /// <summary>Copies while tasks write.</summary>
     /// <returns>How long it would have taken as the last pass.</returns>
@@ -119,22 +126,46 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         sink.Create(path, known.Inode, "");
         if (known.Hashes is null && sink.TryClone(file)) return;
 
-        // Zeros have the hash 0, as have blocks that were never sent. So holes stay holes.
+        if (known.Hashes is null && _pagedBytes + size <= MostPagedBytes)
+        {
+            known.BytesPerHash = PageSize;
+            _pagedBytes += size;
+        }
+
         var hashes = known.Hashes ?? [];
-        Array.Resize(ref hashes, checked((int)((size + BlockSize - 1) / BlockSize)));
+        Array.Resize(ref hashes, checked((int)((size + known.BytesPerHash - 1) / known.BytesPerHash)));
         known.Hashes = hashes;
-        for (var i = 0; i < hashes.Length; i++)
+        for (var offset = 0L; offset < size; offset += BlockSize)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var offset = (long)i * BlockSize;
             var block = _block.AsSpan(0, (int)Math.Min(BlockSize, size - offset));
             var filled = 0;
             while (filled < block.Length && RandomAccess.Read(file, block[filled..], offset + filled) is > 0 and var read) filled += read;
             block[filled..].Clear();
-            var hash = block.ContainsAnyExcept((byte)0) ? XxHash128.HashToUInt128(block) : 0;
-            if (hash != hashes[i]) sink.Write(offset, block);
-            hashes[i] = hash;
+            WriteChanges(offset, block, known);
         }
+    }
+
+    /// <summary>Writes each run of changed pages at once.</summary>
+    private void WriteChanges(long offset, ReadOnlySpan<byte> block, Entry known)
+    {
+        var runStart = 0;
+        for (var at = 0; at < block.Length; at += known.BytesPerHash)
+        {
+            // Zeros have the hash 0, as have pages that were never sent. So holes stay holes.
+            var page = block.Slice(at, Math.Min(known.BytesPerHash, block.Length - at));
+            var hash = page.ContainsAnyExcept((byte)0) ? XxHash128.HashToUInt128(page) : 0;
+            ref var sent = ref known.Hashes![(offset + at) / known.BytesPerHash];
+            if (hash == sent)
+            {
+                if (runStart < at) sink.Write(offset + runStart, block[runStart..at]);
+                runStart = at + page.Length;
+            }
+
+            sent = hash;
+        }
+
+        if (runStart < block.Length) sink.Write(offset + runStart, block[runStart..]);
     }
 
     private static void Compare(HeldDirectory directory, string path, Entry known)
@@ -166,6 +197,8 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
         /// <summary>Every later change shows in its inode.</summary>
         public bool IsSettled { get; set; }
+
+        public int BytesPerHash { get; set; } = BlockSize;
 
         public UInt128[]? Hashes { get; set; }
 
