@@ -9,7 +9,11 @@ namespace Actors.Testing;
 /// <param name="timeout">Limit for each request; null: 30 s.</param>
 public sealed class AgentApi(string address, HttpMessageHandler? handler = null, TimeSpan? timeout = null) : IDisposable
 {
-    private readonly HttpClient _http = new(handler ?? new HttpClientHandler()) { BaseAddress = new Uri(address.Contains("://") ? address : $"http://{address}"), Timeout = timeout ?? TimeSpan.FromSeconds(30) };
+    private readonly HttpClient _http = new(new ConnectionErrorHandler(handler ?? new HttpClientHandler()))
+    {
+        BaseAddress = new Uri(address.Contains("://") ? address : $"http://{address}"),
+        Timeout = timeout ?? TimeSpan.FromSeconds(30),
+    };
 
     /// <summary><c>host:port</c>.</summary>
     public string Address { get; } = address;

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Actors.Api.Hosting;
 using Actors.Tls;
 using Microsoft.AspNetCore.Http;
@@ -91,7 +92,8 @@ internal sealed class ServerForwarder(ApiOptions options, PeerRoles roles) : IDi
                 using var response = await _http.SendAsync(request, deadline.Token);
                 return ((int)response.StatusCode, await response.Content.ReadAsStringAsync(deadline.Token));
             }
-            catch (Exception e) when (e is HttpRequestException or IOException or OperationCanceledException && !caller.RequestAborted.IsCancellationRequested)
+            catch (Exception e) when (e is HttpRequestException or SocketException or IOException or OperationCanceledException
+                && !caller.RequestAborted.IsCancellationRequested)
             {
                 problem = $"{server}: {(e is OperationCanceledException ? $"no answer within {patience.TotalSeconds:0} s" : e.GetBaseException().Message)}";
                 if (method != HttpMethod.Get && !IsUnsent(e))

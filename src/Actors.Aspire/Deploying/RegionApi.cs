@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -96,7 +97,7 @@ internal sealed class RegionApi : IDisposable
                     return answer;
                 answer.Dispose();
             }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException && !cancellation.IsCancellationRequested)
+            catch (Exception e) when (e is HttpRequestException or SocketException or TaskCanceledException && !cancellation.IsCancellationRequested)
             {
                 if (!mayRepeat || !_hasAnswered || e is TaskCanceledException)
                     throw new DeployException($"Cannot reach the agent at {Address}: {ReasonOf(e)}. {AdviceFor(e)}", e);

@@ -261,6 +261,11 @@ internal sealed class ApiClient : IDisposable
         {
             throw new CommandFailedException($"no answer from {Address} within {GoDuration.Format(limit)}", 1, e);
         }
+        catch (SocketException e)
+        {
+            // HttpClient does not wrap the error of a connection that is reset at once.
+            throw new CommandFailedException($"The agent at {Address} closed the connection. Try again.", 1, e);
+        }
         catch (HttpRequestException e)
         {
             var reason = e.InnerException is SocketException socket ? socket.Message : e.Message;

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
@@ -32,10 +33,10 @@ internal sealed class HttpTransport(HttpConnections http, HttpServers servers, s
                 Leave(current);
             return refused;
         }
-        catch (HttpRequestException e)
+        catch (Exception e) when (e is HttpRequestException or SocketException)
         {
             Leave(current);
-            return new CommandRefused(RefusalKind.Unavailable, $"Cannot reach {server?.ToString() ?? "a server"}: {(e.InnerException as AuthenticationException ?? (Exception)e).Message}");
+            return new CommandRefused(RefusalKind.Unavailable, $"Cannot reach {server?.ToString() ?? "a server"}: {(e.InnerException as AuthenticationException ?? e).Message}");
         }
     }
 

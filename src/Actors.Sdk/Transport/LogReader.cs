@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -67,7 +68,8 @@ internal sealed class LogReader(HttpConnections http, HttpServers servers, strin
                     lastAnswer = DateTimeOffset.UtcNow;
                     problem = "";
                 }
-                catch (Exception e) when (e is HttpRequestException or IOException or JsonException || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
+                catch (Exception e) when (e is HttpRequestException or SocketException or IOException or JsonException
+                    || (e is OperationCanceledException && !cancellationToken.IsCancellationRequested))
                 {
                     problem = e.Message;
                 }
