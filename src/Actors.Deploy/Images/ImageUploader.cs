@@ -61,7 +61,8 @@ public sealed class ImageUploader(SendToAgent send, string folder)
             uploaded += await UploadAsync(
                 repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
             using var answer = await SendAsync(() => new HttpRequestMessage(
-                HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.OciImage) }, cancellation).ConfigureAwait(false);
+                HttpMethod.Put, $"/v2/{repository}/manifests/{tag}")
+            { Content = Body(manifest, ImageManifest.OciImage) }, cancellation).ConfigureAwait(false);
             await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
         }
 
