@@ -60,9 +60,8 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         {
             uploaded += await UploadAsync(
                 repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
-            using var answer = await SendAsync(() => new HttpRequestMessage(
-                HttpMethod.Put, $"/v2/{repository}/manifests/{tag}")
-            { Content = Body(manifest, ImageManifest.OciImage) }, cancellation).ConfigureAwait(false);
+            HttpRequestMessage Request() => new(HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.OciImage) };
+            using var answer = await SendAsync(Request, cancellation).ConfigureAwait(false);
             await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
         }
 
