@@ -50,7 +50,7 @@ internal sealed class IdleMemory
     /// <summary>The code that an idle agent needs after all is half of this.</summary>
     private const long LeastCode = 24L << 20;
 
-    /// <summary>More between two looks is work, also without writes. Heartbeats of thousands of clients allocate less.</summary>
+    /// <summary>An agent that allocates more between two samples is busy. Heartbeats of thousands of clients allocate less.</summary>
     private const long IdleBytes = 32L << 20;
 
     private const int IdleLooks = 3;

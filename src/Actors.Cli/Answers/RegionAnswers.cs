@@ -3,7 +3,6 @@ using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Answers;
 
-/// <summary>An entry of any list.</summary>
 internal sealed class ApiListed : ApiObject
 {
     public string ClientStatus => Json.Text("ClientStatus");

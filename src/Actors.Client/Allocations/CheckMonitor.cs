@@ -120,7 +120,7 @@ internal sealed class CheckMonitor : IDisposable
         _stop.Dispose();
     }
 
-    /// <summary>A deployment waits for the first success of a check, which is noticed at most a fifth of the program's start time late.</summary>
+    /// <summary>Deployments wait for the first success of a check, so the pause starts short and grows with the time waited.</summary>
     internal static TimeSpan PauseWhileStarting(TimeSpan waited, TimeSpan restOfInterval) =>
         TimeSpan.FromTicks(Math.Min(restOfInterval.Ticks, Math.Max(ShortestPause.Ticks, waited.Ticks / 5)));
 

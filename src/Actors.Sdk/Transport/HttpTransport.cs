@@ -36,7 +36,8 @@ internal sealed class HttpTransport(HttpConnections http, HttpServers servers, s
         catch (Exception e) when (e is HttpRequestException or SocketException)
         {
             Leave(current);
-            return new CommandRefused(RefusalKind.Unavailable, $"Cannot reach {server?.ToString() ?? "a server"}: {(e.InnerException as AuthenticationException ?? e).Message}");
+            var cause = e.InnerException as AuthenticationException ?? e;
+            return new CommandRefused(RefusalKind.Unavailable, $"Cannot reach {server?.ToString() ?? "a server"}: {cause.Message}");
         }
     }
 

@@ -65,7 +65,8 @@ internal static class JobDiffView
                 "Edited" => $"\"{field.Old}\" => \"{field.New}\"",
                 _ => $"\"{field.New}\"",
             };
-            lines.Add($"{indent}{Mark(field, cli)}{(field.Name + ":").PadRight(width + 1)} {value}{(annotations.Count == 0 ? "" : $" ({string.Join(", ", annotations)})")}");
+            var remarks = annotations.Count == 0 ? "" : $" ({string.Join(", ", annotations)})";
+            lines.Add($"{indent}{Mark(field, cli)}{(field.Name + ":").PadRight(width + 1)} {value}{remarks}");
         }
 
         foreach (var child in diff.Objects.Where(child => child.Type != "None"))
