@@ -12,6 +12,9 @@ public sealed record JobClaim(string Namespace, string Job, IReadOnlyList<Claime
     /// <summary>What its HTTP addresses show instead of the services; null: they lead to the services.</summary>
     public MaintenancePage? Maintenance { get; init; }
 
+    /// <summary>Its services that scale to zero; null: none.</summary>
+    public IReadOnlyList<OnDemandService>? OnDemand { get; init; }
+
     /// <returns>Null: the job asks for nothing.</returns>
     public static JobClaim? Of(Job job, MaintenancePage? maintenance = null)
     {
@@ -35,6 +38,10 @@ public sealed record JobClaim(string Namespace, string Job, IReadOnlyList<Claime
     /// <exception cref="JsonException">The bytes are damaged.</exception>
     public static IReadOnlyList<JobClaim> Unpack(byte[] packed) => JsonSerializer.Deserialize(CompressedJson.Decompress(packed), ProxyJson.Default.IReadOnlyListJobClaim) ?? [];
 }
+
+/// <summary>A service that is started by a request. The ingress holds requests while the service has no instance.</summary>
+/// <param name="HasNoRoom">No node can take an instance, so waiting is useless.</param>
+public sealed record OnDemandService(string Name, bool HasNoRoom);
 
 /// <summary>The part of a service block that concerns the ingress, with the references replaced that are the same in all allocations.</summary>
 public sealed record ClaimedService(string Name, IReadOnlyDictionary<string, string> Meta, IReadOnlyList<string> Tags)

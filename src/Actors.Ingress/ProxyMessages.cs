@@ -15,6 +15,12 @@ public sealed record ProxyRequest
     /// <summary>Send your listening sockets: another proxy takes over. After the answer, this one accepts nothing more and ends with its last connection.</summary>
     public bool HandOver { get; init; }
 
+    /// <summary>Report the traffic since the last such request.</summary>
+    public bool Traffic { get; init; }
+
+    /// <summary>Name the services for which requests are held. The answer comes as soon as there is a new one, or after a few seconds.</summary>
+    public bool Awaited { get; init; }
+
     /// <summary>End now.</summary>
     public bool Stop { get; init; }
 }
@@ -96,6 +102,10 @@ public sealed record ProxyReply
 
     public ProxyStatus? Status { get; init; }
 
+    public IReadOnlyList<ServiceTraffic>? Traffic { get; init; }
+
+    public IReadOnlyList<JobService>? Awaited { get; init; }
+
     /// <summary>Another proxy has taken over: connect again to reach it.</summary>
     public bool HasLeft { get; init; }
 
@@ -135,6 +145,13 @@ public sealed record ServiceStatistics(string Namespace, string Name, long Reque
     /// <summary>Jobs may have services of the same name. Proxies of earlier releases count them together, and say "".</summary>
     public string Job { get; init => field = value ?? ""; } = "";
 }
+
+public readonly record struct JobService(string Namespace, string Job, string Name);
+
+/// <param name="Requests">Requests and TCP connections per second.</param>
+/// <param name="Errors">Failed ones per second.</param>
+/// <param name="Latencies">HTTP requests per second, by <see cref="LatencyBuckets"/>.</param>
+public sealed record ServiceTraffic(JobService Service, float Requests, float Errors, int Open, IReadOnlyList<float> Latencies);
 
 /// <summary>The JSON of the messages, made at compile time.</summary>
 [JsonSourceGenerationOptions(DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingNull)]

@@ -57,6 +57,8 @@ public sealed class Destination(IReadOnlyList<ServiceOffer> offers)
 
     public MaintenancePage? Maintenance { get; } = offers.Select(offer => offer.Maintenance).FirstOrDefault(page => page is not null);
 
+    public JobService JobService => new(Newest.Service.Namespace, Newest.Job, Newest.Service.Name);
+
     public IEnumerable<string> Jobs => offers.Select(offer => offer.Job).Distinct().Order(StringComparer.Ordinal);
 
     public IEnumerable<ServiceRegistration> Instances => offers.SelectMany(offer => offer.Instances).DistinctBy(instance => instance.Id);

@@ -15,11 +15,13 @@ internal sealed partial class HttpGate
     private const int MaxHops = 8;
 
     private readonly ProxyTables _tables;
+    private readonly WaitingRoom _waitingRoom;
     private readonly IHttpForwarder _forwarder;
     private readonly ILogger<HttpGate> _log;
     private readonly SignIn _signIn = new();
 
-    public HttpGate(ProxyTables tables, IHttpForwarder forwarder, ILogger<HttpGate> log) => (_tables, _forwarder, _log) = (tables, forwarder, log);
+    public HttpGate(ProxyTables tables, WaitingRoom waitingRoom, IHttpForwarder forwarder, ILogger<HttpGate> log) =>
+        (_tables, _waitingRoom, _forwarder, _log) = (tables, waitingRoom, forwarder, log);
 
     /// <summary>Another process takes the new connections: callers are asked to open one.</summary>
     public bool IsLeaving { get; set; }
@@ -85,11 +87,16 @@ internal sealed partial class HttpGate
         backend.Meter.Begin();
         try
         {
-            await SendAsync(context, origin, route, backend).ConfigureAwait(false);
+            var started = backend.IsReady ? null : await _waitingRoom.WaitAsync(route.Destination, context.RequestAborted).ConfigureAwait(false);
+            await SendAsync(context, origin, route, started ?? backend).ConfigureAwait(false);
         }
         finally
         {
-            backend.Meter.End(Stopwatch.GetElapsedTime(start), context.Response.StatusCode >= StatusCodes.Status500InternalServerError);
+            var (elapsed, status) = (Stopwatch.GetElapsedTime(start), context.Response.StatusCode);
+            backend.Meter.End(elapsed, status >= StatusCodes.Status500InternalServerError);
+
+            // A WebSocket lasts as long as its visitor stays.
+            if (status != StatusCodes.Status101SwitchingProtocols && !HttpMethods.IsConnect(context.Request.Method)) backend.Meter.AddLatency(elapsed);
         }
     }
 
@@ -107,8 +114,7 @@ internal sealed partial class HttpGate
         {
             if (Choose(context, origin, route, backend, failed) is not { } target)
             {
-                context.Response.Headers.RetryAfter = "1";
-                await AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, $"{RequestTarget.HostOf(context.Request)} is not ready. Try again in a moment.").ConfigureAwait(false);
+                await AnswerUnavailableAsync(context, route).ConfigureAwait(false);
                 return;
             }
 
@@ -141,6 +147,15 @@ internal sealed partial class HttpGate
             await AnswerAsync(context, context.Response.StatusCode, $"{RequestTarget.HostOf(context.Request)} did not answer. Try again in a moment.").ConfigureAwait(false);
             return;
         }
+    }
+
+    private Task AnswerUnavailableAsync(HttpContext context, Route route)
+    {
+        var problem = _tables.Current.OnDemand.GetValueOrDefault(route.Destination.JobService) is { HasNoRoom: true }
+            ? "cannot start, because no node has room for it."
+            : "is not ready. Try again in a moment.";
+        context.Response.Headers.RetryAfter = "1";
+        return AnswerAsync(context, StatusCodes.Status503ServiceUnavailable, $"{RequestTarget.HostOf(context.Request)} {problem}");
     }
 
     // A TimeoutException is that of the connection: the forwarder has no inner exception for its own.

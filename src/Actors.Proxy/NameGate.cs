@@ -27,6 +27,7 @@ internal sealed class NameGate(ProxyTables tables, TcpGate tcp, IEnumerable<Upst
         var destination = DestinationOf(connection) ?? new IPEndPoint(IPAddress.None, 0);
         var header = _ports.Contains(destination) ? null : RelayGate.HeaderFor(destination.Port);
         UpstreamPort[] services = [.. _ports[header is null ? destination : new IPEndPoint(destination.Address, JobNames.RelayPort)]];
+        if (services.Length > 0 && !Array.Exists(services, IsReady)) await tcp.WakeAsync(services[0]).ConfigureAwait(false);
         for (var start = Stopwatch.GetTimestamp(); services.Length > 0 && Stopwatch.GetElapsedTime(start) < ReadyWithin;)
         {
             Random.Shared.Shuffle(services);

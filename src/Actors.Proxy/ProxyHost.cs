@@ -34,6 +34,7 @@ public sealed class ProxyHost : IAsyncDisposable
     private readonly string _socketPath;
     private readonly WebApplication _app;
     private readonly ProxyTables _tables;
+    private readonly WaitingRoom _waitingRoom;
     private readonly HttpGate _http;
     private readonly TcpGate _tcp;
     private readonly Inlet _inlet;
@@ -51,7 +52,8 @@ public sealed class ProxyHost : IAsyncDisposable
         _version = version;
         _socketPath = Path.Combine(directory, ProxyChannel.SocketName);
         _tables = new ProxyTables();
-        _tcp = new TcpGate(_tables);
+        _waitingRoom = new WaitingRoom(_tables);
+        _tcp = new TcpGate(_tables, _waitingRoom);
         var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ApplicationName = "pbm", ContentRootPath = directory, EnvironmentName = "Production" });
         builder.Logging.AddProvider(logs).SetMinimumLevel(LogLevel.Warning);
 
@@ -99,7 +101,7 @@ public sealed class ProxyHost : IAsyncDisposable
         });
         _app = builder.Build();
         _inlet = _app.Services.GetRequiredService<Inlet>();
-        _http = new HttpGate(_tables, _app.Services.GetRequiredService<IHttpForwarder>(), _app.Services.GetRequiredService<ILogger<HttpGate>>());
+        _http = new HttpGate(_tables, _waitingRoom, _app.Services.GetRequiredService<IHttpForwarder>(), _app.Services.GetRequiredService<ILogger<HttpGate>>());
         _app.Use(acme.HandleAsync).Run(_http.HandleAsync);
         _listeners = new Listeners((address, socket) => address.IsUdp
             ? new UdpPort(socket, _tables, () => _datagrams.GetValueOrDefault(address))
@@ -141,6 +143,8 @@ public sealed class ProxyHost : IAsyncDisposable
 
     private async Task<(ProxyReply Reply, IReadOnlyList<int> Files)> AnswerAsync(ProxyRequest request)
     {
+        if (request.Awaited && !_isLeaving) return (new ProxyReply { Awaited = await _waitingRoom.ListAsync().ConfigureAwait(false) }, []);
+
         await _changing.WaitAsync().ConfigureAwait(false);
         try
         {
@@ -153,7 +157,7 @@ public sealed class ProxyHost : IAsyncDisposable
 
             if (request.Stop) _ended.TrySetResult();
             if (request.HandOver) return HandOver();
-            return (new ProxyReply { Status = request.Status ? Status() : null }, []);
+            return (new ProxyReply { Status = request.Status ? Status() : null, Traffic = request.Traffic ? TakeTraffic() : null }, []);
         }
         finally
         {
@@ -168,6 +172,10 @@ public sealed class ProxyHost : IAsyncDisposable
         // Each new connection looks at it.
         _app.Services.GetRequiredService<IOptions<KestrelServerOptions>>().Value.Limits.KeepAliveTimeout = update.Settings.KeepAlive;
     }
+
+    private List<ServiceTraffic> TakeTraffic() => [.. _tables.Current.Meters
+        .Select(meter => meter.Value.TakeTraffic(new JobService(meter.Key.Service.Namespace, meter.Key.Job, meter.Key.Service.Name)))
+        .OfType<ServiceTraffic>()];
 
     private ProxyStatus Status() => new(
         Environment.ProcessId, _version, _listeners.Status, [.. _tables.Current.Meters.OrderBy(meter => meter.Key).Select(meter => meter.Value.Read(meter.Key.Service, meter.Key.Job))])

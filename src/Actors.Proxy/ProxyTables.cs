@@ -23,6 +23,18 @@ internal sealed class ProxyView(
 
     public IReadOnlyDictionary<(ServiceId Service, string Job), ServiceMeter> Meters => meters;
 
+    public IReadOnlyDictionary<JobService, OnDemandService> OnDemand { get; init; } = new Dictionary<JobService, OnDemandService>();
+
+    /// <summary>The instances behind a destination of an earlier view; null: it is gone.</summary>
+    public Backend? FindBackend(Destination earlier)
+    {
+        var rule = earlier.Newest.Rule;
+        var successor = routes.Routes.Where(route => rule.Addresses.Contains(route.Address)).Select(route => route.Destination)
+            .Concat(routes.StablePorts.Where(port => port.Port == rule.StablePort).Select(port => port.Destination))
+            .FirstOrDefault(destination => destination.JobService == earlier.JobService);
+        return successor is null ? null : BackendOf(successor);
+    }
+
     /// <summary>The instances that ask for an address or a stable port.</summary>
     public Backend BackendOf(Destination destination) => _backends.GetOrAdd(destination, static (wanted, view) => view.Select(wanted), this);
 
@@ -62,11 +74,16 @@ internal sealed class ProxyTables
     private readonly Dictionary<ServiceId, KnownService> _known = [];
     private IReadOnlyList<JobClaim> _claims = [];
     private List<ServiceOffer> _claimed = [];
+    private Dictionary<JobService, OnDemandService> _onDemand = [];
     private volatile ProxyView _current = ProxyView.Empty;
+    private volatile TaskCompletionSource _changed = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     private sealed record KnownService(Target[] Targets, List<ServiceOffer> Offers, List<string> Jobs);
 
     public ProxyView Current => _current;
+
+    /// <summary>Completes when <see cref="Current"/> is replaced.</summary>
+    public Task Changed => _changed.Task;
 
     public IReadOnlyList<string> Networks { get; private set; } = [];
 
@@ -88,12 +105,17 @@ internal sealed class ProxyTables
         {
             _claims = update.Claims ?? [];
             _claimed = [.. _claims.SelectMany(claim => ServiceOffer.Of(claim, update.Settings.Tags))];
+            _onDemand = _claims
+                .SelectMany(claim => (claim.OnDemand ?? []).Select(service => (new JobService(claim.Namespace, claim.Job, service.Name), service)))
+                .ToDictionary();
         }
 
         foreach (var service in update.Services) Change(service.Name, service.Instances, update.Settings);
         (Networks, Upstreams) = (update.Networks, update.Upstreams);
         var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
-        _current = new ProxyView(routes, _known.ToDictionary(service => service.Key, service => service.Value.Targets), Meters(), update.Settings);
+        var targets = _known.ToDictionary(service => service.Key, service => service.Value.Targets);
+        _current = new ProxyView(routes, targets, Meters(), update.Settings) { OnDemand = _onDemand };
+        Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 
     private Dictionary<(ServiceId Service, string Job), ServiceMeter> Meters() => _known

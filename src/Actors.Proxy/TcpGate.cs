@@ -8,7 +8,7 @@ using Actors.Ingress;
 namespace Actors.Proxy;
 
 /// <summary>Passes TCP connections on to an instance of a service, byte by byte.</summary>
-internal sealed class TcpGate(ProxyTables tables)
+internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
 {
     // Large enough for 5 Gbit/s on one core, and rented only while bytes arrive.
     private const int BufferSize = 128 * 1024;
@@ -27,7 +27,7 @@ internal sealed class TcpGate(ProxyTables tables)
     {
         // A service is open to its own nodes.
         var rule = destination.Newest.Rule;
-        if (isNearest || rule.AllowsConnection(caller?.Address ?? AddressOf(connection))) _ = RunAsync(connection, caller, tables.Current.BackendOf(destination), rule, isNearest);
+        if (isNearest || rule.AllowsConnection(caller?.Address ?? AddressOf(connection))) _ = RunAsync(connection, caller, destination, isNearest);
         else connection.Dispose();
     }
 
@@ -35,6 +35,10 @@ internal sealed class TcpGate(ProxyTables tables)
     /// <param name="header">Sent to the instance first.</param>
     public void Take(Socket connection, UpstreamPort port, byte[]? header = null) =>
         _ = RunAsync(connection, caller: null, tables.Current.BackendOf(port), OfUpstreams, isNearest: port.Job.Length == 0, header);
+
+    /// <summary>Starts the service behind a host name if it has scaled to zero, and waits for it.</summary>
+    public Task WakeAsync(UpstreamPort port) => waitingRoom.WaitAsync(
+        new JobService(port.Service.Namespace, port.Job, port.Service.Name), view => view.BackendOf(port), OfUpstreams.IdleTimeout, CancellationToken.None);
 
     /// <summary>Copies between two connections until both have ended.</summary>
     public async Task JoinAsync(Socket connection, Socket instance)
@@ -50,6 +54,13 @@ internal sealed class TcpGate(ProxyTables tables)
         {
             Interlocked.Decrement(ref _open);
         }
+    }
+
+    private async Task RunAsync(Socket connection, IPEndPoint? caller, Destination destination, bool isNearest)
+    {
+        var backend = tables.Current.BackendOf(destination);
+        var started = backend.IsReady ? null : await waitingRoom.WaitAsync(destination, CancellationToken.None).ConfigureAwait(false);
+        await RunAsync(connection, caller, started ?? backend, destination.Newest.Rule, isNearest).ConfigureAwait(false);
     }
 
     private async Task RunAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, byte[]? header = null)

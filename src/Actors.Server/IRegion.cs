@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Scheduling;
 using Actors.Server.Admission;
+using Actors.Server.Usage;
 using Actors.State;
 
 namespace Actors.Server;
@@ -46,6 +47,9 @@ public interface IRegion
 
     /// <summary>Whether all servers of the region have a feature. Commands that need one that is missing are refused.</summary>
     bool Supports(string feature) => true;
+
+    /// <summary>What jobs and nodes use; null where nothing is measured.</summary>
+    IRegionUsage? Usage => null;
 
     /// <summary>Whether this server knows where to store backups.</summary>
     bool HasBackupTarget => false;

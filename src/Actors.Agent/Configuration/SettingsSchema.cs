@@ -18,6 +18,7 @@ using Actors.Server.Certificates;
 using Actors.Server.Hosting;
 using Actors.Server.Images;
 using Actors.Server.Regions;
+using Actors.Server.Scaling;
 using Actors.State.Collection;
 using Microsoft.Extensions.Logging;
 
@@ -115,6 +116,14 @@ internal static class SettingsSchema
         .. ObjectStoreKeys("server.images.s3", (s, change) => Images(s, o => o with { S3 = change(o.S3) })),
         ConfigKey.Whole("server.images.cache-size-mb", 0, int.MaxValue, (s, value) => Images(s, o => o with { CacheBytes = value * Megabyte })),
         ConfigKey.Flag("server.images.resolve-tags", (s, value) => Images(s, o => o with { ResolvesTags = value })),
+        ConfigKey.Choice(
+            "server.scaling.jobs",
+            Enum.GetValues<ScalingMode>().ToDictionary(mode => mode.ToString().ToLowerInvariant()),
+            (s, value) => Scaling(s, o => o with { Jobs = value })),
+        ConfigKey.Duration("server.scaling.interval", TimeSpan.FromSeconds(1), (s, value) => Scaling(s, o => o with { Interval = value })),
+        new("server.scaling.prometheus", "a URL such as http://10.0.0.5:9090", (s, node, _) =>
+            node is HoconScalar text && IsHttpUrl(text.Text) ? Scaling(s, o => o with { Prometheus = new Uri(text.Text) }) : null),
+        ConfigKey.List("server.scaling.http-sources", "a list of URLs", (s, value) => Scaling(s, o => o with { HttpSources = value }), IsHttpUrl),
         new("server.acme.directory", "a URL such as https://acme.example.com/directory", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "https" ? Acme(s, o => o with { Directory = url }) : null),
         new("server.acme.email", "an e-mail address", (s, node, _) => node is HoconScalar text && text.Text.Split('@') is [{ Length: > 0 }, { Length: > 0 }] ? Acme(s, o => o with { Email = text.Text }) : null),
         ConfigKey.Text("server.acme.eab.key-id", (s, value) => Acme(s, o => o with { EabKeyId = value })),
@@ -238,6 +247,11 @@ internal static class SettingsSchema
     ];
 
     private static AgentSettings Images(AgentSettings settings, Func<ImageOptions, ImageOptions> change) => Server(settings, o => o with { Images = change(o.Images) });
+
+    private static bool IsHttpUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
+
+    private static AgentSettings Scaling(AgentSettings settings, Func<ScalingOptions, ScalingOptions> change) =>
+        Server(settings, o => o with { Scaling = change(o.Scaling) });
 
     private static AgentSettings Acme(AgentSettings settings, Func<AcmeOptions, AcmeOptions> change) => Server(settings, o => o with { Acme = change(o.Acme) });
 

@@ -9,6 +9,7 @@ using Actors.Client.Services;
 using Actors.Client.State;
 using Actors.Client.Streams;
 using Actors.Client.Tasks;
+using Actors.Client.Usage;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
@@ -41,6 +42,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     private readonly JobsTold _jobs = new();
     private readonly IActorRef _link;
     private readonly IActorRef _reports;
+    private readonly IActorRef _usage;
     private readonly IActorRef _services;
     private readonly IActorRef _networkWatch;
     private readonly List<IActorRef> _waitForEmpty = [];
@@ -68,6 +70,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _facts = new NodeFacts(status.NodeId!.Value, secret, _instance.Id, context.Options, context.Volumes, context.Metadata, context.Drivers.Count);
         _link = Context.ActorOf(Props.Create(() => new LinkActor(context.Options, streams, context.Time)), "link");
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(_link, context.Store)), "reports");
+        _usage = Context.ActorOf(Props.Create(() => new UsageReporter(context, status, _link)), "usage");
         _services = context.Options.Services.Enabled ? Context.ActorOf(Props.Create(() => new ServiceFollowerActor(context.Services, _link, context.Proxy != null)), "services") : ActorRefs.Nobody;
         _networkWatch = Context.ActorOf(Props.Create(() => new NetworkWatchActor(context.Firewall, context.Services, status.NodeId!.Value)), "network");
         _facts.Take(new NetworkFound(context.Firewall.Attributes));
@@ -90,6 +93,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<MetadataChanged>(_ => Compose());
         Receive<LinkUp>(_ => SayHello());
         Receive<LinkDown>(_ => { Restore(); _connected = false; _status.ConnectedServer = ""; _reports.Tell(new ServersReachable(false)); CountSilence(); });
+        Receive<UsageWanted>(_usage.Forward);
         Receive<SilenceDue>(_ => StopCutOff());
         Receive<LinkFrame>(frame => OnFrame(frame.Frame));
         Receive<AllocationChanged>(OnChanged);
@@ -253,6 +257,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
                 break;
             case ServerFrame.BodyOneofCase.Claims:
                 _context.Proxy?.Take(frame.Claims);
+                _usage.Tell(frame.Claims);
                 break;
             case ServerFrame.BodyOneofCase.NodeAddresses:
                 _networkWatch.Tell(frame.NodeAddresses);

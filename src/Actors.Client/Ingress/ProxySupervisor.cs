@@ -43,6 +43,17 @@ internal sealed partial class ProxySupervisor(
 
     public ProxyFindings Findings { get; } = new(time);
 
+    public bool HasOnDemandServices => _claims.Current.Any(claim => claim.OnDemand is not null);
+
+    /// <summary>Asks the proxy on a connection of its own, so that a slow answer delays no update.</summary>
+    /// <returns>Null: no proxy runs.</returns>
+    /// <exception cref="IOException">The proxy does not answer.</exception>
+    public async Task<ProxyReply?> AskAsync(ProxyRequest request, CancellationToken cancellationToken)
+    {
+        using var proxy = await ProxyClient.ConnectAsync(directory, cancellationToken).ConfigureAwait(false);
+        return proxy is null ? null : await proxy.AskAsync(request, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Gives the proxy certificates that the servers have ordered.</summary>
     public void Take(HostCertificates certificates) => _certificates.Take(certificates, _stop.Token);
 

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Actors.Client.Agent;
 using Actors.Client.Hosting;
 using Actors.Client.Streams;
+using Actors.Client.Usage;
 using Actors.Contracts.Link;
 using Akka.Actor;
 using Akka.Event;
@@ -26,6 +27,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
     private LinkConnection? _connection;
     private StreamHub? _hub;
     private TimeSpan _ttl = TimeSpan.FromSeconds(10);
+    private int _usageIntervalMs;
     private long _heartbeats;
     private int _turn;
     private readonly long _begun = Stopwatch.GetTimestamp();
@@ -36,7 +38,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
     {
         (_options, _streams, _clock) = (options, streams, new ClockComparison(time));
         Receive<ConnectLink>(_ => Connect());
-        Receive<SendFrame>(send => _connection?.Send(send.Frame));
+        Receive<SendFrame>(send => Send(send.Frame));
         Receive<FrameReceived>(received => { if (received.Connection == _connection) Received(received.Frame); });
         Receive<ConnectionLost>(lost => { if (lost.Connection == _connection) Lost(lost.Reason); });
         Receive<LinkSilent>(silent => { if (silent.Connection == _connection) Lost($"{silent.Connection.Server} sent no {silent.Expected} in time"); });
@@ -46,6 +48,19 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     protected override void PostStop() => Close();
+
+    /// <summary>Servers of earlier releases close the stream when they get a frame that they do not know.</summary>
+    private void Send(ClientFrame frame)
+    {
+        if (_usageIntervalMs > 0 || frame is { Usage: null, Wake: null }) _connection?.Send(frame);
+    }
+
+    private void SetUsageInterval(int milliseconds)
+    {
+        if (milliseconds == _usageIntervalMs) return;
+        _usageIntervalMs = milliseconds;
+        Context.Parent.Tell(new UsageWanted(TimeSpan.FromMilliseconds(milliseconds)));
+    }
 
     private void Connect()
     {
@@ -81,6 +96,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
                 Timers.Cancel(nameof(LinkSilent));
                 _backoff = LinkBackoff.Fresh;
                 Learn(frame.HeartbeatAck.Servers);
+                SetUsageInterval(frame.HeartbeatAck.UsageIntervalMs);
                 if (_clock.Answered(frame.HeartbeatAck.Sequence, frame.HeartbeatAck.ServerUnixMs)) ClockChanged();
                 ScheduleHeartbeat(frame.HeartbeatAck.TtlMs);
                 break;
@@ -104,6 +120,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
         if (_lastProblem is not null || _backoff.Failures > 0) _log.Info("Connected to server {ServerName} at {Address}", welcome.ServerName, _connection!.Server);
         (_lastProblem, _everWelcomed) = (null, true);
         Learn(welcome.Servers);
+        SetUsageInterval(welcome.UsageIntervalMs);
         ScheduleHeartbeat(welcome.TtlMs);
     }
 
@@ -141,6 +158,7 @@ internal sealed class LinkActor : ReceiveActor, IWithTimers
     private void Lost(string reason, TimeSpan retryAfter = default)
     {
         Close();
+        SetUsageInterval(0);
         Context.Parent.Tell(new LinkDown(reason));
         Retry(reason, retryAfter);
     }

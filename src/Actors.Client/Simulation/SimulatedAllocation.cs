@@ -13,6 +13,8 @@ internal sealed class SimulatedAllocation(SimulatedGroup group, DateTimeOffset s
 {
     private static readonly Dictionary<string, TaskState> AsTold = [];
 
+    public IReadOnlyList<string> Tasks => group.Tasks;
+
     /// <summary>The index of what is desired of it.</summary>
     public ulong Index { get; set; }
 

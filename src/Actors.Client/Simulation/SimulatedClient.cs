@@ -46,6 +46,8 @@ internal sealed class SimulatedClient : IAsyncDisposable
     private DateTimeOffset? _flushAt;
     private DateTimeOffset? _resendAt;
     private DateTimeOffset? _changeAt;
+    private DateTimeOffset? _usageAt;
+    private TimeSpan _usageInterval;
     private long _reportedAt;
     private TaskCompletionSource<string>? _lost;
 
@@ -69,7 +71,7 @@ internal sealed class SimulatedClient : IAsyncDisposable
         lock (_lock)
         {
             (_connection, _lost, _welcome, _helloAt) = (connection, lost, false, Stopwatch.GetTimestamp());
-            (_stable, _retryAfter) = (false, TimeSpan.Zero);
+            (_stable, _retryAfter, _usageAt) = (false, TimeSpan.Zero, null);
             (_beatAt, _silentAt, _flushAt, _resendAt) = (DateTimeOffset.MaxValue, _time.GetUtcNow() + ServerSilence, null, null);
             connection.Send(Hello());
             Schedule();
@@ -109,7 +111,7 @@ internal sealed class SimulatedClient : IAsyncDisposable
                 case ServerFrame.BodyOneofCase.HeartbeatAck:
                     _statistics.Heartbeat.Add(Stopwatch.GetElapsedTime(_beatSent));
                     _stable = true;
-                    Heard(frame.HeartbeatAck.TtlMs, now);
+                    Heard(frame.HeartbeatAck.TtlMs, frame.HeartbeatAck.UsageIntervalMs, now);
                     break;
                 case ServerFrame.BodyOneofCase.Desired:
                     OnDesired(frame.Desired, now);
@@ -139,7 +141,7 @@ internal sealed class SimulatedClient : IAsyncDisposable
         }
 
         (_welcome, _everRegistered) = (true, true);
-        Heard(welcome.TtlMs, now);
+        Heard(welcome.TtlMs, welcome.UsageIntervalMs, now);
         _flushAt = now;
         if (_node.Again() is { } batch) Send(batch, now);
     }
@@ -183,8 +185,10 @@ internal sealed class SimulatedClient : IAsyncDisposable
         return result;
     }
 
-    private void Heard(long ttlMs, DateTimeOffset now)
+    private void Heard(long ttlMs, int usageIntervalMs, DateTimeOffset now)
     {
+        _usageInterval = TimeSpan.FromMilliseconds(usageIntervalMs);
+        _usageAt = usageIntervalMs == 0 ? null : _usageAt ?? now + UsageClock.UntilNext(now, _usageInterval);
         if (ttlMs > 0) _ttl = TimeSpan.FromMilliseconds(ttlMs);
         _beatAt = now + (_heartbeatInterval ?? HeartbeatInterval.Of(_ttl));
         _silentAt = DateTimeOffset.MaxValue;
@@ -206,6 +210,12 @@ internal sealed class SimulatedClient : IAsyncDisposable
             {
                 connection.Send(new ClientFrame { Heartbeat = new Heartbeat { Sequence = ++_beats } });
                 (_beatSent, _beatAt, _silentAt) = (Stopwatch.GetTimestamp(), DateTimeOffset.MaxValue, now + ServerSilence);
+            }
+
+            if (_usageAt <= now)
+            {
+                connection.Send(new ClientFrame { Usage = _node.Measure() });
+                _usageAt = now + UsageClock.UntilNext(now, _usageInterval);
             }
 
             if (_changeAt <= now)
@@ -236,7 +246,7 @@ internal sealed class SimulatedClient : IAsyncDisposable
     {
         var now = _time.GetUtcNow();
         var next = _silentAt < _beatAt ? _silentAt : _beatAt;
-        foreach (var at in (DateTimeOffset?[])[_changeAt, _resendAt, _welcome ? _flushAt : null])
+        foreach (var at in (DateTimeOffset?[])[_changeAt, _usageAt, _resendAt, _welcome ? _flushAt : null])
         {
             if (at < next) next = at.Value;
         }

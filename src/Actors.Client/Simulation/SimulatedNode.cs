@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Client.Usage;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
@@ -104,6 +105,11 @@ internal sealed class SimulatedNode(SimulatedJobs jobs, Func<SimulatedRun> draw)
 
         return reports.Count;
     }
+
+    /// <summary>Every running task uses 1 % of a core and 10 MB.</summary>
+    public UsageReport Measure() => UsageFrames.ReportOf([.. _allocations
+        .Where(allocation => allocation.Value.Acknowledged == AllocationClientStatus.Running)
+        .SelectMany(allocation => allocation.Value.Tasks.Select(task => new MeasuredTask(allocation.Key, task, CpuPercent: 1, MemoryMb: 10)))]);
 
     private SimulatedAllocation Begin(DesiredAllocation wanted, DateTimeOffset now)
     {

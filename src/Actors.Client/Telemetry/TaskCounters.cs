@@ -1,4 +1,6 @@
+using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Drivers;
 
@@ -7,6 +9,10 @@ namespace Actors.Client.Telemetry;
 /// <summary>Counts what happens to tasks, under Nomad's names. <see cref="UpDownCounter{T}"/> keeps them: Prometheus' exporter appends <c>_total</c> to the name of a <see cref="Counter{T}"/>.</summary>
 internal sealed class TaskCounters : IDisposable
 {
+    // While no server is reachable, nobody takes them.
+    private const int MaxRecentRestarts = 1_000;
+
+    private readonly ConcurrentQueue<AllocationId> _recentRestarts = new();
     private readonly Meter _meter = new("Actors.Client.Tasks");
     private readonly UpDownCounter<long> _started;
     private readonly UpDownCounter<long> _restarts;
@@ -25,7 +31,17 @@ internal sealed class TaskCounters : IDisposable
 
     public void Started(Allocation allocation) => _started.Add(1, Labels(allocation));
 
-    public void Restarted(Allocation allocation) => _restarts.Add(1, Labels(allocation));
+    public void Restarted(Allocation allocation)
+    {
+        _restarts.Add(1, Labels(allocation));
+        if (_recentRestarts.Count < MaxRecentRestarts) _recentRestarts.Enqueue(allocation.Id);
+    }
+
+    /// <summary>The allocation of each restart since the last call.</summary>
+    public IEnumerable<AllocationId> TakeRestarts()
+    {
+        while (_recentRestarts.TryDequeue(out var allocation)) yield return allocation;
+    }
 
     public void Exited(Allocation allocation, TaskExit exit)
     {

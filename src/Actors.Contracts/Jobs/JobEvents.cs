@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -20,7 +22,12 @@ public interface IJobEvent : IRegionEvent, IWithJobId
 /// <param name="RequestId">The request that made it.</param>
 /// <param name="At">When.</param>
 /// <param name="Submission">The text that this version was made from, or null.</param>
-public sealed record JobRegistered(JobId JobId, Job Job, Evaluation? Evaluation, string RequestId, DateTimeOffset At, JobSubmission? Submission = null) : IJobEvent;
+public sealed record JobRegistered(JobId JobId, Job Job, Evaluation? Evaluation, string RequestId, DateTimeOffset At, JobSubmission? Submission = null) : IJobEvent
+{
+    /// <summary>The counts that the job's file gives the groups with a scaling policy. In an event, null keeps the earlier ones.</summary>
+    [Feature(RecordFeatures.Scaling.Name), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public EquatableMap<int>? SubmittedCounts { get; init; }
+}
 
 /// <summary>The job is stopped.</summary>
 /// <param name="JobId">The job.</param>

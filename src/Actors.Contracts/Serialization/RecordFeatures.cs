@@ -9,4 +9,11 @@ internal static class RecordFeatures
     {
         public const string Name = "follow-changes";
     }
+
+    /// <summary>Servers pass on what nodes use, and the leader scales jobs.</summary>
+    [Feature("scaling")]
+    public static class Scaling
+    {
+        public const string Name = "scaling";
+    }
 }

@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.JobSpec.Canonical;
+using Actors.Server.Scaling;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.State.Operators;
@@ -83,7 +84,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
     /// <param name="job">The job, canonical.</param>
     /// <param name="locate">Finds the place of a path in the source.</param>
     public IEnumerable<Diagnostic> CheckSpecification(RegionState state, Job job, Func<string, SourceSpan?>? locate = null) =>
-        [.. JobValidator.Validate(job, locate), .. _drivers.Check(state, job, locate)];
+        [.. JobValidator.Validate(job, locate), .. _drivers.Check(state, job, locate), .. ScalingReport.CheckPolicies(job)];
 
     /// <summary>Checks the <c>config</c> of a job's tasks without a region, as if all nodes had the drivers that every agent has.</summary>
     /// <param name="job">The job, canonical.</param>

@@ -6,6 +6,7 @@ using Actors.Server.Admission;
 using Actors.Server.Entities;
 using Actors.Server.Images;
 using Actors.Server.Link;
+using Actors.Server.Usage;
 using Akka.Actor;
 
 namespace Actors.Server.Hosting;
@@ -50,6 +51,8 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
         [.. server.Directory.Members.Select(m => m with { ClockOffset = server.Directory.Clocks.OffsetOf(m.ClusterAddress) })];
 
     public bool HasBackupTarget => server.Options.Backups.Target is not null;
+
+    public IRegionUsage Usage => server.Usage;
 
     public bool Supports(string feature) => !server.Directory.MissingFeatures.ContainsKey(feature);
 

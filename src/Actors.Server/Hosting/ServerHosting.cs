@@ -1,13 +1,14 @@
 using Actors.Server.Access;
+using Actors.Server.Admission;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
-using Actors.Server.Admission;
 using Actors.Server.Certificates;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
 using Actors.Server.Images;
 using Actors.Server.Link;
 using Actors.Server.Regions;
+using Actors.Server.Usage;
 using Actors.Server.Variables;
 using Actors.Server.Volumes;
 using Microsoft.AspNetCore.Builder;
@@ -46,6 +47,7 @@ public static class ServerHosting
             .AddSingleton<ImageTransfers>()
             .AddHostedService<ImageKeeper>()
             .AddSingleton(new JobAdmission(options.Region, options.DriverConfig))
+            .AddSingleton<RegionUsage>()
             .AddSingleton<ServerNode>()
             .AddHostedService(p => p.GetRequiredService<ServerNode>())
             .AddSingleton(provider => provider.GetRequiredService<ServerNode>().Region)

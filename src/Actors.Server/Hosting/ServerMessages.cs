@@ -3,11 +3,12 @@ using System.Runtime.Serialization;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Contracts.Serialization;
-using Actors.Server.Link;
 using Actors.Server.Leader;
+using Actors.Server.Link;
 using Actors.Server.Regions;
 using Actors.Server.Serialization;
 using Actors.Server.Storage.Raft;
+using Actors.Server.Usage;
 using Akka.Actor;
 using Akka.Serialization;
 
@@ -36,6 +37,11 @@ internal interface IServerMessage;
 [JsonSerializable(typeof(GarbageCollected))]
 [JsonSerializable(typeof(TakeRestartTurn))]
 [JsonSerializable(typeof(RestartTurnAnswer))]
+[JsonSerializable(typeof(UsageForwarded))]
+[JsonSerializable(typeof(ServicesAwaited))]
+[JsonSerializable(typeof(ScalingExplained))]
+[JsonSerializable(typeof(AskHistory))]
+[JsonSerializable(typeof(HistoryFound))]
 [JsonSerializable(typeof(LocateSession))]
 [JsonSerializable(typeof(SessionHeld))]
 [JsonSerializable(typeof(SessionUnknown))]
@@ -85,6 +91,11 @@ internal sealed class ServerMessageSerializer(ExtendedActorSystem system) : Seri
         ("garbage-collected/1", typeof(GarbageCollected)),
         ("take-restart-turn/1", typeof(TakeRestartTurn)),
         ("restart-turn-answer/1", typeof(RestartTurnAnswer)),
+        ("usage-forwarded/1", typeof(UsageForwarded)),
+        ("services-awaited/1", typeof(ServicesAwaited)),
+        ("scaling-explained/1", typeof(ScalingExplained)),
+        ("ask-history/1", typeof(AskHistory)),
+        ("history-found/1", typeof(HistoryFound)),
         ("locate-session/1", typeof(LocateSession)),
         ("session-held/1", typeof(SessionHeld)),
         ("session-unknown/1", typeof(SessionUnknown)),

@@ -5,6 +5,7 @@ using Actors.Server.Regions;
 using Actors.Server.Replica;
 using Actors.Server.Storage;
 using Actors.Server.Storage.Raft;
+using Actors.Server.Usage;
 using Akka.Actor;
 using Akka.Cluster.Tools.Client;
 using Microsoft.Extensions.Hosting;
@@ -18,7 +19,7 @@ namespace Actors.Server.Hosting;
 /// the process ends.
 /// </summary>
 internal sealed class ServerNode(
-    ServerOptions options, JobAdmission admission, AccessControl access, AuditLog audit, TimeProvider time, ILoggerFactory loggers,
+    ServerOptions options, JobAdmission admission, AccessControl access, AuditLog audit, TimeProvider time, ILoggerFactory loggers, RegionUsage usage,
     IHostApplicationLifetime host, Lazy<Volumes.VolumeServices> volumes) : IHostedService, IDirectoryOwner, IAsyncDisposable
 {
     /// <summary>How often the log is told what a start waits for.</summary>
@@ -39,6 +40,8 @@ internal sealed class ServerNode(
     public RaftNode? Raft => _raft;
 
     public ServerOptions Options => options;
+
+    public RegionUsage Usage => usage;
 
     /// <summary>Decides which jobs are taken.</summary>
     public JobAdmission Admission => admission;
@@ -121,7 +124,7 @@ internal sealed class ServerNode(
 
     private ServerSystem NewSystem(ServerOptions with)
     {
-        var system = _latest = new ServerSystem(with, admission, time, loggers, Directory, Replica, _raft, Regions) { Volumes = volumes.Value };
+        var system = _latest = new ServerSystem(with, admission, time, loggers, Directory, Replica, _raft, Regions) { Usage = usage, Volumes = volumes.Value };
         system.System.ActorOf(Props.Create(() => new GreetingActor(Regions, Replica)), GreetingActor.ActorName);
         return system;
     }

@@ -5,6 +5,7 @@ using Actors.Server.Backups;
 using Actors.Server.Certificates;
 using Actors.Server.Images;
 using Actors.Server.Regions;
+using Actors.Server.Scaling;
 using Actors.Server.Variables;
 using Actors.State.Collection;
 using Actors.Tls;
@@ -84,6 +85,8 @@ public sealed record ServerOptions
 
     /// <summary>When and where the region's state is saved by itself.</summary>
     public BackupOptions Backups { get; init; } = new();
+
+    public ScalingOptions Scaling { get; init; } = new();
 
     public ImageOptions Images { get; init; } = new();
 

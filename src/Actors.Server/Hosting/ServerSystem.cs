@@ -4,18 +4,19 @@ using Actors.Server.Admission;
 using Actors.Server.Entities;
 using Actors.Server.Evaluations;
 using Actors.Server.Jobs;
+using Actors.Server.Leader;
 using Actors.Server.Link;
 using Actors.Server.Nodes;
 using Actors.Server.RegionLog;
 using Actors.Server.Regions;
 using Actors.Server.Remoting;
 using Actors.Server.Replica;
-using Actors.Server.Leader;
 using Actors.Server.Serialization;
 using Actors.Server.Services;
 using Actors.Server.Storage;
 using Actors.Server.Storage.Raft;
 using Actors.Server.Telemetry;
+using Actors.Server.Usage;
 using Actors.Tls;
 using Akka;
 using Akka.Actor;
@@ -91,6 +92,8 @@ internal sealed class ServerSystem
     }
 
     public required Volumes.VolumeServices Volumes { get; init; }
+
+    public required RegionUsage Usage { get; init; }
 
     private void JoinAgain() => _shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
 
@@ -209,10 +212,13 @@ internal sealed class ServerSystem
         var submissions = new SubmissionControl(_options.Admission, () => Log.Replica.State, Log.Replica.Subscribe, _time);
         Ended.Register(submissions.Dispose);
         var commands = new CommandRouter(jobs, nodes, evaluations, leader, replica, submissions, _time);
-        Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions, Volumes = Volumes });
+        Usage.Peers = UsagePeers;
+        Usage.Actor = System.ActorOf(Props.Create(() => new UsageActor(Usage, replica, _time)), UsageActor.ActorName);
+        Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions, Usage = Usage, Volumes = Volumes });
         var link = new LinkContext(_options, replica, commands, () => _directory.RpcAddresses, new LostHistory(_options.Region, replica, _witness, _time), _time)
         {
             Services = System.ActorOf(Props.Create(() => new ServiceFeedActor(Log.Replica)), ServiceFeedActor.ActorName),
+            Usage = Usage,
         };
         System.ActorOf(Props.Create(() => new SharedServicesActor(Log.Replica, _regions, link.Services, _time)), SharedServicesActor.ActorName);
         var clientLink = System.ActorOf(Props.Create(() => new ClientLinkActor(link, () => Links(false))), ClientLinkActor.ActorName);
@@ -246,6 +252,13 @@ internal sealed class ServerSystem
         .. _cluster.State.Members
             .Where(m => m.HasRole(ServerConfig.Role) && (self || m.Address != _cluster.SelfAddress))
             .Select(m => System.ActorSelection(new RootActorPath(m.Address) / "user" / ClientLinkActor.ActorName)),
+    ];
+
+    private IReadOnlyList<ActorSelection> UsagePeers() => _directory.MissingFeatures.ContainsKey(RecordFeatures.Scaling.Name) ? [] :
+    [
+        .. _cluster.UpServers()
+            .Where(m => m.Address != _cluster.SelfAddress && !_cluster.State.Unreachable.Contains(m))
+            .Select(m => System.ActorSelection(new RootActorPath(m.Address) / "user" / UsageActor.ActorName)),
     ];
 
     /// <summary>Clients are told where the servers are: this one must be among them.</summary>

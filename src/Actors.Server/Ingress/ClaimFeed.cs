@@ -1,6 +1,8 @@
 using Actors.Contracts.Link;
 using Actors.Ingress;
+using Actors.Server.Hosting;
 using Actors.Server.Link;
+using Actors.Server.Scaling;
 using Actors.Server.Variables;
 using Actors.State;
 using Google.Protobuf;
@@ -9,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Server.Ingress;
 
 /// <summary>Sends clients what the jobs ask of the ingress: all of it, whenever it changes. One frame is made for all clients of this server.</summary>
-internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, TimeProvider time, ILogger<ClaimFeed> log) : IDisposable
+internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, ServerOptions options, TimeProvider time, ILogger<ClaimFeed> log) : IDisposable
 {
     // Clients refuse frames of more than 16 MB.
     private const int MaxBytes = 8 * 1024 * 1024;
@@ -23,6 +25,7 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, T
     private IDisposable? _subscription;
     private volatile Version _latest = new(null);
     private ulong _variablesIndex;
+    private volatile bool _hasOnDemand;
 
     /// <param name="Frame">Null: none was made yet.</param>
     private sealed record Version(ServerFrame? Frame)
@@ -63,7 +66,8 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, T
     private void Follow(ReplicaUpdate update)
     {
         var variables = update.State.Operator.Variables.ModifyIndex;
-        var matters = update.Changes is null or { Jobs.Count: > 0 } || variables != _variablesIndex;
+        var mayLackRoom = _hasOnDemand && update.Changes is { Evaluations.Count: > 0 };
+        var matters = update.Changes is null or { Jobs.Count: > 0 } || variables != _variablesIndex || mayLackRoom;
         _variablesIndex = variables;
         if (matters && _stale.CurrentCount == 0) _stale.Release();
     }
@@ -84,7 +88,9 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, T
 
     private void Refresh(RegionState state)
     {
-        var packed = JobClaim.Pack(JobMaintenance.ClaimsOf(state, records));
+        var claims = ScaledGroup.AddOnDemand(JobMaintenance.ClaimsOf(state, records), state, options.Scaling);
+        _hasOnDemand = claims.Exists(claim => claim.OnDemand is not null);
+        var packed = JobClaim.Pack(claims);
         var isTooLarge = packed.Length > MaxBytes;
         var frame = new ServerFrame { Claims = new IngressClaims { ClaimsDeflated = UnsafeByteOperations.UnsafeWrap(isTooLarge ? JobClaim.Pack([]) : packed) } };
         var before = _latest;

@@ -2,6 +2,7 @@ using Actors.Server.Entities;
 using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
 using Actors.Server.Regions;
+using Actors.Server.Usage;
 
 namespace Actors.Server.Leader;
 
@@ -13,6 +14,8 @@ namespace Actors.Server.Leader;
 internal sealed record LeaderTerm(long Number, ServerOptions Options, RegionLogExtension Log, CommandRouter Commands, TimeProvider Time)
 {
     public IReplica Replica => Log.Replica;
+
+    public required RegionUsage Usage { get; init; }
 
     /// <summary>The servers of all regions; null where there can be no others.</summary>
     public RegionDirectory? Regions { get; init; }

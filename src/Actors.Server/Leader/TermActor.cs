@@ -21,6 +21,7 @@ internal sealed class TermActor : UntypedActor
         _restarts = Context.ActorOf(Akka.Actor.Props.Create(() => new RestartTurnKeeper(term)), "restarts");
         Context.ActorOf(Akka.Actor.Props.Create(() => new EvaluationBrokerActor(term)), "evaluations");
         Context.ActorOf(Akka.Actor.Props.Create(() => new DrainWatcher(term)), "drains");
+        Context.ActorOf(Akka.Actor.Props.Create(() => new Scaling.Scaler(term)), "scaling");
         Context.ActorOf(Akka.Actor.Props.Create(() => new DeploymentWatcher(term)), "deployments");
         Context.ActorOf(Akka.Actor.Props.Create(() => new PeriodicLauncher(term)), "periodic");
         Context.ActorOf(Akka.Actor.Props.Create(() => new Volumes.VolumeKeeper(term, term.Volumes)), "volumes");

@@ -188,7 +188,7 @@ internal sealed class ClientLinkService(
         do
         {
             contact.Heard();
-            if (frame.BodyCase != ClientFrame.BodyOneofCase.Heartbeat || !contact.TryAnswer(frame.Heartbeat))
+            if (!contact.TryHandle(frame))
             {
                 await contact.WaitForRoomAsync(cancellationToken).ConfigureAwait(false);
                 session.Tell(new FrameReceived(frame));

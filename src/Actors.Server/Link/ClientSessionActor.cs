@@ -255,6 +255,7 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         var ttl = _contact.Register(_node);
         var welcome = new Welcome { NodeId = _node.ToString(), TtlMs = (long)ttl.TotalMilliseconds, Index = index, ServerName = _link.Options.Name, Region = _link.Options.Region };
         welcome.SendsClaims = true;
+        welcome.UsageIntervalMs = _link.UsageIntervalMs;
         welcome.Servers.Add(_link.RpcAddresses());
         welcome.DeletedVolumes.Add(_link.Replica.State.LeftVolumesOf(_facts!));
         welcome.FirewallIsDefault = _asksForFirewallDefault && FirewallDefault.IsOn(_link.Replica.State, _node);

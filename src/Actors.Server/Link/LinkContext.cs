@@ -1,5 +1,6 @@
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
+using Actors.Server.Usage;
 using Akka.Actor;
 
 namespace Actors.Server.Link;
@@ -21,6 +22,10 @@ internal sealed record LinkContext(ServerOptions Options, IReplica Replica, Comm
 
     /// <summary>Tells clients of the region's services.</summary>
     public required IActorRef Services { get; init; }
+
+    public required RegionUsage Usage { get; init; }
+
+    public int UsageIntervalMs => (int)Usage.IntervalIn(Replica.State).TotalMilliseconds;
 
     public NodeAddressBook NodeAddresses { get; } = new(Replica, Time);
 

@@ -1,6 +1,8 @@
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
+using Actors.Ingress;
+using Actors.Server.Usage;
 
 namespace Actors.Server.Link;
 
@@ -71,8 +73,20 @@ internal sealed class SessionContact(LinkContext link, OutgoingFrames outgoing, 
             link.Heard.Add(registration.Node, registration.Ttl);
     }
 
+    /// <summary>Handles a frame that needs nothing of the session's actor. False for other frames.</summary>
+    public bool TryHandle(ClientFrame frame)
+    {
+        if (frame.Heartbeat is { } heartbeat)
+            return TryAnswer(heartbeat);
+        if (frame.Usage is { } report && _registration is { } reporter)
+            link.Usage.TakeFromClient(reporter.Node, report);
+        if (frame.Wake is { } wake && _registration is { } holder)
+            link.Usage.Broadcast(new ServicesAwaited(holder.Node, [.. wake.Services.Select(s => new JobService(s.Namespace, s.JobId, s.Name))]));
+        return frame is not { Usage: null, Wake: null };
+    }
+
     /// <summary>Answers a heartbeat. False when the session must look at the node first: it is not registered, or not ready.</summary>
-    public bool TryAnswer(Heartbeat heartbeat) =>
+    private bool TryAnswer(Heartbeat heartbeat) =>
         _registration is { } registration
         && link.Replica.State.FindNode(registration.Node) is { Status: NodeStatus.Ready }
         && Answer(heartbeat, registration.Node);
@@ -82,6 +96,7 @@ internal sealed class SessionContact(LinkContext link, OutgoingFrames outgoing, 
     public bool Answer(Heartbeat heartbeat, NodeId node)
     {
         var ack = new HeartbeatAck { Sequence = heartbeat.Sequence, TtlMs = (long)Renew(node).TotalMilliseconds, ServerUnixMs = link.Time.GetUtcNow().ToUnixTimeMilliseconds() };
+        ack.UsageIntervalMs = link.UsageIntervalMs;
         ack.Servers.Add(link.RpcAddresses());
         return outgoing.TryWrite(new ServerFrame { HeartbeatAck = ack }, isUrgent: true);
     }

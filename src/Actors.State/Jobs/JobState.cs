@@ -36,6 +36,9 @@ public sealed record JobState
     /// <summary>How groups were scaled, the oldest first; null: never.</summary>
     public EquatableList<ScalingEvent>? Scalings { get; init; }
 
+    /// <inheritdoc cref="JobRegistered.SubmittedCounts"/>
+    public EquatableMap<int>? SubmittedCounts { get; init; }
+
     /// <summary>Of a periodic job: launches after this time are yet to be made.</summary>
     [JsonIgnore]
     public DateTimeOffset LaunchedUntil => PeriodicFrom ?? JobTransitions.SubmittedAt(Job);

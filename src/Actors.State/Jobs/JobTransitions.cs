@@ -13,7 +13,7 @@ public static class JobTransitions
     {
         var changed = happened switch
         {
-            JobRegistered registered => WithVersion(state, registered.Job, index, registered.Submission),
+            JobRegistered registered => WithVersion(state, registered.Job, index, registered.Submission, registered.SubmittedCounts),
             JobDeregistered deregistered => Stopped(Existing(state, happened, index), deregistered, index),
             JobEvaluated => Existing(state, happened, index),
             JobStabilityChanged stability => WithStability(Existing(state, happened, index), stability.Version, stability.Stable, index),
@@ -31,7 +31,7 @@ public static class JobTransitions
         ?? throw new InvalidOperationException($"index {index}: {happened.GetType().Name} of job {happened.JobId}, which does not exist");
 
     /// <summary>A job with a new version.</summary>
-    internal static JobState WithVersion(JobState? state, Job job, ulong index, JobSubmission? submission = null)
+    internal static JobState WithVersion(JobState? state, Job job, ulong index, JobSubmission? submission = null, EquatableMap<int>? submittedCounts = null)
     {
         var continues = state is { Purged: false };
         job = job with
@@ -51,6 +51,7 @@ public static class JobTransitions
             SkippedLaunch = continues && job.Periodic is not null ? state!.SkippedLaunch : null,
             Submissions = Keep(continues ? state!.Submissions : null, earlier, job.Version, submission),
             Scalings = continues ? state!.Scalings : null,
+            SubmittedCounts = submittedCounts ?? (continues ? state!.SubmittedCounts : null),
         };
     }
 

@@ -1,0 +1,22 @@
+using Actors.Contracts;
+using Actors.State;
+
+namespace Actors.Server.Usage;
+
+/// <summary>What jobs and nodes use. Every server has it, and none of it is in the log.</summary>
+public interface IRegionUsage
+{
+    /// <summary>Null until the first round.</summary>
+    UsageRound? Latest { get; }
+
+    /// <summary>The steps that any server has recorded, the oldest first.</summary>
+    Task<IReadOnlyList<HistoryPoint>> ReadHistoryAsync(UsageSeries series, HistoryRange range);
+
+    IEnumerable<ScalingNote> ScalingNotesOf(JobId job);
+}
+
+public interface IUsageObserver
+{
+    /// <summary>Called for one round after the other, outside of actors.</summary>
+    void Observe(UsageRound round, RegionState state);
+}
