@@ -4,10 +4,13 @@ using Actors.Api.Http;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Nodes;
+using Actors.Server.Scaling;
+using Actors.Server.Usage;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Access;
 using Actors.Web.Allocations;
+using Actors.Web.Charts;
 using Actors.Web.Deployments;
 using Actors.Web.Editor;
 using Actors.Web.Events;
@@ -35,21 +38,22 @@ internal static class Routes
 {
     private const int ShownEvents = 200;
     private const int SecondsBetweenMeasures = 5;
+    private const int SecondsBetweenCharts = 30;
 
     private static readonly WatchTarget[] Everything = [WatchTarget.Jobs, WatchTarget.Nodes, WatchTarget.Allocations, WatchTarget.Evaluations, WatchTarget.Deployments];
 
     /// <exception cref="ApiException">There is no such page, or nothing of the name that it has: 404.</exception>
     public static async Task<Page> PageAsync(PageRequest visit) => visit.Path switch
     {
-        [] => Overview(visit),
+        [] => await OverviewAsync(visit),
         [PageAccess.SignIn] => Page.Of<SignInPage>("Sign in", null, new SignInModel("This region requires a token.", visit.Query("ott"))),
         ["search"] => Page.Of<SearchPage>("Search", null, new SearchModel(visit.Query("q"), Found.In(visit.State, visit.May, visit.Query("q")))),
         ["jobs"] => Jobs(visit),
         ["jobs", "run"] => Page.Of<EditorPage>("Run a job", Sections.Jobs, EditorModel.New(visit.State, visit.May.Sees)),
         ["jobs", var job, "why"] => await WhyAsync(visit, visit.Job(job)),
-        ["jobs", var job, .. var rest] => Job(visit, visit.Job(job), rest),
+        ["jobs", var job, .. var rest] => await JobAsync(visit, visit.Job(job), rest),
         ["clients"] or ["topology"] => Nodes(visit),
-        ["clients", var node, .. var rest] => Node(visit, visit.Node(node), rest),
+        ["clients", var node, .. var rest] => await NodeAsync(visit, visit.Node(node), rest),
         ["allocations", var allocation, "fs", .. var path] => await FilesAsync(visit, visit.Allocation(allocation), path),
         ["allocations", var allocation] => await AllocationAsync(visit, visit.Allocation(allocation)),
 
@@ -76,7 +80,18 @@ internal static class Routes
 
     private static ApiException NoPage(PageRequest visit) => ApiException.NotFound($"There is no page {visit.Address}.");
 
-    private static Page Overview(PageRequest visit) => Page.Of<OverviewPage>("Overview", Sections.Overview, OverviewModel.Of(visit.State, visit.May, visit.Needs, visit.Now), Everything);
+    private static async Task<Page> OverviewAsync(PageRequest visit)
+    {
+        var charts = visit.May.SeesNodes && visit.State.Nodes.Count > 0 ? await ChartsAsync(visit, UsageSeries.Region, "./") : null;
+        var model = OverviewModel.Of(visit.State, visit.May, visit.Needs, visit.Now) with { Charts = charts };
+        return Page.Of<OverviewPage>("Overview", Sections.Overview, model, Everything) with { Every = SecondsBetweenCharts };
+    }
+
+    private static async Task<ChartsModel?> ChartsAsync(PageRequest visit, UsageSeries series, string address, bool isJob = false)
+    {
+        var range = HistoryRange.Find(visit.Query("range")) ?? HistoryRange.Hour;
+        return visit.Api.Region.Usage is { } usage ? ChartsModel.Of(await usage.ReadHistoryAsync(series, range), range, address, isJob, visit.Now) : null;
+    }
 
     private static Page Jobs(PageRequest visit)
     {
@@ -84,7 +99,7 @@ internal static class Routes
         return Page.Of<JobsPage>("Jobs", Sections.Jobs, JobsModel.Of(visit.State, query, visit.May.Sees, visit.Now), WatchTarget.Jobs, WatchTarget.Allocations, WatchTarget.Nodes);
     }
 
-    private static Page Job(PageRequest visit, JobState job, string[] rest)
+    private static async Task<Page> JobAsync(PageRequest visit, JobState job, string[] rest)
     {
         var name = job.Id.Id;
         WatchTarget[] watches =
@@ -107,10 +122,16 @@ internal static class Routes
             ["purge"] => Page.Of<ConfirmPage>($"Remove {name}", Sections.Jobs, new Confirm($"Remove {name}?", "Its versions, history and logs are deleted, too.", new ActionButton($"Remove {name}", Links.Job(job.Id, "purge"), true), Links.Job(job.Id))),
 
             // Nomad's address for a group.
-            [] or [_] => Page.Of<JobPage>(name, Sections.Jobs, JobModel.Of(visit.State, job, visit.Api.Options.IngressTags, visit.Now), watches),
+            [] or [_] => Page.Of<JobPage>(name, Sections.Jobs, await JobModelAsync(visit, job), watches) with { Every = SecondsBetweenCharts },
             _ => throw NoPage(visit),
         };
     }
+
+    private static async Task<JobModel> JobModelAsync(PageRequest visit, JobState job) => JobModel.Of(visit.State, job, visit.Api.Options.IngressTags, visit.Now) with
+    {
+        Charts = job.Job.ParentId.Length == 0 ? await ChartsAsync(visit, UsageSeries.Of(job.Id), Links.Job(job.Id), isJob: true) : null,
+        Scaling = [.. ScalingReport.Of(job, visit.Api.Region.Usage)],
+    };
 
     private static JobAllocationsModel JobAllocations(PageRequest visit, JobState job)
     {
@@ -149,12 +170,20 @@ internal static class Routes
 
     private static NodesQuery QueryOf(PageRequest visit) => new(visit.Query("q"), visit.Query("status"), visit.Query("view"), visit.Query("by"), visit.Query("color"), visit.Query("job"), PageNumber(visit));
 
-    private static Page Node(PageRequest visit, Node node, string[] rest) => rest switch
+    private static async Task<Page> NodeAsync(PageRequest visit, Node node, string[] rest) => rest switch
     {
-        [] => Page.Of<NodePage>(node.Name, Sections.Nodes, NodeModel.Of(visit.State, visit.May, node, PageNumber(visit), visit.Now), WatchTarget.Of(node.Id), WatchTarget.AllocationsOf(node.Id)),
+        [] => await NodeAsync(visit, node),
         ["drain"] => Page.Of<DrainPage>($"Drain {node.Name}", Sections.Nodes, DrainModel.Of(visit.State, node)),
         _ => throw NoPage(visit),
     };
+
+    private static async Task<Page> NodeAsync(PageRequest visit, Node node)
+    {
+        var charts = await ChartsAsync(visit, UsageSeries.Of(node.Id), Links.Node(node.Id));
+        var model = NodeModel.Of(visit.State, visit.May, node, PageNumber(visit), visit.Now) with { Charts = charts };
+        var page = Page.Of<NodePage>(node.Name, Sections.Nodes, model, WatchTarget.Of(node.Id), WatchTarget.AllocationsOf(node.Id));
+        return page with { Every = SecondsBetweenCharts };
+    }
 
     private static Page Allocation(PageRequest visit, Allocation allocation, string[] rest)
     {

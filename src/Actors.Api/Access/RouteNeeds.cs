@@ -74,6 +74,10 @@ internal static class RouteNeeds
         ("GET /v1/ingress/ports", Need.List(ReadJob)),
         ("* /v1/ingress/maintenance/{id}", Need.InNamespace(SubmitJob)),
         ("GET /v1/ingress/why", Need.InAnyNamespace(ReadJob)),
+        ("GET /v1/usage", Need.List(ReadJob)),
+        ("GET /v1/usage/region", Need.NodeRead),
+        ("GET /v1/usage/job/{id}", ReadJobs),
+        ("GET /v1/usage/node/{id}", Need.NodeRead),
         ("GET /v1/scaling/policies", Need.List(ListScalingPolicies, ReadJob)),
         ("GET /v1/scaling/policy/{id}", Need.Filtered),
 

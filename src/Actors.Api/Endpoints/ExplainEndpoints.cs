@@ -2,6 +2,7 @@ using Actors.Api.Explaining;
 using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Contracts;
+using Actors.Server.Scaling;
 using Actors.State;
 
 namespace Actors.Api.Endpoints;
@@ -50,6 +51,8 @@ internal static class ExplainEndpoints
         var (state, index) = await request.ReadAsync(WatchTarget.Of(id), WatchTarget.EvaluationsOf(id), WatchTarget.AllocationsOf(id), WatchTarget.DeploymentsOf(id));
         var job = JobEndpoints.Find(state, id).Job;
         var nodes = await NodeSurvey.OfAsync(request, state, job, job.TaskGroups.Select(g => g.Name));
-        await request.WriteExplanationAsync(state, Explanations.Of(state, job, request.Time.GetUtcNow()) with { Nodes = nodes }, index);
+        var explanation = Explanations.Of(state, job, request.Time.GetUtcNow());
+        var scaling = ScalingReport.Of(JobEndpoints.Find(state, id), request.Region.Usage);
+        await request.WriteExplanationAsync(state, explanation with { Nodes = nodes, Text = [.. explanation.Text, .. scaling] }, index);
     }
 }

@@ -73,6 +73,7 @@ public static class ActorsApiExtensions
         JobEndpoints.Map(routes);
         JobStatusesEndpoints.Map(routes);
         JobWriteEndpoints.Map(routes);
+        Usage.UsageEndpoints.Map(routes);
         ScalingEndpoints.Map(routes);
         NodePoolEndpoints.Map(routes);
         NodeEndpoints.Map(routes);

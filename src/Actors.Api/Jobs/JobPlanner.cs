@@ -11,6 +11,7 @@ using Actors.Contracts.Scheduling;
 using Actors.Scheduling.Planning;
 using Actors.Scheduling.Reconciliation;
 using Actors.Server.Evaluations;
+using Actors.Server.Scaling;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
@@ -62,7 +63,7 @@ internal static class JobPlanner
             CreatedEvals = evaluation is null ? null : [EvaluationMapping.ToModel(evaluation)],
             Diff = withDiff ? JobDiffs.Between(registered, after.FindJob(id)?.Job ?? job, annotations) : null,
             NextPeriodicLaunch = job.IsScheduled() ? PeriodicSchedule.Of(job.Periodic!)?.Next(now) : null,
-            Warnings = JobMapping.Warnings([.. admitted.Warnings, .. resolved.Warnings]),
+            Warnings = JobMapping.Warnings([.. admitted.Warnings, .. resolved.Warnings, .. ScalingReport.OfKeptCounts(job, after.FindJob(id)?.Job ?? job)]),
             Index = state.Index,
             KnownLeader = true,
         };

@@ -33,6 +33,8 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(JobStabilityRequest))]
 [JsonSerializable(typeof(JobStabilityResponse))]
 [JsonSerializable(typeof(ScalingRequest))]
+[JsonSerializable(typeof(Usage.UsageModel))]
+[JsonSerializable(typeof(List<Usage.HistoryPointModel>))]
 [JsonSerializable(typeof(JobScaleStatusModel))]
 [JsonSerializable(typeof(PeriodicForceResponse))]
 [JsonSerializable(typeof(JobDispatchRequest))]

@@ -232,7 +232,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             .ThenBy(a => !IsOutdated(a))
             .ThenBy(a => a.ClientStatus != AllocationClientStatus.Failed)
             .ThenBy(a => firstHolders.Contains(a.Id))
-            .ThenBy(a => ScaledCounts.HasPolicy(_group) && WorkingVersion.Works(a))
+            .ThenBy(a => ScaledCounts.HasPolicy(group) && WorkingVersion.Works(a))
             .ThenByDescending(a => a.NameIndex)
             .ThenBy(a => a.JobVersion)
             .ThenByDescending(a => a.CreateIndex)

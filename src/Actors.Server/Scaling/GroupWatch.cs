@@ -36,7 +36,10 @@ internal sealed class GroupWatch(JobId job, ScaledGroup group)
         var step = policy.EvaluationInterval > round.Interval ? policy.EvaluationInterval : round.Interval;
         var readings = policy.Checks.Select((check, index) => AddEarlierPoints(index, check, Read(check), step)).ToList();
         var events = state.FindJob(job)?.Scalings?.Where(scaling => scaling.Group == Group.Name).ToList() ?? [];
-        var decision = ScalingRules.Decide(policy, new ScalingInput(Group.Count, readings, events, now) { IsIdle = samples.IsIdle }, _memory);
+
+        // Without instances, a deployment would succeed whether or not its version works.
+        var isIdle = samples.IsIdle && state.LatestDeployment(job) is not { Active: true };
+        var decision = ScalingRules.Decide(policy, new ScalingInput(Group.Count, readings, events, now) { IsIdle = isIdle }, _memory);
         (_memory, _evaluatedAt) = (decision.Memory, round.At);
         return decision;
 

@@ -23,10 +23,8 @@ public static partial class JobDecisions
         if (existing is not null && Forbidden(existing.Job, command.Job) is { } problem)
             return Decision.Refuse(RefusalKind.Invalid, problem);
 
-        var job = existing is null ? command.Job
-            : command.PreserveCounts ? WithCountsOf(existing.Job, command.Job)
-            : ScaledCounts.KeepUnlessEdited(existing, command.Job);
-        var version = AsVersionOf(job, state, region, context);
+        var version = AsVersionOf(command.Job, state, region, context);
+        if (existing is not null) version = command.PreserveCounts ? WithCountsOf(existing.Job, version) : ScaledCounts.KeepUnlessEdited(existing, version);
         var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, command.EvaluationPriority, command.Submission);
         return ScaledCounts.Remember(existing, command.Job) is { } counts
             ? decision with { Events = [.. decision.Events.Select(e => e is JobRegistered registered ? registered with { SubmittedCounts = counts } : e)] }

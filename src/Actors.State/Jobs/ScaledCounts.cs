@@ -43,10 +43,12 @@ public static class ScaledCounts
         return counts.ToEquatableMap();
     }
 
+    // A new version is not kept at 0: its deployment would succeed without ever having started it.
     private static Job Keep(JobState current, Job job, Func<TaskGroup, bool> which) => !job.TaskGroups.Any(HasPolicy) ? job : job with
     {
         TaskGroups = job.TaskGroups.Map(group =>
             HasPolicy(group) && WasScaled(current, group) && which(group) && current.Job.GroupNamed(group.Name)?.Count is { } count
+            && (count > 0 || JobDecisions.DiffersInCountsOnly(current.Job, job))
                 ? group with { Count = (int)Math.Min(Math.Max(count, group.Scaling!.Min ?? 0), group.Scaling.Max ?? count) }
                 : group),
     };

@@ -1,5 +1,6 @@
 // @ts-check
 // The server renders all HTML. This script navigates without full page loads and applies live updates.
+import './charts.js';
 import { merge } from './merge.js';
 
 // The server paces its notifications: tabs that reload at the same time share the page.

@@ -5,6 +5,7 @@ using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Health;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.Web.Charts;
 using Actors.Web.Deployments;
 using Actors.Web.Parts;
 using Actors.Web.Services;
@@ -24,6 +25,11 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
 
     /// <summary>The groups that are degraded or down for another reason than a lack of room.</summary>
     public IReadOnlyList<GroupHealth> Failing { get; private init; } = [];
+
+    public ChartsModel? Charts { get; init; }
+
+    /// <summary>Why the groups with a scaling policy have their counts.</summary>
+    public IReadOnlyList<string> Scaling { get; init; } = [];
 
     /// <param name="withTags">Tags for Traefik and Fabio give services public addresses.</param>
     public static JobModel Of(RegionState state, JobState job, bool withTags, DateTimeOffset now)

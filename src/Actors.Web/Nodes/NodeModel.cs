@@ -3,6 +3,7 @@ using Actors.Contracts.Nodes;
 using Actors.State;
 using Actors.Web.Access;
 using Actors.Web.Allocations;
+using Actors.Web.Charts;
 using Actors.Web.Events;
 using Actors.Web.Overview;
 using Actors.Web.Parts;
@@ -14,6 +15,8 @@ namespace Actors.Web.Nodes;
 public sealed record NodeModel(NodeId Id, string Name, string State, Tone Tone, string Note, IReadOnlyList<ActionButton> ActionButtons, IReadOnlyList<Room> Room, IReadOnlyList<(string Name, string Value)> Facts, IReadOnlyList<DriverRow> Drivers, AllocationsModel Allocations, IReadOnlyList<TimelineEvent> Events, DateTimeOffset Now)
 {
     private static readonly (string Attribute, string Name)[] Machine = [("os.name", "System"), ("os.version", "Version"), ("kernel.version", "Kernel"), ("cpu.arch", "Architecture"), ("cpu.modelname", "Processor"), ("cpu.numcores", "Cores"), ("actors.version", "Agent")];
+
+    public ChartsModel? Charts { get; init; }
 
     public static NodeModel Of(RegionState state, PageAccess may, Node node, int page, DateTimeOffset now)
     {

@@ -2,6 +2,7 @@ using Actors.Contracts.Nodes;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Access;
+using Actors.Web.Charts;
 using Actors.Web.Events;
 using Actors.Web.Jobs;
 using Actors.Web.Parts;
@@ -16,6 +17,8 @@ public sealed record OverviewModel(string Title, string Lead, IReadOnlyList<Need
     private const int ShownNeeds = 7;
     private const int ShownJobs = 10;
     private const int ShownEvents = 8;
+
+    public ChartsModel? Charts { get; init; }
 
     public static OverviewModel Of(RegionState state, PageAccess may, IReadOnlyList<Need> needs, DateTimeOffset now)
     {
