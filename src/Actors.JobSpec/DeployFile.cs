@@ -56,7 +56,10 @@ public sealed record ServiceSettings
     public EquatableMap<ScheduledCommand> Schedules { get; init; } = EquatableMap<ScheduledCommand>.Empty;
 
     /// <summary>Instances. Default: as many as run; at first 2 for web services, if there are several nodes.</summary>
-    public int? Count { get; init; }
+    public int? Count { get => Scale?.FirstCount ?? field; init; }
+
+    /// <summary>Instead of a count: <see href="scaling.md">as many instances as the load needs</see>, such as <c>{ min = 1, max = 10 }</c>.</summary>
+    public ScaleSettings? Scale { get; init; }
 
     /// <summary><see href="ingress.md">Public addresses</see>, such as <c>https://shop.example.com</c>.</summary>
     public string Address { get; init; } = "";
@@ -136,6 +139,7 @@ public sealed record ServiceSettings
     internal ServiceSettings With(ServiceSettings other) => new()
     {
         Count = other.Count ?? Count,
+        Scale = other.Count is null ? Scale : other.Scale,
         Address = other.Address.Length > 0 ? other.Address : Address,
         Redirect = other.Redirect.Length > 0 ? other.Redirect : other.Address.Length > 0 ? "" : Redirect,
         Drain = other.Drain ?? Drain,

@@ -42,6 +42,7 @@ internal static class Catalogue
         new("run", "Run or update a job", JobRunCommand.Make),
         new("plan", "Preview the changes of a job file", JobPlanCommand.Make),
         new("status", "List jobs, or show any object by its ID", StatusCommand.Make),
+        new("top", "Show what nodes and jobs use", TopCommand.Make),
         new("why", "Explain placements, failures and updates", WhyCommand.Make),
         new("doctor", "Find problems of machines and their network", DoctorCommand.Make),
         new("ui", "Open the web UI", UiCommand.Make),

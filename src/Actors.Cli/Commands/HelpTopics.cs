@@ -5,7 +5,7 @@ internal static class HelpTopics
 {
     private static readonly (string Title, string[] Names)[] Topics =
     [
-        ("Common commands", ["quickstart", "up", "run", "plan", "status", "logs", "why", "doctor", "exec", "stop", "ui"]),
+        ("Common commands", ["quickstart", "up", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
         ("Services and storage", ["service", "ingress", "forward", "var", "volume", "image"]),
         ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),

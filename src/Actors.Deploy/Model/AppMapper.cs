@@ -50,6 +50,7 @@ public static class AppMapper
     {
         Name = service.Name,
         Count = service.Count,
+        Scaling = service.Settings.Scale?.ToPolicy(),
         Meta = service.After.Count == 0 ? EquatableMap<string>.Empty : EquatableMap.Of((GroupOrder.MetaKey, string.Join(',', service.After))),
         Constraints = service.Constraints,
         Update = Update(service),

@@ -24,6 +24,7 @@ internal static class DeployDecoder
     private static ServiceSettings Service(BlockReader b) => new()
     {
         Count = Within(b, "count", 0, int.MaxValue),
+        Scale = ScaleSettings.Decode(b),
         Address = b.Text("address"),
         Redirect = b.Text("redirect"),
         Drain = UpToAnHour(b, "drain"),

@@ -23,7 +23,7 @@ public static class ScalingReport
     }
 
     /// <summary>Names the groups of a plan whose counts are not those of the file.</summary>
-    public static IEnumerable<string> OfKeptCounts(Job submitted, Job planned) => submitted.TaskGroups.Zip(planned.TaskGroups)
+    public static IEnumerable<string> OfKeptCounts(Job submitted, Job planned) => Enumerable.Zip(submitted.TaskGroups, planned.TaskGroups)
         .Where(pair => pair.First.Count != pair.Second.Count)
         .Select(pair => $"Group {pair.First.Name} is scaled automatically, so its count is {pair.Second.Count}. The file says {pair.First.Count}.");
 

@@ -96,6 +96,7 @@ internal sealed partial record UpSettings(DeploySettings Values, string? Environ
     private static TaskGroup Apply(TaskGroup group, ServiceSettings settings) => group with
     {
         Count = settings.Count ?? group.Count,
+        Scaling = settings.Scale?.ToPolicy() ?? group.Scaling,
         Services = group.Services.Map(service => service.Meta.ContainsKey("ingress") || group.Services.Count == 1 ? service with { Meta = settings.AddIngress(service.Meta) } : service),
         Tasks = group.Tasks.Map(task => task with { Env = settings.Env.Aggregate(task.Env, (all, variable) => all.SetItem(variable.Key, variable.Value)) }),
     };
