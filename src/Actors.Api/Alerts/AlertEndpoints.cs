@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Api.Http;
 using Actors.Contracts.Jobs;
+using Actors.Server.Alerts;
 using Actors.Server.Variables;
 using Actors.State;
 
@@ -68,7 +69,7 @@ internal sealed class AlertEndpoints(RegionRecords records)
     }
 
     private static TimeSpan? Duration(string name, string? text, TimeSpan most) => text is null ? null
-        : GoDuration.TryParse(text, out var duration) && duration >= LeaderService.Tick && duration <= most ? duration
+        : GoDuration.TryParse(text, out var duration) && duration >= TimeSpan.FromSeconds(1) && duration <= most ? duration
         : throw ApiException.BadRequest($"invalid {name} \"{text}\": expected a duration from 1s to {most.TotalHours:0}h");
 
     private async Task DeleteAsync(ApiRequest request)

@@ -47,7 +47,7 @@ public static class ActorsApiExtensions
         services.TryAddSingleton(new KeyringOptions());
         services.TryAddSingleton<Keyring>();
         services.TryAddSingleton<RegionRecords>();
-        services.AddHostedService<Alerts.AlertService>();
+        services.AddSingleton<Server.Alerts.IExplainer, Explaining.Explainer>();
         services.AddSingleton<RequestAccess>().AddSingleton<TrustedKeys>().AddSingleton<ForeignTokens>().AddSingleton<OidcSignIn>().AddSingleton<SignInEndpoints>();
         services.AddSingleton<RegistryEndpoints>();
         services.AddSingleton(new ServerForwarder(options, PeerRoles.Server));

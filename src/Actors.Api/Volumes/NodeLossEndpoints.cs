@@ -43,7 +43,7 @@ internal static class NodeLossEndpoints
     {
         var others = lost.Others == 0 ? "It has no instance on another node" : $"Instances on other nodes: {lost.Others}";
         var fate = lost.Obstacle is null ? "start on another node" : $"not be replaced. {lost.Obstacle}";
-        return $"{lost.Allocation.Name}{Alerts.AlertRules.In(lost.Allocation.JobId.Namespace)} would stop, and {fate}. {others}.";
+        return $"{lost.Allocation.Name}{Server.Alerts.AlertRules.In(lost.Allocation.JobId.Namespace)} would stop, and {fate}. {others}.";
     }
 
     private static string Describe(HostVolume volume, DateTimeOffset now) => volume.LastBackup() is { } last

@@ -1,4 +1,5 @@
 using System.Xml;
+using Actors.Server.Leader;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -19,13 +20,11 @@ public interface IBackupSchedule
 /// Saves the region's state when the last backup is old enough. Every server does so, the leader first: in a place that they share, the others find the leader's backup, and
 /// in directories of their own each has one.
 /// </summary>
-internal sealed class BackupSchedule(BackupOptions options, IRegion region, IServerOperations operations, TimeProvider time, ILogger<BackupSchedule> log) : BackgroundService, IBackupSchedule
+internal sealed class BackupSchedule(BackupOptions options, IRegion region, IServerOperations operations, TimeProvider time, ILogger<BackupSchedule> log)
+    : BackgroundService, IBackupSchedule, ILeaderDuty
 {
     /// <summary>How often it is looked whether a backup is due; and the pause after a failure.</summary>
     private static readonly TimeSpan LookInterval = TimeSpan.FromMinutes(1);
-
-    /// <summary>How often it is looked whether the region has a leader.</summary>
-    private static readonly TimeSpan LeaderInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>How long the other servers wait for the leader's backup.</summary>
     private static readonly TimeSpan LeaderAhead = TimeSpan.FromMinutes(5);
@@ -33,6 +32,14 @@ internal sealed class BackupSchedule(BackupOptions options, IRegion region, ISer
     private readonly BackupTarget? _target = options.Target is null ? null : BackupTarget.Of(options, time);
     private readonly DateTimeOffset _begunAt = time.GetUtcNow();
     private volatile string? _problem;
+
+    public string Purpose => "back up the region";
+
+    public TimeSpan Pause => LookInterval < options.Interval ? LookInterval : options.Interval;
+
+    public bool IsConfigured => _target is not null;
+
+    public Task StepAsync(CancellationToken cancellationToken) => AttemptAsync(TimeSpan.Zero, cancellationToken);
 
     public async Task<BackupStatus> ReadStatusAsync(CancellationToken cancellationToken)
     {
@@ -48,43 +55,43 @@ internal sealed class BackupSchedule(BackupOptions options, IRegion region, ISer
         }
     }
 
+    /// <summary>The part of the servers that follow.</summary>
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        if (_target is null)
-            return;
-        while (true)
+        while (IsConfigured)
         {
-            // A server that starts does not know the leader yet.
-            var isLed = region.Leader is not null;
-            try
-            {
-                await SaveIfDueAsync(_target, stoppingToken).ConfigureAwait(false);
-                _problem = null;
-            }
-            catch (Exception e) when (IsFault(e, stoppingToken))
-            {
-                if (_problem != e.Message)
-                    log.LogError(e, "Cannot back up region {Region} to {Target}: {Reason}. Retrying", region.Name, options.Target, e.Message);
-                _problem = e.Message;
-            }
+            await Task.Delay(Pause, time, stoppingToken).ConfigureAwait(false);
+            if (region.Leader is { } leader && leader.Name != region.ServerName)
+                await AttemptAsync(LeaderAhead, stoppingToken).ConfigureAwait(false);
+        }
+    }
 
-            await Task.Delay(!isLed ? LeaderInterval : LookInterval < options.Interval ? LookInterval : options.Interval, time, stoppingToken).ConfigureAwait(false);
+    private async Task AttemptAsync(TimeSpan delay, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await SaveIfDueAsync(_target!, delay, cancellationToken).ConfigureAwait(false);
+            _problem = null;
+        }
+        catch (Exception e) when (IsFault(e, cancellationToken))
+        {
+            if (_problem != e.Message)
+                log.LogError(e, "Cannot back up region {Region} to {Target}: {Reason}. Retrying", region.Name, options.Target, e.Message);
+            _problem = e.Message;
         }
     }
 
     private static bool IsFault(Exception e, CancellationToken stopping) =>
         !stopping.IsCancellationRequested && e is IOException or UnauthorizedAccessException or HttpRequestException or XmlException or RegionUnavailableException or OperationCanceledException;
 
-    private async Task SaveIfDueAsync(BackupTarget target, CancellationToken cancellationToken)
+    private async Task SaveIfDueAsync(BackupTarget target, TimeSpan delay, CancellationToken cancellationToken)
     {
-        if (region.Leader is not { } leader)
-            return;
         var stored = await ListAsync(target, cancellationToken).ConfigureAwait(false);
 
         // One that was made while the clock was wrong must not prevent others for years.
         var now = time.GetUtcNow();
         var due = stored.FirstOrDefault(backup => backup.At <= now) is { } latest ? latest.At + options.Interval : _begunAt;
-        if (now < (leader.Name == region.ServerName ? due : due + LeaderAhead))
+        if (now < due + delay)
             return;
 
         await using var backup = await operations.SaveStateAsync(cancellationToken).ConfigureAwait(false);

@@ -5,9 +5,9 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Ingress;
 using Actors.Server.Hosting;
+using Actors.Server.Leader;
 using Actors.Server.Variables;
 using Actors.State;
-using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Certificates;
@@ -28,7 +28,7 @@ public interface IRegionCertificates
 }
 
 /// <summary>Orders and renews certificates, one after the other, while this server leads.</summary>
-internal sealed partial class CertificateKeeper(ServerOptions server, IRegion region, CertificateStore store, TimeProvider time, ILogger<CertificateKeeper> log) : BackgroundService, IRegionCertificates
+internal sealed partial class CertificateKeeper(ServerOptions server, IRegion region, CertificateStore store, TimeProvider time, ILogger<CertificateKeeper> log) : ILeaderDuty, IRegionCertificates
 {
     // All nodes get a challenge at about the same time, so a few tell when it has arrived.
     private const int AskedNodes = 16;
@@ -37,7 +37,6 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
     // Nodes without a proxy never confirm, and one that starts its proxy needs a few seconds.
     private static readonly TimeSpan SpreadWithin = TimeSpan.FromSeconds(20);
     private static readonly TimeSpan AskAgain = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(2);
 
     private readonly AcmeOptions _options = server.Acme;
 
@@ -45,6 +44,12 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
     private readonly ConcurrentDictionary<string, (string Problem, DateTimeOffset Until)> _unstored = new(StringComparer.Ordinal);
     private readonly RenewalWatch _renewals = new(server.Acme, store, time, log);
     private (ulong? Index, IReadOnlySet<string> Hosts) _wanted = (null, new HashSet<string>());
+
+    public string Purpose => "order certificates";
+
+    public TimeSpan Pause => TimeSpan.FromSeconds(2);
+
+    public bool IsConfigured => _options.Directory is not null;
 
     public IReadOnlyList<CertificateStatus> List(RegionState state)
     {
@@ -67,33 +72,35 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
         }
     }
 
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
+    public async Task StepAsync(CancellationToken cancellationToken)
     {
-        while (_options.Directory is not null)
+        while (await HandleNextAsync(cancellationToken).ConfigureAwait(false))
+            cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    /// <returns>Whether another host can follow at once.</returns>
+    private async Task<bool> HandleNextAsync(CancellationToken cancellationToken)
+    {
+        var host = "";
+        try
         {
-            var host = "";
-            try
+            if (await FindDueAsync(cancellationToken).ConfigureAwait(false) is { } due)
             {
-                if (region.Leader?.Name == region.ServerName && await FindDueAsync(stoppingToken).ConfigureAwait(false) is { } due)
-                {
-                    _unstored.TryRemove(host = due, out _);
-                    if (await OrderAsync(host, stoppingToken).ConfigureAwait(false)) continue;
-                }
-                else if (region.Leader?.Name == region.ServerName && _renewals.FindDue(store.Read(region.State).Records, _wanted.Hosts) is { } record)
-                {
-                    host = record.Host;
-                    await _renewals.AskAsync(record, stoppingToken).ConfigureAwait(false);
-                    continue;
-                }
-            }
-            catch (Exception e) when (!stoppingToken.IsCancellationRequested)
-            {
-                // No certificate is worth the end of a server.
-                LogUnstored(e is KeyringException or RegionUnavailableException or AcmeException ? null : e, host, e.Message);
-                _unstored[host] = (e.Message, time.GetUtcNow() + _options.Retry);
+                _unstored.TryRemove(host = due, out _);
+                return await OrderAsync(host, cancellationToken).ConfigureAwait(false);
             }
 
-            await Task.Delay(LookAgain, time, stoppingToken).ConfigureAwait(false);
+            if (_renewals.FindDue(store.Read(region.State).Records, _wanted.Hosts) is not { } record) return false;
+            host = record.Host;
+            await _renewals.AskAsync(record, cancellationToken).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception e) when (!cancellationToken.IsCancellationRequested)
+        {
+            // The other hosts must not wait for this one.
+            LogUnstored(e is KeyringException or RegionUnavailableException or AcmeException ? null : e, host, e.Message);
+            _unstored[host] = (e.Message, time.GetUtcNow() + _options.Retry);
+            return false;
         }
     }
 

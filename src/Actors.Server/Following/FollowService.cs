@@ -1,21 +1,25 @@
 using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Hosting;
+using Actors.Server.Leader;
 using Actors.Server.Variables;
+using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Following;
 
 /// <summary>Runs a <see cref="Follower"/> for each source on the leader, so that a slow git server delays no other.</summary>
 internal sealed class FollowService(ServerOptions options, IRegion region, RegionRecords records, JobAdmission admission, AuditLog audit, TimeProvider time, ILogger<FollowService> log)
-    : LeaderService(Followed.Prefix, "follow git repositories", region, time, log)
+    : ILeaderDuty, IHostedService
 {
-    private readonly IRegion _region = region;
-    private readonly TimeProvider _time = time;
     private readonly string _folder = Path.Combine(options.DataDir, "follow");
     private readonly Dictionary<string, (Follower Follower, CancellationTokenSource Stop, Task Running)> _followers = [];
 
-    public override Task StartAsync(CancellationToken cancellationToken)
+    public string Purpose => "follow git repositories";
+
+    public string RecordPrefix => Followed.Prefix;
+
+    public Task StartAsync(CancellationToken cancellationToken)
     {
         try
         {
@@ -27,24 +31,27 @@ internal sealed class FollowService(ServerOptions options, IRegion region, Regio
             log.LogWarning("Cannot delete {Folder}: {Problem}", _folder, e.Message);
         }
 
-        return base.StartAsync(cancellationToken);
+        return Task.CompletedTask;
     }
 
-    protected override async Task WorkAsync(CancellationToken cancellationToken)
+    public Task StopAsync(CancellationToken cancellationToken) => Task.CompletedTask;
+
+    public async Task StepAsync(CancellationToken cancellationToken)
     {
-        var sources = Followed.All(records, _region.State).Select(followed => followed.Source).Where(source => !source.Paused).ToList();
+        var sources = Followed.All(records, region.State).Select(followed => followed.Source).Where(source => !source.Paused).ToList();
         foreach (var name in _followers.Where(running => !sources.Exists(running.Value.Follower.HasSettings)).Select(running => running.Key).ToList())
             await EndAsync(name).ConfigureAwait(false);
         foreach (var source in sources.Where(source => !_followers.ContainsKey(source.Name)))
         {
-            var repository = new GitRepository(source, Path.Combine(_folder, source.Name), GitLimits.Default, _time);
-            var follower = new Follower(source, repository, _region, records, admission, audit, _time, log);
+            var repository = new GitRepository(source, Path.Combine(_folder, source.Name), GitLimits.Default, time);
+            var follower = new Follower(source, repository, region, records, admission, audit, time, log);
             var stop = new CancellationTokenSource();
-            _followers[source.Name] = (follower, stop, Task.Run(() => RepeatAsync(follower.StepAsync, $"follow {source.Name}", _time, log, stop.Token), CancellationToken.None));
+            var running = Task.Run(() => LeaderDuties.RepeatAsync(follower.StepAsync, $"follow {source.Name}", LeaderDuties.Tick, time, log, stop.Token), CancellationToken.None);
+            _followers[source.Name] = (follower, stop, running);
         }
     }
 
-    protected override async Task ResignAsync()
+    public async Task ResignAsync()
     {
         foreach (var name in _followers.Keys.ToList())
             await EndAsync(name).ConfigureAwait(false);

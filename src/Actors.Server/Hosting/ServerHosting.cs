@@ -6,6 +6,7 @@ using Actors.Server.Certificates;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
 using Actors.Server.Images;
+using Actors.Server.Leader;
 using Actors.Server.Link;
 using Actors.Server.Regions;
 using Actors.Server.Usage;
@@ -57,9 +58,14 @@ public static class ServerHosting
             .AddSingleton<IClusterCommands, ClusterCommands>()
             .AddSingleton<IReplicatedLog, ReplicatedLog>()
             .AddSingleton<RegionRecords>()
-            .AddHostedService<Following.FollowService>()
+            .AddSingleton<LeaderDuties>()
+            .AddSingleton(provider => new Lazy<LeaderDuties>(provider.GetRequiredService<LeaderDuties>))
+            .AddDuty<Alerts.AlertService>()
+            .AddDuty<ImageCollector>()
+            .AddDuty<Following.FollowService>()
+            .AddHostedService(provider => provider.GetRequiredService<Following.FollowService>())
             .AddSingleton(options.Backups)
-            .AddSingleton<BackupSchedule>()
+            .AddDuty<BackupSchedule>()
             .AddSingleton<IBackupSchedule>(provider => provider.GetRequiredService<BackupSchedule>())
             .AddHostedService(provider => provider.GetRequiredService<BackupSchedule>())
             .AddSingleton<BackupRepositories>()
@@ -71,9 +77,8 @@ public static class ServerHosting
             .AddHostedService<RecoveryStart>()
             .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton<CertificateStore>()
-            .AddSingleton<CertificateKeeper>()
+            .AddDuty<CertificateKeeper>()
             .AddSingleton<IRegionCertificates>(provider => provider.GetRequiredService<CertificateKeeper>())
-            .AddHostedService(provider => provider.GetRequiredService<CertificateKeeper>())
             .Configure<HostOptions>(host => host.ShutdownTimeout = TimeSpan.FromSeconds(60));
     }
 
@@ -89,4 +94,7 @@ public static class ServerHosting
     /// <summary>Maps the client link (gRPC): needs an endpoint that speaks HTTP/2.</summary>
     /// <param name="endpoints">The host's endpoints.</param>
     public static IEndpointConventionBuilder MapActorsClientLink(this IEndpointRouteBuilder endpoints) => endpoints.MapGrpcService<ClientLinkService>();
+
+    private static IServiceCollection AddDuty<T>(this IServiceCollection services) where T : class, ILeaderDuty =>
+        services.AddSingleton<T>().AddSingleton<ILeaderDuty>(provider => provider.GetRequiredService<T>());
 }

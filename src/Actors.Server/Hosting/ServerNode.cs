@@ -20,7 +20,7 @@ namespace Actors.Server.Hosting;
 /// </summary>
 internal sealed class ServerNode(
     ServerOptions options, JobAdmission admission, AccessControl access, AuditLog audit, TimeProvider time, ILoggerFactory loggers, RegionUsage usage,
-    IHostApplicationLifetime host, Lazy<Volumes.VolumeServices> volumes) : IHostedService, IDirectoryOwner, IAsyncDisposable
+    IHostApplicationLifetime host, Lazy<Volumes.VolumeServices> volumes, Lazy<Leader.LeaderDuties> duties) : IHostedService, IDirectoryOwner, IAsyncDisposable
 {
     /// <summary>How often the log is told what a start waits for.</summary>
     private static readonly TimeSpan RemindInterval = TimeSpan.FromSeconds(15);
@@ -111,6 +111,7 @@ internal sealed class ServerNode(
         if (_latest is { } system)
             await system.StopAsync().WaitAsync(cancellationToken).ConfigureAwait(false);
         await _running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await duties.Value.Resigned.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (_raft is not null)
             await _raft.DisposeAsync().ConfigureAwait(false);
     }
@@ -124,7 +125,7 @@ internal sealed class ServerNode(
 
     private ServerSystem NewSystem(ServerOptions with)
     {
-        var system = _latest = new ServerSystem(with, admission, time, loggers, Directory, Replica, _raft, Regions) { Usage = usage, Volumes = volumes.Value };
+        var system = _latest = new ServerSystem(with, admission, time, loggers, Directory, Replica, _raft, Regions) { Usage = usage, Volumes = volumes.Value, Duties = duties.Value };
         system.System.ActorOf(Props.Create(() => new GreetingActor(Regions, Replica)), GreetingActor.ActorName);
         return system;
     }
@@ -206,6 +207,7 @@ internal sealed class ServerNode(
         {
             await start.ConfigureAwait(false);
             _started = system;
+            system.Serving.SetResult();
             ClusterClientReceptionist.Get(system.System).RegisterService(system.System.ActorOf(RegionGatewayActor.Props(Gateway), RegionGatewayActor.ActorName));
             _ready.TrySetResult();
             _log.LogInformation("Server {Name} of region {Region} is ready at index {Index} ({Steps})", options.Name, options.Region, Replica.State.Index, system.Steps);

@@ -93,6 +93,11 @@ internal sealed class ServerSystem
 
     public required Volumes.VolumeServices Volumes { get; init; }
 
+    public required LeaderDuties Duties { get; init; }
+
+    /// <inheritdoc cref="LeaderTerm.Serving"/>
+    public TaskCompletionSource Serving { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
+
     public required RegionUsage Usage { get; init; }
 
     private void JoinAgain() => _shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
@@ -214,7 +219,7 @@ internal sealed class ServerSystem
         var commands = new CommandRouter(jobs, nodes, evaluations, leader, replica, submissions, _time);
         Usage.Peers = UsagePeers;
         Usage.Actor = System.ActorOf(Props.Create(() => new UsageActor(Usage, replica, _time)), UsageActor.ActorName);
-        Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions, Usage = Usage, Volumes = Volumes });
+        Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions, Usage = Usage, Volumes = Volumes, Duties = Duties, Serving = Serving.Task });
         var link = new LinkContext(_options, replica, commands, () => _directory.RpcAddresses, new LostHistory(_options.Region, replica, _witness, _time), _time)
         {
             Services = System.ActorOf(Props.Create(() => new ServiceFeedActor(Log.Replica)), ServiceFeedActor.ActorName),

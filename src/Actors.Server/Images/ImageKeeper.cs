@@ -1,6 +1,3 @@
-using Actors.Contracts;
-using Actors.Contracts.Collections;
-using Actors.Contracts.Images;
 using Actors.Server.Hosting;
 using Actors.State.Images;
 using Microsoft.Extensions.Hosting;
@@ -8,17 +5,13 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Images;
 
-/// <summary>Copies what this server or the bucket lacks of the region's images, and deletes what nothing needs. The leader decides which images the region forgets.</summary>
+/// <summary>Copies what this server or the bucket lacks of the region's images, and deletes the files that nothing needs.</summary>
 internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readiness, ImageStore store, ImageTransfers transfers, TimeProvider time, ILogger<ImageKeeper> log) : BackgroundService
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>The pause before parts are looked for again that no server had, and after an error.</summary>
     private static readonly TimeSpan PauseAfterMissing = TimeSpan.FromMinutes(1);
-
-    private static readonly TimeSpan CollectInterval = TimeSpan.FromHours(1);
-
-    private static readonly TimeSpan CommandWithin = TimeSpan.FromSeconds(30);
 
     private readonly HashSet<string> _reported = [];
     private ImageState? _complete;
@@ -41,7 +34,7 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
                     await CopyMissingAsync(stoppingToken).ConfigureAwait(false);
                     if (transfers.Bucket is { } bucket)
                         await bucket.TrimCacheAsync(region.State.Operator.Images, stoppingToken).ConfigureAwait(false);
-                    if (time.GetElapsedTime(collected) < CollectInterval)
+                    if (time.GetElapsedTime(collected) < ImageCollector.Interval)
                         continue;
                     collected = time.GetTimestamp();
                     await CollectAsync(stoppingToken).ConfigureAwait(false);
@@ -109,17 +102,7 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
     {
         // An older state may lack images that were pushed meanwhile.
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
-        if (region.Leader?.Name == region.ServerName && ImageGc.Collectable(state, time.GetUtcNow()) is { Count: > 0 } unused)
-        {
-            var context = new CommandContext(Guid.NewGuid().ToString("D"), time.GetUtcNow() + CommandWithin) { SeenIndex = state.Index };
-            if (await region.SendAsync(new CollectImages(context, unused.ToEquatableList()), cancellationToken).ConfigureAwait(false) is CommandRefused refused)
-                LogProblem(refused.Message);
-            state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
-        }
-
         store.RemoveUnused(state.Operator.Images.Digests());
-        if (region.Leader?.Name == region.ServerName && transfers.Bucket is { } bucket)
-            await bucket.RemoveUnusedAsync(state.Operator.Images, cancellationToken).ConfigureAwait(false);
     }
 
     [LoggerMessage(Level = LogLevel.Warning, Message = "Image {Image} is incomplete: no server that answers has its part {Digest}. Push the image again")]

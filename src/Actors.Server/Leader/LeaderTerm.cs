@@ -21,4 +21,9 @@ internal sealed record LeaderTerm(long Number, ServerOptions Options, RegionLogE
     public RegionDirectory? Regions { get; init; }
 
     public required Volumes.VolumeServices Volumes { get; init; }
+
+    public required LeaderDuties Duties { get; init; }
+
+    /// <summary>Done when this server's <see cref="IRegion"/> takes commands. The first term begins earlier.</summary>
+    public required Task Serving { get; init; }
 }

@@ -25,6 +25,7 @@ internal sealed class TermActor : UntypedActor
         Context.ActorOf(Akka.Actor.Props.Create(() => new DeploymentWatcher(term)), "deployments");
         Context.ActorOf(Akka.Actor.Props.Create(() => new PeriodicLauncher(term)), "periodic");
         Context.ActorOf(Akka.Actor.Props.Create(() => new Volumes.VolumeKeeper(term, term.Volumes)), "volumes");
+        Context.ActorOf(Akka.Actor.Props.Create(() => new DutyWorker(term)), "duties");
         if (term.Regions is not { } regions)
             return;
         Context.ActorOf(Akka.Actor.Props.Create(() => new RolloutWatcher(term, regions)), "rollouts");

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Actors.Api.Alerts;
+using Actors.Api.Explaining;
 using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Evaluations;
@@ -7,6 +7,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server;
 using Actors.Server.Admission;
+using Actors.Server.Alerts;
 using Actors.Server.Certificates;
 using Actors.Server.Following;
 using Actors.Testing;
@@ -49,7 +50,7 @@ public sealed class AlertRulesTests
         var began = _now;
         for (; _now < began.AddSeconds(seconds); _now = _now.AddSeconds(1))
         {
-            var facts = new AlertFacts(_region.State, _now) { Servers = servers, Followed = _followed };
+            var facts = new AlertFacts(_region.State, _now, new Explainer()) { Servers = servers, Followed = _followed };
             _ledger = AlertQueue.Record(_ledger, AlertRules.Find(facts, Settings), AlertRules.Ended(facts), _ => _now - began, _now);
             if (AlertQueue.Attempt(_ledger, Settings, _now, () => Guid.NewGuid().ToString()) is not { Sending: { } message } attempt) continue;
             _sent.Add(message);
@@ -286,7 +287,7 @@ public sealed class AlertRulesTests
         CertificateStatus Status(string host, int? days, string problem) => new(host, days is { } left ? _now.AddDays(left) : null, null, 0, problem, "");
         CertificateStatus[] all = [Status("short.test", 3, ""), Status("early.test", 20, "Refused."), Status("new.test", null, "Refused."), Status("shop.test", 3, "Refused.")];
 
-        var alert = Assert.Single(AlertRules.Find(new AlertFacts(_region.State, _now) { Certificates = [.. WatchedCertificate.OfIngress(all, Settings.CertificateWarning)] }, Settings)).Describe();
+        var alert = Assert.Single(AlertRules.Find(new AlertFacts(_region.State, _now, new Explainer()) { Certificates = [.. WatchedCertificate.OfIngress(all, Settings.CertificateWarning)] }, Settings)).Describe();
 
         Assert.Equal(("shop.test", "It cannot be renewed. Refused. Details: pbm ingress status"), (alert.Subject, alert.Reason));
     }

@@ -1,17 +1,18 @@
-using Actors.Api.Hosting;
-using Actors.Server;
 using Actors.Server.Backups;
 using Actors.Server.Certificates;
 using Actors.Server.Following;
+using Actors.Server.Hosting;
+using Actors.Server.Leader;
 using Actors.Server.Variables;
 using Actors.State;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <summary>Sends the alerts of a region from its leader.</summary>
-internal sealed class AlertService(ApiOptions options, IRegion region, RegionRecords records, TimeProvider time, ILogger<AlertService> log, IRegionCertificates? ingress = null)
-    : LeaderService(AlertSettings.Key.Name, "send alerts", region, time, log)
+/// <param name="explainer">Null in a host without the HTTP API, where alerts cannot be set up.</param>
+internal sealed class AlertService(
+    ServerOptions options, IRegion region, RegionRecords records, IRegionCertificates ingress, TimeProvider time, ILogger<AlertService> log, IExplainer? explainer = null) : ILeaderDuty
 {
     /// <summary>Certificates and servers change without an event in the log.</summary>
     private static readonly TimeSpan SearchAtLeastEvery = TimeSpan.FromSeconds(5);
@@ -21,37 +22,41 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
     /// <summary>A search reads all allocations. The next one waits so many times as long as it took.</summary>
     private const int Rest = 10;
 
-    private readonly IRegion _region = region;
-    private readonly TimeProvider _time = time;
     private Dictionary<string, long> _firstSeen = [];
     private (ulong Index, long At, TimeSpan Took)? _searched;
     private (IReadOnlyList<WatchedCertificate> All, long At)? _certificates;
     private string? _delivered;
 
-    protected override async Task WorkAsync(CancellationToken cancellationToken)
+    public string Purpose => "send alerts";
+
+    public bool IsConfigured => explainer is not null;
+
+    public string RecordPrefix => AlertSettings.Key.Name;
+
+    public async Task StepAsync(CancellationToken cancellationToken)
     {
-        var state = _region.State;
+        var state = region.State;
         if (records.Find(state, AlertSettings.Key) is not { } settings) return;
         var stored = AlertLedger.Of(settings, records.Find(state, AlertLedger.Key));
-        var now = _time.GetUtcNow();
-        var (searches, began) = (IsSearchDue(state), _time.GetTimestamp());
+        var now = time.GetUtcNow();
+        var (searches, began) = (IsSearchDue(state), time.GetTimestamp());
         var ledger = searches ? Search(state, settings, stored, now) : stored;
-        var took = _time.GetElapsedTime(began);
+        var took = time.GetElapsedTime(began);
         var attempt = AlertQueue.Attempt(ledger, settings, now, () => Guid.NewGuid().ToString("D"));
 
         // Stored first: of two servers that both believe that they lead, only one sends.
-        if (!ReferenceEquals(attempt ?? ledger, stored) && !await records.TryWriteAsync(state, AlertLedger.Key, attempt ?? ledger, cancellationToken)) return;
-        if (searches) _searched = (state.Index, _time.GetTimestamp(), took);
+        if (!ReferenceEquals(attempt ?? ledger, stored) && !await records.TryWriteAsync(state, AlertLedger.Key, attempt ?? ledger, cancellationToken).ConfigureAwait(false)) return;
+        if (searches) _searched = (state.Index, time.GetTimestamp(), took);
         if (attempt?.Sending is not { } message) return;
 
         // The region may have failed to store that this message was delivered.
-        var failure = message.Id == _delivered ? null : await AlertPayloads.SendAsync(settings, _region.Name, message, cancellationToken);
+        var failure = message.Id == _delivered ? null : await AlertPayloads.SendAsync(settings, region.Name, message, cancellationToken).ConfigureAwait(false);
         if (failure is null) _delivered = message.Id;
         else if (failure.Text != attempt.Problem) log.LogWarning("Cannot send alerts: {Problem}. For details: pbm alert status", failure.Text);
-        await records.ChangeAsync(AlertLedger.Key, known => AlertQueue.Attempted(known ?? attempt, message.Id, failure, _time.GetUtcNow()), cancellationToken);
+        await records.ChangeAsync(AlertLedger.Key, known => AlertQueue.Attempted(known ?? attempt, message.Id, failure, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
     }
 
-    protected override Task ResignAsync()
+    public Task ResignAsync()
     {
         (_firstSeen, _searched, _certificates) = ([], null, null);
         return Task.CompletedTask;
@@ -60,29 +65,29 @@ internal sealed class AlertService(ApiOptions options, IRegion region, RegionRec
     private bool IsSearchDue(RegionState state)
     {
         if (_searched is not { } last) return true;
-        var elapsed = _time.GetElapsedTime(last.At);
+        var elapsed = time.GetElapsedTime(last.At);
         return elapsed >= last.Took * Rest && (last.Index != state.Index || elapsed >= SearchAtLeastEvery);
     }
 
     private AlertLedger Search(RegionState state, AlertSettings settings, AlertLedger ledger, DateTimeOffset now)
     {
-        if (_certificates is not { } read || _time.GetElapsedTime(read.At) >= (settings.Interval < ReadCertificatesEvery ? settings.Interval : ReadCertificatesEvery))
+        if (_certificates is not { } read || time.GetElapsedTime(read.At) >= (settings.Interval < ReadCertificatesEvery ? settings.Interval : ReadCertificatesEvery))
         {
             var authorities = options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [];
-            _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(ingress?.List(state) ?? [], settings.CertificateWarning)], _time.GetTimestamp());
+            _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(ingress.List(state), settings.CertificateWarning)], time.GetTimestamp());
         }
 
-        var facts = new AlertFacts(state, now)
+        var facts = new AlertFacts(state, now, explainer!)
         {
-            Servers = _region.Members,
-            Warning = _region.Warning,
+            Servers = region.Members,
+            Warning = region.Warning,
             Certificates = read.All,
             Followed = Followed.All(records, state),
-            HasBackupTarget = _region.HasBackupTarget,
+            HasBackupTarget = region.HasBackupTarget,
             RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,
         };
         var findings = AlertRules.Find(facts, settings).ToList();
-        _firstSeen = findings.Select(finding => finding.Key).Distinct().ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, _time.GetTimestamp()));
-        return AlertQueue.Record(ledger, findings, AlertRules.Ended(facts), finding => _time.GetElapsedTime(_firstSeen[finding.Key]), now);
+        _firstSeen = findings.Select(finding => finding.Key).Distinct().ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, time.GetTimestamp()));
+        return AlertQueue.Record(ledger, findings, AlertRules.Ended(facts), finding => time.GetElapsedTime(_firstSeen[finding.Key]), now);
     }
 }

@@ -1,4 +1,3 @@
-using Actors.Api.Explaining;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -7,16 +6,15 @@ using Actors.Contracts.Text;
 using Actors.Machine;
 using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Health;
-using Actors.Server;
 using Actors.Server.Following;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Tls;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <summary>Everything from which alerts follow.</summary>
-internal sealed record AlertFacts(RegionState State, DateTimeOffset Now)
+public sealed record AlertFacts(RegionState State, DateTimeOffset Now, IExplainer Explainer)
 {
     public IReadOnlyList<ServerMember> Servers { get; init; } = [];
 
@@ -37,7 +35,7 @@ internal sealed record AlertFacts(RegionState State, DateTimeOffset Now)
 /// <summary>An event that each receiver is told about once.</summary>
 /// <param name="Key">The same as long as it is the same event.</param>
 /// <param name="Describe">Called only for what is new.</param>
-internal sealed record Finding(string Key, Func<Alert> Describe)
+public sealed record Finding(string Key, Func<Alert> Describe)
 {
     /// <summary>It is reported only if it lasts so long.</summary>
     public TimeSpan Delay { get; init; }
@@ -52,7 +50,7 @@ internal sealed record Finding(string Key, Func<Alert> Describe)
     public TimeSpan Settle { get; init; }
 }
 
-internal static class AlertRules
+public static class AlertRules
 {
     /// <summary>Servers seem failed for a moment while they restart.</summary>
     private static readonly TimeSpan FailedServerDelay = TimeSpan.FromSeconds(15);
@@ -77,7 +75,7 @@ internal static class AlertRules
         .. LostServers(facts.Servers),
         .. LostNodes(facts),
         .. FailingServices(facts),
-        .. FailedDeployments(facts.State, settings),
+        .. FailedDeployments(facts, settings),
         .. FailedRuns(facts, settings),
         .. PeriodicAlerts.Find(facts),
         .. PeriodicAlerts.FindFailedCommands(facts),
@@ -114,7 +112,7 @@ internal static class AlertRules
         where node is { Status: NodeStatus.Down or NodeStatus.Disconnected } and not { Eligibility: NodeEligibility.Ineligible, LastDrain.Status: DrainStatus.Complete }
         select new Finding($"node {node.Id}", () => new Alert(
             AlertKind.NodeLost, node.Name, "", $"Node {node.Name} is lost",
-            $"Its heartbeats stopped, and it is {Mapping.Wire.Word(node.Status)} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()))
+            $"Its heartbeats stopped, and it is {node.Status.ToString().ToLowerInvariant()} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()))
         { Incident = $"node {node.Id}" };
 
     // A new cause is news. A service that is starting is not reported, but its outage is not over either.
@@ -143,12 +141,12 @@ internal static class AlertRules
         $"Service {health.Group} of job {job.Id}{In(job.Namespace)} is {health.StatusWord}",
         $"{health.Count}. {health.Reason}\nDetails: pbm why {ShellWord.InNamespace(job.Namespace, job.Id)}");
 
-    private static IEnumerable<Finding> FailedDeployments(RegionState state, AlertSettings settings) =>
-        from deployment in state.Deployments
+    private static IEnumerable<Finding> FailedDeployments(AlertFacts facts, AlertSettings settings) =>
+        from deployment in facts.State.Deployments
         where deployment.Status == DeploymentStatus.Failed && deployment.ModifyIndex > settings.SinceIndex
         let job = deployment.JobId
         select new Finding($"deployment {deployment.Id}", () => new Alert(
-            AlertKind.DeploymentFailed, job.Id, job.Namespace, $"Deployment of job {job.Id}{In(job.Namespace)} failed", string.Join('\n', Explanations.Of(state, deployment).Text)));
+            AlertKind.DeploymentFailed, job.Id, job.Namespace, $"Deployment of job {job.Id}{In(job.Namespace)} failed", string.Join('\n', facts.Explainer.Explain(facts.State, deployment))));
 
     // A run has failed when no restart and no replacement is left.
     private static IEnumerable<Finding> FailedRuns(AlertFacts facts, AlertSettings settings) =>
@@ -157,7 +155,7 @@ internal static class AlertRules
         where facts.State.SummaryOf(run.Id)!.Groups.Values.Any(counts => counts.Failed + counts.Lost > 0)
         where JobReports.Find(facts.State, run.Id)!.Health == JobHealth.Failed && facts.State.AllocationsOfJob(run.Id).Any(allocation => allocation.ModifyIndex > settings.SinceIndex)
         select new Finding($"run {run.Id}", () => new Alert(
-            AlertKind.PeriodicFailed, run.Job.ParentId, run.Id.Namespace, $"Periodic job {run.Job.ParentId}{In(run.Id.Namespace)} failed", string.Join('\n', Explanations.Of(facts.State, run.Job, facts.Now).Text)));
+            AlertKind.PeriodicFailed, run.Job.ParentId, run.Id.Namespace, $"Periodic job {run.Job.ParentId}{In(run.Id.Namespace)} failed", string.Join('\n', facts.Explainer.Explain(facts.State, run.Job, facts.Now))));
 
     // A service that fails after it was registered is reported as a deployment. Its folder is reported if other jobs keep waiting for it.
     private static IEnumerable<Finding> StuckFolders(IEnumerable<Followed> all) =>

@@ -1,6 +1,6 @@
 using Actors.State.Volumes;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <summary>Backups that failed, are overdue, or cannot be restored. A region without a target is shown by its status, and raises no alert.</summary>
 internal static class BackupAlerts

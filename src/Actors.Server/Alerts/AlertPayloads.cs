@@ -2,9 +2,9 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Actors.Server.Following;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
-internal static partial class AlertPayloads
+public static partial class AlertPayloads
 {
     private const string Slack = "slack";
     private const string Teams = "teams";

@@ -4,11 +4,11 @@ using Actors.Contracts.Nodes;
 using Actors.Server.Certificates;
 using Actors.Tls;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <param name="Owner">To be read after "The certificate of".</param>
 /// <param name="Warning">How long before its end it is reported.</param>
-internal sealed record WatchedCertificate(string Owner, DateTimeOffset Expires, TimeSpan Warning, string Advice)
+public sealed record WatchedCertificate(string Owner, DateTimeOffset Expires, TimeSpan Warning, string Advice)
 {
     /// <summary>A new CA must reach every agent and every user.</summary>
     private static readonly TimeSpan AuthorityWarning = TimeSpan.FromDays(60);

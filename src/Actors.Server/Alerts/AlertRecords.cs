@@ -1,12 +1,12 @@
 using System.Text.Json.Serialization;
 using Actors.Server.Variables;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <summary>Where alerts are sent. The URL is a secret.</summary>
 /// <param name="Id">Distinguishes these settings from removed ones.</param>
 /// <param name="SinceIndex">Failures up to this index happened before alerts were switched on.</param>
-internal sealed record AlertSettings(string Id, ulong SinceIndex)
+public sealed record AlertSettings(string Id, ulong SinceIndex)
 {
     public static RecordKey<AlertSettings> Key { get; } = new("alerts", AlertJson.Default.AlertSettings);
 
@@ -28,7 +28,7 @@ internal sealed record AlertSettings(string Id, ulong SinceIndex)
 /// <summary>A kind of alert.</summary>
 /// <param name="Name">As generic receivers get it.</param>
 /// <param name="Several">The title of several such alerts, after their number.</param>
-internal sealed record AlertKind(string Name, string Several)
+public sealed record AlertKind(string Name, string Several)
 {
     public static AlertKind ServerLost { get; } = new("server-lost", "servers are lost");
 
@@ -60,7 +60,7 @@ internal sealed record AlertKind(string Name, string Several)
 /// <param name="Subject">The name of the job, node, server or certificate.</param>
 /// <param name="Namespace">"" for what belongs to none.</param>
 /// <param name="Reason">One or more lines.</param>
-internal sealed record Alert(AlertKind Kind, string Subject, string Namespace, string Title, string Reason)
+public sealed record Alert(AlertKind Kind, string Subject, string Namespace, string Title, string Reason)
 {
     public DateTimeOffset Time { get; init; }
 
@@ -75,7 +75,7 @@ internal sealed record Alert(AlertKind Kind, string Subject, string Namespace, s
 /// <param name="Latest">Its latest alert, without the reason.</param>
 /// <param name="Keys">The hashed keys of its reported findings.</param>
 /// <param name="Settle">See <see cref="Finding.Settle"/>.</param>
-internal sealed record OpenIncident(Alert Latest, DateTimeOffset Since, IReadOnlyList<string> Keys, TimeSpan Settle)
+public sealed record OpenIncident(Alert Latest, DateTimeOffset Since, IReadOnlyList<string> Keys, TimeSpan Settle)
 {
     /// <summary>Since when it is no longer found.</summary>
     public DateTimeOffset? GoneSince { get; init; }
@@ -84,10 +84,10 @@ internal sealed record OpenIncident(Alert Latest, DateTimeOffset Since, IReadOnl
 /// <summary>Alerts of one kind that are sent together.</summary>
 /// <param name="Count">How many there are.</param>
 /// <param name="Listed">The first of them.</param>
-internal sealed record AlertGroup(AlertKind Kind, int Count, IReadOnlyList<Alert> Listed);
+public sealed record AlertGroup(AlertKind Kind, int Count, IReadOnlyList<Alert> Listed);
 
 /// <param name="Id">The same in each attempt to send it.</param>
-internal sealed record AlertMessage(string Id, IReadOnlyList<AlertGroup> Groups)
+public sealed record AlertMessage(string Id, IReadOnlyList<AlertGroup> Groups)
 {
     /// <summary>How often the receiver has answered it with an error.</summary>
     public int Refusals { get; init; }
@@ -97,7 +97,7 @@ internal sealed record AlertMessage(string Id, IReadOnlyList<AlertGroup> Groups)
 }
 
 /// <summary>What was reported, and what is still to be sent. The leader stores it before it sends, and the next leader continues from it.</summary>
-internal sealed record AlertLedger(string SettingsId)
+public sealed record AlertLedger(string SettingsId)
 {
     public static RecordKey<AlertLedger> Key { get; } = new("alert-ledger", AlertJson.Default.AlertLedger);
 

@@ -1,4 +1,3 @@
-using Actors.Api.Explaining;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Periodic;
@@ -7,7 +6,7 @@ using Actors.Scheduling.Explaining;
 using Actors.State.Jobs;
 using Actors.Tls;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <summary>Finds runs of periodic jobs that do not fail, but do not finish either, and scheduled commands that fail.</summary>
 internal static class PeriodicAlerts
@@ -57,6 +56,6 @@ internal static class PeriodicAlerts
             parent.Id,
             parent.Namespace,
             $"Periodic job {parent.Id}{AlertRules.In(parent.Namespace)} {problem}",
-            introduction + string.Join('\n', Explanations.Of(facts.State, run.Job, facts.Now).Text)))
+            introduction + string.Join('\n', facts.Explainer.Explain(facts.State, run.Job, facts.Now))))
     { Incident = $"periodic {parent}" };
 }

@@ -4,10 +4,10 @@ using Actors.Contracts.Jobs;
 using Actors.Server.Following;
 using Actors.Tls;
 
-namespace Actors.Api.Alerts;
+namespace Actors.Server.Alerts;
 
 /// <summary>Decides which findings are new, and when they are sent. However many there are, a message has a limited size and follows the last one after the interval.</summary>
-internal static class AlertQueue
+public static class AlertQueue
 {
     public const int MaxListed = 100;
 

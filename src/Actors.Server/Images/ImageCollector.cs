@@ -1,0 +1,40 @@
+using Actors.Contracts;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
+using Actors.Server.Leader;
+using Actors.Server.Variables;
+using Actors.State.Images;
+
+namespace Actors.Server.Images;
+
+/// <summary>Decides which images the region forgets, and deletes their parts from the bucket.</summary>
+internal sealed class ImageCollector(IRegion region, RegionRecords records, ImageTransfers transfers, TimeProvider time) : ILeaderDuty
+{
+    public static readonly TimeSpan Interval = TimeSpan.FromHours(1);
+
+    // Counted across terms: frequent elections must not put it off for ever.
+    private long _collected = time.GetTimestamp();
+
+    public string Purpose => "clean up the images of the region";
+
+    public TimeSpan Pause => TimeSpan.FromMinutes(1);
+
+    public async Task StepAsync(CancellationToken cancellationToken)
+    {
+        if (time.GetElapsedTime(_collected) < Interval) return;
+        _collected = time.GetTimestamp();
+
+        // An older state may lack images that were pushed meanwhile.
+        var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
+        if (ImageGc.Collectable(state, time.GetUtcNow()) is { Count: > 0 } unused)
+        {
+            var command = new CollectImages(records.NewCommand() with { SeenIndex = state.Index }, unused.ToEquatableList());
+            if (await region.SendAsync(command, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
+                throw new RegionUnavailableException(refused.Message);
+            state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        if (transfers.Bucket is { } bucket)
+            await bucket.RemoveUnusedAsync(state.Operator.Images, cancellationToken).ConfigureAwait(false);
+    }
+}
