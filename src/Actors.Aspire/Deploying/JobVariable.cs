@@ -1,5 +1,7 @@
+using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Aspire.Mapping;
+using Actors.Connection.Answers;
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
 
@@ -31,8 +33,8 @@ internal sealed class JobVariable(RegionApi api, string path)
 
     public async Task<(Dictionary<string, string> Items, ulong Index)> ReadAsync(CancellationToken cancellation)
     {
-        var variable = await api.FindAsync($"/v1/var/{path}", $"read the variable {path}", cancellation).ConfigureAwait(false);
-        return ((variable?["Items"] as JsonObject ?? []).ToDictionary(item => item.Key, item => (string)item.Value!, StringComparer.Ordinal), (ulong?)variable?["ModifyIndex"] ?? 0);
+        var variable = (await api.FindAsync($"/v1/var/{path}", $"read the variable {path}", cancellation).ConfigureAwait(false)).As<ApiVariable>();
+        return (variable.Items.ToDictionary(item => item.Name, item => item.Value, StringComparer.Ordinal), (ulong)(variable.ModifyIndex ?? 0));
     }
 
     /// <summary>Stores what has changed. Of two first deployments at the same time, both end up with the same passwords.</summary>
@@ -56,6 +58,14 @@ internal sealed class JobVariable(RegionApi api, string path)
     {
         var items = new JsonObject(next.Items.Select(item => KeyValuePair.Create(item.Key, (JsonNode?)item.Value)));
         var body = new JsonObject { ["Path"] = path, ["Items"] = items };
-        return await api.PutAsync($"/v1/var/{path}?cas={next.Index}", body, $"write the variable {path}", cancellation).ConfigureAwait(false) is not null;
+        try
+        {
+            await api.ChangeAsync($"/v1/var/{path}?cas={next.Index}", body, $"write the variable {path}", cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (DeployException e) when (e.InnerException is ApiException { Status: HttpStatusCode.Conflict })
+        {
+            return false;
+        }
     }
 }

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Aspire.Mapping;
+using Actors.Connection.Answers;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
@@ -33,17 +34,18 @@ internal static class JobVolumes
         var prefix = app.Settings.Name + "-";
         foreach (var set in Partition(app.Job))
         {
-            var listed = await api.FindAsync("/v1/volumes?type=host", "list the host volumes", cancellation).ConfigureAwait(false) as JsonArray ?? [];
-            var existing = listed.Where(volume => set.Contains((string)volume!["Name"]!)).ToList();
-            var node = (string?)existing.FirstOrDefault()?["NodeID"] ?? "";
+            var listed = await ListAsync(api, cancellation).ConfigureAwait(false);
+            var existing = listed.Where(volume => set.Contains(volume.Name)).ToList();
+            var node = existing.FirstOrDefault()?.NodeId ?? "";
             var groups = app.Job.TaskGroups.Where(group => group.Volumes.Values.Any(volume => set.Contains(volume.Source)));
 
             // Other names come from PublishAsActorsGroup, and are the operator's volumes.
-            foreach (var name in set.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Except(existing.Select(volume => (string)volume!["Name"]!)))
+            foreach (var name in set.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Except(existing.Select(volume => volume.Name)))
             {
                 var volume = Describe(app.Settings, name, node, groups.SelectMany(group => group.Constraints));
                 var body = new JsonObject { ["Volume"] = JsonSerializer.SerializeToNode(volume, ContractsJson.Default.HostVolume) };
-                node = (string)(await api.PutAsync("/v1/volume/host/create", body, $"create the host volume {name}", cancellation).ConfigureAwait(false))!["Volume"]!["NodeID"]!;
+                var answer = await api.ChangeAsync("/v1/volume/host/create", body, $"create the host volume {name}", cancellation).ConfigureAwait(false);
+                node = answer.As<ApiVolumeChange>().Volume!.NodeId;
                 created.Add(name);
             }
         }
@@ -55,12 +57,15 @@ internal static class JobVolumes
     {
         foreach (var (name, settings) in BackupPlan.Of(app.Model))
         {
-            var listed = await api.FindAsync("/v1/volumes?type=host", "list the host volumes", cancellation).ConfigureAwait(false) as JsonArray ?? [];
+            var listed = await ListAsync(api, cancellation).ConfigureAwait(false);
             var body = JsonSerializer.SerializeToNode(settings, ContractsJson.Default.BackupSettings)!.AsObject();
-            foreach (var volume in listed.Where(volume => (string?)volume!["Name"] == name))
-                await api.PutAsync($"/v1/volume/host/{volume!["ID"]}/backup-settings", body, $"set the backups of {name}", cancellation).ConfigureAwait(false);
+            foreach (var volume in listed.Where(volume => volume.Name == name))
+                await api.ChangeAsync($"/v1/volume/host/{volume.Id}/backup-settings", body, $"set the backups of {name}", cancellation).ConfigureAwait(false);
         }
     }
+
+    private static async Task<ApiList<ApiVolume>> ListAsync(RegionApi api, CancellationToken cancellation) =>
+        (await api.FindAsync("/v1/volumes?type=host", "list the host volumes", cancellation).ConfigureAwait(false)).AsList<ApiVolume>();
 
     private static HostVolume Describe(JobSettings settings, string name, string node, IEnumerable<Constraint> constraints) => new()
     {

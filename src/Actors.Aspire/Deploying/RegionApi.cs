@@ -1,10 +1,9 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.Sockets;
-using System.Text;
-using System.Text.Json;
+using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
 using Actors.Connection;
+using Actors.Connection.Answers;
 using Actors.Contracts;
 using Actors.Contracts.Serialization;
 using Actors.Deploy;
@@ -13,59 +12,46 @@ using Microsoft.Extensions.Configuration;
 namespace Actors.Aspire.Deploying;
 
 /// <summary>The HTTP API of the agent that the variables or the context of <c>pbm</c> name, for one namespace.</summary>
-internal sealed class RegionApi : IDisposable
+internal sealed class RegionApi : RegionClient
 {
     private const int Attempts = 10;
-    private const int MaxAnswerBytes = 32 * 1024 * 1024;
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly AgentConnection _connection;
-    private readonly HttpClient _http;
-    private readonly string _place;
     private bool _hasAnswered;
 
     /// <exception cref="DeployException">A setting is invalid.</exception>
     public RegionApi(IConfiguration settings, string ns)
+        : base(Connect(settings))
     {
-        try
-        {
-            var context = new ContextStore(name => settings[name]).Choose();
-            _connection = new AgentConnection(name => settings[name], context, Environment.CurrentDirectory, TimeProvider.System);
-        }
-        catch (ConnectionException e)
-        {
-            throw new DeployException($"Cannot use the context or the NOMAD_* variables: {e.Message}", e);
-        }
-
-        _connection.UseMachineToken(MachineToken.DefaultFile);
-        _connection.Handler.AllowAutoRedirect = false;
-        _http = _connection.Http;
-        (_http.Timeout, _http.MaxResponseContentBufferSize) = (Deadline, MaxAnswerBytes);
-        _place = $"namespace={Uri.EscapeDataString(ns)}{(settings["NOMAD_REGION"] is { Length: > 0 } region ? $"&region={Uri.EscapeDataString(region)}" : "")}";
+        UseMachineToken(MachineToken.DefaultFile);
+        Connection.Handler.AllowAutoRedirect = false;
+        Connection.Http.Timeout = Deadline;
+        Namespace = ns;
+        Region = settings["NOMAD_REGION"] is { Length: > 0 } region ? region : null;
     }
-
-    public Uri Address => _connection.Address;
 
     public static CommandContext NewContext() => new(Guid.NewGuid().ToString("D"), TimeProvider.System.GetUtcNow() + Deadline, null);
 
     /// <summary>Sends a request of the image store as it is.</summary>
-    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation) => _http.SendAsync(request, cancellation);
+    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation) => Connection.Http.SendAsync(request, cancellation);
 
     /// <param name="what">Completes "Cannot …" in an error.</param>
-    /// <returns>Null: there is no such object.</returns>
-    public async Task<JsonNode?> FindAsync(string path, string what, CancellationToken cancellation)
+    /// <returns>An empty answer if there is no such object.</returns>
+    public async Task<Answer> FindAsync(string path, string what, CancellationToken cancellation)
     {
-        using var answer = await SendAsync(HttpMethod.Get, path, null, isRepeatable: true, cancellation).ConfigureAwait(false);
-        return answer.StatusCode == HttpStatusCode.NotFound ? null : await ReadJsonAsync(answer, what, cancellation).ConfigureAwait(false);
+        try
+        {
+            return await CallAsync(() => GetAsync(path, cancellation), what, Attempts, cancellation).ConfigureAwait(false);
+        }
+        catch (DeployException e) when (e.InnerException is ApiException { Status: HttpStatusCode.NotFound })
+        {
+            return default;
+        }
     }
 
-    /// <returns>Null: the object has changed since it was read.</returns>
-    public async Task<JsonNode?> PutAsync(string path, JsonNode body, string what, CancellationToken cancellation)
-    {
-        using var answer = await SendAsync(HttpMethod.Put, path, Encoding.UTF8.GetBytes(body.ToJsonString()), isRepeatable: false, cancellation).ConfigureAwait(false);
-        return answer.StatusCode == HttpStatusCode.Conflict && path.Contains("cas=", StringComparison.Ordinal) ? null : await ReadJsonAsync(answer, what, cancellation).ConfigureAwait(false);
-    }
+    public Task<Answer> ChangeAsync(string path, JsonNode body, string what, CancellationToken cancellation) =>
+        CallAsync(() => PutAsync(path, writer => body.WriteTo(writer), cancellation), what, attempts: 1, cancellation);
 
     /// <summary>Sends a command or a query. The region carries out a repeated command only once.</summary>
     public async Task<TAnswer> AskAsync<TAnswer>(object message, string what, CancellationToken cancellation)
@@ -73,41 +59,67 @@ internal sealed class RegionApi : IDisposable
         byte[] body;
         using (WireClock.By(TimeProvider.System))
             body = Manifests.Write(message);
-        using var answer = await SendAsync(HttpMethod.Put, $"/v1/message?type={Uri.EscapeDataString(Manifests.Of(message))}", body, isRepeatable: true, cancellation).ConfigureAwait(false);
-        var bytes = await ReadAsync(answer, what, cancellation).ConfigureAwait(false);
-        return answer.Headers.TryGetValues(GatewayProtocol.HttpTypeHeader, out var types) ? (TAnswer)GatewayProtocol.ReadAnswer(types.First(), bytes) : throw NoAgent(null);
+        var type = ("type", Manifests.Of(message));
+        var answer = await CallAsync(() => PutAsync("/v1/message", body, cancellation, type), what, Attempts, cancellation).ConfigureAwait(false);
+        return answer.MessageType is { } answered
+            ? (TAnswer)GatewayProtocol.ReadAnswer(answered, JsonMarshal.GetRawUtf8Value(answer.Body))
+            : throw Failure($"{Address} is not an agent. Set NOMAD_ADDR to the address of one. By default, agents listen on port 4646.");
     }
 
-    public void Dispose() => _connection.Dispose();
+    protected override Exception Failure(string message, Exception? cause = null) => new DeployException(message, cause);
 
-    // An agent that has answered before may be restarting, or its region may be electing a leader.
-    private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string path, byte[]? body, bool isRepeatable, CancellationToken cancellation)
+    protected override string Describe(HttpRequestException e) => DescribeUnreachable(e);
+
+    private static AgentConnection Connect(IConfiguration settings)
+    {
+        try
+        {
+            var context = new ContextStore(name => settings[name]).Choose();
+            return new AgentConnection(name => settings[name], context, Environment.CurrentDirectory, TimeProvider.System);
+        }
+        catch (ConnectionException e)
+        {
+            throw new DeployException($"Cannot use the context or the NOMAD_* variables: {e.Message}", e);
+        }
+    }
+
+    private async Task<Answer> CallAsync(Func<Task<Answer>> call, string what, int attempts, CancellationToken cancellation)
     {
         for (var attempt = 1; ; attempt++)
         {
-            var mayRepeat = attempt < Attempts && isRepeatable;
-            using var request = new HttpRequestMessage(method, $"{path}{(path.Contains('?', StringComparison.Ordinal) ? '&' : '?')}{_place}");
-            if (body is not null)
-                request.Content = new ByteArrayContent(body) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
             try
             {
-                var answer = await _http.SendAsync(request, cancellation).ConfigureAwait(false);
+                var answer = await call().ConfigureAwait(false);
                 _hasAnswered = true;
-                if (!(answer.StatusCode == HttpStatusCode.TooManyRequests ? attempt < Attempts : answer.StatusCode > HttpStatusCode.NotImplemented && mayRepeat))
-                    return answer;
-                answer.Dispose();
+                return answer;
             }
-            catch (Exception e) when (e is HttpRequestException or SocketException or TaskCanceledException && !cancellation.IsCancellationRequested)
+            catch (ApiException e)
             {
-                if (!mayRepeat || !_hasAnswered || e is TaskCanceledException)
-                    throw new DeployException($"Cannot reach the agent at {Address}: {ReasonOf(e)}. {AdviceFor(e)}", e);
+                _hasAnswered = true;
+                var advice = e.Status is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized ? " Set NOMAD_TOKEN to a token with this right." : "";
+                if (attempt == attempts || e.Status <= HttpStatusCode.NotImplemented)
+                    throw Failure($"Cannot {what}: {e.Body.TrimEnd('.')}.{advice}", e);
+            }
+            catch (Exception e) when (attempt < attempts && _hasAnswered && IsDisconnect(e))
+            {
+                // An agent that has answered before may be restarting.
+            }
+            catch (Exception e) when (e is HttpRequestException or OperationCanceledException && !cancellation.IsCancellationRequested)
+            {
+                throw Failure(DescribeUnreachable(e), e);
             }
 
             await Task.Delay(Pause, cancellation).ConfigureAwait(false);
         }
     }
 
-    private string ReasonOf(Exception failure) => (_connection.CertificateProblem ?? failure.GetBaseException().Message).TrimEnd('.');
+    private static bool IsDisconnect(Exception e) => e is HttpRequestException or DeployException { InnerException: HttpRequestException or SocketException };
+
+    private string DescribeUnreachable(Exception failure)
+    {
+        var reason = Connection.CertificateProblem ?? failure.GetBaseException().Message;
+        return $"Cannot reach the agent at {Address}: {reason.TrimEnd('.')}. {AdviceFor(failure)}";
+    }
 
     private static string AdviceFor(Exception failure) => (failure as HttpRequestException)?.HttpRequestError switch
     {
@@ -115,30 +127,4 @@ internal sealed class RegionApi : IDisposable
         HttpRequestError.ResponseEnded => "If the region is encrypted, use https:// in NOMAD_ADDR.",
         _ => "Set NOMAD_ADDR to the address of an agent.",
     };
-
-    private async Task<JsonNode> ReadJsonAsync(HttpResponseMessage answer, string what, CancellationToken cancellation)
-    {
-        try
-        {
-            return JsonNode.Parse(await ReadAsync(answer, what, cancellation).ConfigureAwait(false)) ?? throw NoAgent(null);
-        }
-        catch (JsonException e)
-        {
-            throw NoAgent(e);
-        }
-    }
-
-    private async Task<byte[]> ReadAsync(HttpResponseMessage answer, string what, CancellationToken cancellation)
-    {
-        var bytes = await answer.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false);
-        if (answer.Content.Headers.ContentType?.MediaType == "text/html")
-            throw NoAgent(null);
-        var advice = answer.StatusCode is HttpStatusCode.Forbidden or HttpStatusCode.Unauthorized ? " Set NOMAD_TOKEN to a token with this right." : "";
-        if (answer.IsSuccessStatusCode)
-            return bytes;
-        var problem = $"Cannot {what}: {Encoding.UTF8.GetString(bytes).Trim().TrimEnd('.')}.{advice}";
-        throw new DeployException(problem, new HttpRequestException(problem, null, answer.StatusCode));
-    }
-
-    private DeployException NoAgent(Exception? cause) => new($"{Address} is not an agent. Set NOMAD_ADDR to the address of one. By default, agents listen on port 4646.", cause);
 }

@@ -1,4 +1,4 @@
-using System.Text.Json.Nodes;
+using Actors.Connection.Answers;
 using Actors.Deploy;
 
 namespace Actors.Aspire.Deploying;
@@ -12,15 +12,15 @@ internal static class RegionNodes
     /// <exception cref="DeployException">No node can run containers.</exception>
     public static async Task<NodeSummary> ReadAsync(RegionApi api, CancellationToken cancellation)
     {
-        var listed = await api.FindAsync("/v1/nodes", What, cancellation).ConfigureAwait(false) as JsonArray ?? [];
+        var listed = await api.FindAsync("/v1/nodes", What, cancellation).ConfigureAwait(false);
         List<ReadyNode> nodes = [];
-        foreach (var node in listed.Where(node => (string?)node!["Status"] == "ready" && (string?)node["SchedulingEligibility"] == "eligible"))
+        foreach (var node in listed.AsList<ApiNode>().Where(node => node.Status == "ready" && node.SchedulingEligibility == "eligible"))
         {
-            var drivers = (node!["Drivers"] as JsonObject ?? []).Where(driver => (bool?)driver.Value?["Healthy"] == true).Select(driver => driver.Key).ToHashSet(StringComparer.Ordinal);
+            var drivers = node.Drivers.Where(driver => driver.Value.Healthy).Select(driver => driver.Name).ToHashSet(StringComparer.Ordinal);
             if (!drivers.Any(NodeSummary.IsContainerDriver))
                 continue;
-            if (await api.FindAsync($"/v1/node/{node["ID"]}", What, cancellation).ConfigureAwait(false) is { } details)
-                nodes.Add(new ReadyNode((string)node["Name"]!, (string?)details["Attributes"]?["cpu.arch"] ?? "", drivers));
+            if ((await api.FindAsync($"/v1/node/{node.Id}", What, cancellation).ConfigureAwait(false)).As<ApiNode>() is { Exists: true } details)
+                nodes.Add(new ReadyNode(node.Name, details.Attributes["cpu.arch"], drivers));
             if (nodes.Count == Examined)
                 break;
         }

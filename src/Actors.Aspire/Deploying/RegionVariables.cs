@@ -1,4 +1,5 @@
 using System.Net;
+using Actors.Connection.Answers;
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
 
@@ -31,5 +32,5 @@ internal sealed class RegionVariables(RegionApi api, CancellationToken cancellat
         }
     }
 
-    private static bool IsForbidden(DeployException e) => e.InnerException is HttpRequestException { StatusCode: HttpStatusCode.Forbidden };
+    private static bool IsForbidden(DeployException e) => e.InnerException is ApiException { Status: HttpStatusCode.Forbidden };
 }

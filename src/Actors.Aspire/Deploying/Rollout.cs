@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using System.Text.Json.Nodes;
+using Actors.Connection.Answers;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
@@ -40,9 +40,10 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         var found = await FindAsync(0).ConfigureAwait(false);
         if (found.Report is not { Job: var job } || job.JobModifyIndex == before?.JobModifyIndex) return found;
         var deployments = await api.FindAsync($"/v1/job/{id.Id}/deployments", "read the deployments of the job", _cancellation).ConfigureAwait(false);
-        if (!Overtaking.HasHappened(before, job, (deployments as JsonArray ?? []).Select(item => ((ulong)item!["JobVersion"]!, $"{item["StatusDescription"]}")))) return found;
-        var origin = await api.FindAsync($"/v1/job/{id.Id}/submission", "read who deployed the job", _cancellation).ConfigureAwait(false);
-        var happened = Overtaking.Describe(job, (string?)origin?["SubmittedBy"], (string?)origin?["Commit"]);
+        if (!Overtaking.HasHappened(before, job, deployments.AsList<ApiDeployment>().Select(item => ((ulong)item.JobVersion, item.StatusDescription)))) return found;
+        var submission = await api.FindAsync($"/v1/job/{id.Id}/submission", "read who deployed the job", _cancellation).ConfigureAwait(false);
+        var origin = submission.As<ApiSubmission>();
+        var happened = Overtaking.Describe(job, origin.SubmittedBy, origin.Commit);
         throw new DeployException($"{happened} during the build. The job was not changed. To replace that version, deploy again.");
     }
 
@@ -71,8 +72,9 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
                 await ShowAsync(status).ConfigureAwait(false);
             if (isCurrent && found.Report!.Health == JobHealth.Healthy && failing.Count == 0)
                 break;
-            var explanation = await api.FindAsync($"/v1/job/{id.Id}/explain", "read the state of the job", _cancellation).ConfigureAwait(false);
-            _unplaced = explanation?["Failed"] is JsonObject { Count: > 0 } ? _unplaced ?? Stopwatch.StartNew() : null;
+            var explained = await api.FindAsync($"/v1/job/{id.Id}/explain", "read the state of the job", _cancellation).ConfigureAwait(false);
+            var explanation = explained.As<ApiExplanation>();
+            _unplaced = explanation.Failed.Count > 0 ? _unplaced ?? Stopwatch.StartNew() : null;
             _undeployed = found.Report?.Deployment is { Active: true } ? null : _undeployed ?? Stopwatch.StartNew();
             if (!isCurrent || found.Report!.Health != JobHealth.Pending || _unplaced?.Elapsed > PlacementLimit || _undeployed?.Elapsed > RecoveryLimit)
                 throw await FailAsync(explanation).ConfigureAwait(false);
@@ -96,19 +98,19 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
             context.ReportingStep.Log(LogLevel.Warning, $"{status.Name}: {status.Problem}");
     }
 
-    private async Task<DeployException> FailAsync(JsonNode? explanation)
+    private async Task<DeployException> FailAsync(ApiExplanation explanation)
     {
         foreach (var (name, task) in _open)
         {
             var status = _shown.GetValueOrDefault(name);
-            var isUnplaced = explanation?["Failed"]?[name] is not null;
+            var isUnplaced = explanation.Failed.Find(name) is not null;
             var state = isUnplaced || status?.Problem is not null ? CompletionState.CompletedWithError : CompletionState.CompletedWithWarning;
             await task.CompleteAsync($"{name}: {(isUnplaced ? "no node can run it" : status?.Text ?? "not started")}", state, _cancellation).ConfigureAwait(false);
         }
 
         // After a rollback, the explanation is mostly about the version that returns.
         var lines = _shown.Values.Where(status => status.Problem is not null).Select(status => $"{status.Name}: {status.Problem}.")
-            .Concat((explanation?["Text"] as JsonArray ?? []).Select(line => $"{line}")).Select(line => "\n  " + line);
+            .Concat(explanation.Text).Select(line => "\n  " + line);
         return new DeployException($"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {ShellWord.InNamespace(id.Namespace, id.Id)}");
     }
 
@@ -116,9 +118,9 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
     private async Task<Dictionary<string, string>> FindFailingAsync()
     {
         var groups = await api.FindAsync($"/v1/jobs/health?job={id.Id}&failing=true", "read the health of the job", _cancellation).ConfigureAwait(false);
-        return (groups as JsonArray ?? []).OfType<JsonNode>()
-            .Where(group => $"{group["Status"]}" == "down" || (int)group["Healthy"]! < (int)group["Wanted"]!)
-            .ToDictionary(group => $"{group["Group"]}", group => $"{group["Reason"]}".TrimEnd('.'));
+        return groups.AsList<ApiGroupHealth>()
+            .Where(group => group.Status == "down" || group.Healthy < group.Wanted)
+            .ToDictionary(group => group.Group, group => group.Reason.TrimEnd('.'));
     }
 
     private Task<JobFound> FindAsync(ulong after) =>

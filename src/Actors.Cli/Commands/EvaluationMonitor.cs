@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Evaluations;

@@ -1,6 +1,5 @@
-using Actors.Cli.Answers;
-using Actors.Contracts.Jobs;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Cli.Commands;
 

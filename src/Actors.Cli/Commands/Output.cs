@@ -1,7 +1,5 @@
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Text;
 using Actors.Templates;

@@ -1,7 +1,6 @@
 using System.Net;
 using Actors.Agent;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
 using Actors.Cli.Petabridge;
 using Actors.Cli.Terminal;
 using Actors.Connection;

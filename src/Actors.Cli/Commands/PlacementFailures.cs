@@ -1,4 +1,3 @@
-using Actors.Cli.Answers;
 using Actors.Cli.Http;
 
 namespace Actors.Cli.Commands;

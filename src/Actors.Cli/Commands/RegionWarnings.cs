@@ -12,7 +12,7 @@ internal static class RegionWarnings
     public static async Task WriteHealthAsync(ApiClient api, CliContext cli, CancellationToken cancellation)
     {
         var health = await HealthAsync(api, cancellation).ConfigureAwait(false);
-        if (health?.Child("server")?.Text("message") is { Length: > 0 } message and not "ok")
+        if (health?.Server?.Message is { Length: > 0 } message and not "ok")
             await cli.Error.WriteLineAsync($"\nWarning: {message}").ConfigureAwait(false);
     }
 
@@ -34,15 +34,15 @@ internal static class RegionWarnings
     }
 
     // An agent that is not healthy answers 500 with the same body; one without this route has nothing to say.
-    private static async Task<JsonElement?> HealthAsync(ApiClient api, CancellationToken cancellation)
+    private static async Task<ApiAgentHealth?> HealthAsync(ApiClient api, CancellationToken cancellation)
     {
         try
         {
-            return (await api.GetAsync("/v1/agent/health", cancellation, ("type", "server")).ConfigureAwait(false)).Body;
+            return (await api.GetAsync("/v1/agent/health", cancellation, ("type", "server")).ConfigureAwait(false)).As<ApiAgentHealth>();
         }
         catch (ApiException e) when (e.Status == HttpStatusCode.InternalServerError && e.Body.StartsWith('{'))
         {
-            return JsonDocument.Parse(e.Body).RootElement;
+            return new ApiAgentHealth { Json = JsonDocument.Parse(e.Body).RootElement };
         }
         catch (ApiException)
         {

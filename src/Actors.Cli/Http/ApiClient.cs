@@ -1,286 +1,69 @@
-using Actors.Cli.Answers;
-using Actors.Contracts.Jobs;
-using Actors.Contracts.Tracing;
-using System.Diagnostics;
-using System.Globalization;
-using System.Net;
-using System.Net.Http.Headers;
 using System.Net.Sockets;
-using System.Net.WebSockets;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
 using Actors.Connection;
 
 namespace Actors.Cli.Http;
 
-/// <summary>An answer of the agent.</summary>
-/// <param name="Index">X-Nomad-Index: the state it was read from; 0 when the answer has none.</param>
-internal readonly record struct Answer(JsonElement Body, ulong Index)
+/// <summary>The client of a command. Its failures are <see cref="CommandFailedException"/>, and their advice names flags.</summary>
+internal sealed class ApiClient : RegionClient
 {
-    /// <summary>Where the next page of a list begins; "": this was the last.</summary>
-    public string NextPage { get; init; } = "";
-
-    public T As<T>() where T : ApiObject, new() => new() { Json = Body };
-
-    public ApiList<T> AsList<T>() where T : ApiObject, new() => new(Body);
-
-    public ApiMap<T> AsMap<T>() where T : ApiObject, new() => new(Body, value => new T { Json = value });
-}
-
-/// <summary>Talks to an agent's HTTP API. Every request has a deadline, and every answer a size limit.</summary>
-internal sealed class ApiClient : IDisposable
-{
-    private const long MaxAnswerBytes = 512L * 1024 * 1024;
-    private const int AskFirstFrom = 1024 * 1024;
-    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
-
-    /// <summary>How long a busy region is asked again before the command fails.</summary>
-    private static readonly TimeSpan BusyLimit = TimeSpan.FromMinutes(5);
-
-    private readonly AgentConnection _connection;
-    private readonly HttpClient _http;
     private readonly TextWriter? _notices;
-    private readonly string? _region;
-    private readonly string? _namespace;
     private readonly RegionContext? _context;
-    private int _rejections;
-    private string? _advice;
     private bool _hasNamedContext;
 
     /// <summary>A client of the agent that a command's flags, environment or context name.</summary>
     /// <param name="region">The region to ask; null: the one that the flags and environment name; "": the agent's own.</param>
     /// <exception cref="ConnectionException">A setting is invalid.</exception>
     public ApiClient(Invocation invocation, string? region = null)
-        : this(new AgentConnection(invocation.Variable, invocation.Context, invocation.Cli.WorkingDirectory, invocation.Cli.Time))
+        : base(new AgentConnection(invocation.Variable, invocation.Context, invocation.Cli.WorkingDirectory, invocation.Cli.Time))
     {
-        _region = region is "" ? null : region ?? invocation.Setting("region");
-        _namespace = invocation.Setting("namespace");
+        Region = region is "" ? null : region ?? invocation.Setting("region");
+        Namespace = invocation.Setting("namespace");
         (_notices, _context) = (invocation.Cli.Error, invocation.Context);
         UseTokenOf(invocation.Cli);
     }
 
     /// <summary>A client of exactly this context, whatever the environment says.</summary>
     public ApiClient(RegionContext context, CliContext cli)
-        : this(new AgentConnection(_ => null, context, cli.WorkingDirectory, cli.Time)) => _context = context;
+        : base(new AgentConnection(_ => null, context, cli.WorkingDirectory, cli.Time)) => _context = context;
 
     /// <summary>A client of an agent whose certificate the machine trusts.</summary>
     /// <param name="address">A URL, or <c>host:port</c>.</param>
     /// <param name="token">The secret id of an access token, or null.</param>
     public ApiClient(string address, string? token = null)
-        : this(new AgentConnection(_ => null, new RegionContext("", [address]) { Token = token }, "", TimeProvider.System))
+        : base(new AgentConnection(_ => null, new RegionContext("", [address]) { Token = token }, "", TimeProvider.System))
     {
     }
-
-    private ApiClient(AgentConnection connection)
-    {
-        (_connection, _http) = (connection, connection.Http);
-        _http.Timeout = Timeout.InfiniteTimeSpan;
-        _http.MaxResponseContentBufferSize = MaxAnswerBytes;
-    }
-
-    /// <summary>Where the agent is.</summary>
-    public Uri Address => _connection.Address;
-
-    /// <summary>The namespace that requests name unless they have their own; null: the default one.</summary>
-    public string? Namespace => _namespace;
 
     /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
-    public void UseTokenOf(CliContext cli) => _advice = _connection.UseMachineToken(cli.TokenFile);
+    public void UseTokenOf(CliContext cli) => UseMachineToken(cli.TokenFile);
 
-    /// <summary>How many requests the agent rejected because the region was busy. They were sent again.</summary>
-    public int Rejections => Volatile.Read(ref _rejections);
+    protected override void OnFirstRejection() => _notices?.WriteLine("The region is busy. Retrying until it accepts new work.");
 
-    /// <summary>Reads something.</summary>
-    /// <param name="path">Such as <c>/v1/jobs</c>; ids in it already escaped.</param>
-    /// <param name="query">Further parameters.</param>
-    /// <param name="cancellation">Nobody waits any more.</param>
-    /// <exception cref="ApiException">The agent answered with an error.</exception>
-    /// <exception cref="CommandFailedException">No agent answered in time.</exception>
-    public Task<Answer> GetAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
-        SendAsync(HttpMethod.Get, path, null, query, cancellation);
-
-    /// <summary>Reads something once it is newer than an index, or when the wait is up.</summary>
-    public Task<Answer> GetAfterAsync(string path, ulong index, TimeSpan wait, CancellationToken cancellation, params (string Name, string? Value)[] query) => SendAsync(
-        HttpMethod.Get,
-        path,
-        null,
-        [.. query, ("index", index.ToString(CultureInfo.InvariantCulture)), ("wait", GoDuration.Format(wait))],
-        cancellation,
-        wait);
-
-    /// <summary>Changes something.</summary>
-    public Task<Answer> PutAsync(string path, ReadOnlyMemory<byte> json, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
-        SendAsync(HttpMethod.Put, path, json, query, cancellation);
-
-    /// <summary>Changes something, with a body written by hand.</summary>
-    public Task<Answer> PutAsync(string path, Action<Utf8JsonWriter> body, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
-        PutAsync(path, JsonText.Write(body), cancellation, query);
-
-    /// <summary>For the few routes that know no PUT.</summary>
-    public Task<Answer> PostAsync(string path, Action<Utf8JsonWriter> body, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Post, path, JsonText.Write(body), [], cancellation);
-
-    /// <summary>Removes something.</summary>
-    public Task<Answer> DeleteAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
-        SendAsync(HttpMethod.Delete, path, null, query, cancellation);
-
-    /// <summary>Sends a request, and gives its answer as it is.</summary>
-    /// <exception cref="CommandFailedException">No agent answered in time.</exception>
-    public async Task<HttpResponseMessage> SendRawAsync(HttpRequestMessage request, CancellationToken cancellation, TimeSpan? within = null)
-    {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(within ?? Deadline);
-        return await TrySendAsync(request, deadline, within ?? Deadline, cancellation).ConfigureAwait(false);
-    }
-
-    /// <summary>Opens a stream; the deadline is for its beginning only.</summary>
-    /// <exception cref="ApiException">The agent answered with an error.</exception>
-    public async Task<HttpResponseMessage> OpenAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query)
-    {
-        using var request = new HttpRequestMessage(HttpMethod.Get, Url(path, query));
-        var response = await SendRawAsync(request, cancellation).ConfigureAwait(false);
-        if (response.IsSuccessStatusCode)
-            return response;
-        using (response)
-            throw new ApiException(response.StatusCode, (await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false)).Trim()) { Advice = _advice };
-    }
-
-    /// <summary>Opens a WebSocket.</summary>
-    /// <exception cref="CommandFailedException">The agent refused it, or can't be reached.</exception>
-    public async Task<WebSocket> OpenSocketAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query)
-    {
-        var agent = _http.BaseAddress!;
-        var target = new Uri((agent.Scheme == "https" ? "wss" : "ws") + agent.GetLeftPart(UriPartial.Authority)[agent.Scheme.Length..] + Url(path, query));
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(Deadline);
-        var socket = new ClientWebSocket();
-        socket.Options.CollectHttpResponseDetails = true;
-        try
-        {
-            if (_http.DefaultRequestHeaders.TryGetValues(AgentConnection.TokenHeader, out var tokens))
-                socket.Options.SetRequestHeader(AgentConnection.TokenHeader, tokens.First());
-            await socket.ConnectAsync(target, _http, deadline.Token).ConfigureAwait(false);
-            return socket;
-        }
-        catch (Exception e) when (e is WebSocketException or OperationCanceledException)
-        {
-            var status = socket.HttpStatusCode;
-            socket.Dispose();
-            cancellation.ThrowIfCancellationRequested();
-            throw new CommandFailedException(status is 0 ? $"cannot reach an agent at {Address} ({e.Message})" : $"the agent at {Address} answered {(int)status} to {path}", 1, e);
-        }
-    }
-
-    /// <summary>A path with its parameters, region and namespace included.</summary>
-    public string Url(string path, params (string Name, string? Value)[] query)
-    {
-        var all = query.Where(parameter => parameter.Value is not null).ToList();
-        if (_region is not null && all.TrueForAll(parameter => parameter.Name != "region"))
-            all.Add(("region", _region));
-        if (_namespace is not null && all.TrueForAll(parameter => parameter.Name != "namespace"))
-            all.Add(("namespace", _namespace));
-        if (all.Count == 0)
-            return path;
-        var separator = path.Contains('?') ? '&' : '?';
-        return path + separator + string.Join('&', all.Select(parameter => $"{Uri.EscapeDataString(parameter.Name)}={Uri.EscapeDataString(parameter.Value!)}"));
-    }
-
-    public void Dispose() => _connection.Dispose();
-
-    private async Task<Answer> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait = default)
-    {
-        var begun = Stopwatch.GetTimestamp();
-        while (true)
-        {
-            try
-            {
-                return await SendOnceAsync(method, path, body, query, cancellation, wait).ConfigureAwait(false);
-            }
-            catch (ApiException e) when (e is { Status: HttpStatusCode.TooManyRequests, RetryAfter: { } retryAfter } && Stopwatch.GetElapsedTime(begun) + retryAfter < BusyLimit)
-            {
-                if (Interlocked.Increment(ref _rejections) == 1 && _notices is not null)
-                    await _notices.WriteLineAsync("The region is busy. Retrying until it accepts new work.").ConfigureAwait(false);
-
-                // All callers that were rejected together would come back together.
-                await Task.Delay(retryAfter * (1 + Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
-            }
-        }
-    }
-
-    private async Task<Answer> SendOnceAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait)
-    {
-        using var request = new HttpRequestMessage(method, Url(path, query));
-        if (body is { } json)
-        {
-            request.Content = new ReadOnlyMemoryContent(json) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
-
-            // The agent refuses what is too large before it is sent. Otherwise it would end the connection, and its reason would be lost.
-            request.Headers.ExpectContinue = json.Length > AskFirstFrom;
-        }
-
-        // A blocking query may take its wait and a sixteenth more before the agent answers.
-        var limit = Deadline + (wait * 1.0625);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        deadline.CancelAfter(limit);
-        using var response = await TrySendAsync(request, deadline, limit, cancellation).ConfigureAwait(false);
-        var bytes = await response.Content.ReadAsByteArrayAsync(deadline.Token).ConfigureAwait(false);
-        if (response.Content.Headers.ContentType?.MediaType == "text/html")
-            throw new CommandFailedException($"{Address} is another web server, not an agent. By default, agents listen on port 4646.");
-        if (response.StatusCode == HttpStatusCode.BadRequest && bytes.AsSpan().IndexOf("HTTP/2 only endpoint"u8) >= 0)
-            throw new CommandFailedException($"{Address} is the port for clients (RPC) of an agent. Use the port of its HTTP API instead. Default: 4646.");
-        if (!response.IsSuccessStatusCode)
-            throw new ApiException(response.StatusCode, System.Text.Encoding.UTF8.GetString(bytes).Trim()) { RetryAfter = response.Headers.RetryAfter?.Delta, Advice = _advice };
-        var index = response.Headers.TryGetValues("X-Nomad-Index", out var values) && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var parsed) ? parsed : 0;
-        if (bytes.Length == 0)
-            return new Answer(default, index);
-        try
-        {
-            using var document = JsonDocument.Parse(bytes);
-            return new Answer(document.RootElement.Clone(), index) { NextPage = response.Headers.TryGetValues("X-Nomad-NextToken", out var next) ? next.First() : "" };
-        }
-        catch (JsonException e)
-        {
-            throw new CommandFailedException($"{Address} answered {method} {path} with invalid JSON ({e.Message}). Check that it is the address of an agent", 1, e);
-        }
-    }
-
-    private async Task<HttpResponseMessage> TrySendAsync(HttpRequestMessage request, CancellationTokenSource deadline, TimeSpan limit, CancellationToken cancellation)
+    protected override void OnSending(HttpRequestMessage request)
     {
         if (_context is not null && request.Method != HttpMethod.Get && !Interlocked.Exchange(ref _hasNamedContext, true))
             _notices?.WriteLine($"Context  {_context.Name}");
-
-        // Otherwise HttpClient names a step of its own as the parent, which is not exported.
-        if (Tracer.Current is { } trace)
-            request.Headers.TryAddWithoutValidation("traceparent", trace);
-        try
-        {
-            return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
-        {
-            throw new CommandFailedException($"no answer from {Address} within {GoDuration.Format(limit)}", 1, e);
-        }
-        catch (SocketException e)
-        {
-            // HttpClient does not wrap the error of a connection that is reset at once.
-            throw new CommandFailedException($"The agent at {Address} closed the connection. Try again.", 1, e);
-        }
-        catch (HttpRequestException e)
-        {
-            var reason = e.InnerException is SocketException socket ? socket.Message : e.Message;
-            throw new CommandFailedException(
-                e.HttpRequestError switch
-                {
-                    HttpRequestError.SecureConnectionError when e.GetBaseException().Message.Contains("frame size", StringComparison.Ordinal) => $"The agent at {Address} does not use TLS. Set -address or NOMAD_ADDR to http://{Address.Authority}.",
-                    HttpRequestError.SecureConnectionError => $"Cannot connect securely to {Address}: {_connection.CertificateProblem ?? e.GetBaseException().Message}",
-                    _ when Address.Scheme == Uri.UriSchemeHttps && e.InnerException is IOException => $"The agent at {Address} closed the connection. If it requires certificates of its callers, set -client-cert and -client-key.",
-                    HttpRequestError.ResponseEnded when Address.Scheme == Uri.UriSchemeHttp => $"The agent at {Address} closed the connection. If it uses TLS, set -address or NOMAD_ADDR to https://{Address.Authority}.",
-                    _ when _context is not null => $"No server of context \"{_context.Name}\" answers ({reason}): {string.Join(", ", _context.Servers)}",
-                    _ => $"cannot reach an agent at {Address} ({reason}). Set its address with -address or NOMAD_ADDR, or start one with \"pbm agent -dev\"",
-                },
-                1,
-                e);
-        }
     }
+
+    protected override Exception Failure(string message, Exception? cause = null) => new CommandFailedException(message, 1, cause);
+
+    protected override string Describe(HttpRequestException e) => e.HttpRequestError switch
+    {
+        HttpRequestError.SecureConnectionError when e.GetBaseException().Message.Contains("frame size", StringComparison.Ordinal) =>
+            $"The agent at {Address} does not use TLS. Set -address or NOMAD_ADDR to http://{Address.Authority}.",
+        HttpRequestError.SecureConnectionError =>
+            $"Cannot connect securely to {Address}: {Connection.CertificateProblem ?? e.GetBaseException().Message}",
+        _ when Address.Scheme == Uri.UriSchemeHttps && e.InnerException is IOException =>
+            $"The agent at {Address} closed the connection. If it requires certificates of its callers, set -client-cert and -client-key.",
+        HttpRequestError.ResponseEnded when Address.Scheme == Uri.UriSchemeHttp =>
+            $"The agent at {Address} closed the connection. If it uses TLS, set -address or NOMAD_ADDR to https://{Address.Authority}.",
+        _ when _context is not null =>
+            $"No server of context \"{_context.Name}\" answers ({ReasonOf(e)}): {string.Join(", ", _context.Servers)}",
+        _ =>
+            $"cannot reach an agent at {Address} ({ReasonOf(e)}). Set its address with -address or NOMAD_ADDR, or start one with \"pbm agent -dev\"",
+    };
+
+    private static string ReasonOf(HttpRequestException e) => e.InnerException is SocketException socket ? socket.Message : e.Message;
 }

@@ -2,7 +2,6 @@ using System.Formats.Tar;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Quickstart;
 

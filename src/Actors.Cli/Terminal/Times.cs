@@ -5,10 +5,6 @@ namespace Actors.Cli.Terminal;
 /// <summary>Times for people.</summary>
 internal static class Times
 {
-    /// <summary>A time from unix nanoseconds; null for 0 and for Go's zero time.</summary>
-    public static DateTimeOffset? FromNanoseconds(long nanoseconds) =>
-        nanoseconds <= 0 ? null : DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100);
-
     /// <summary>A time as RFC 3339 in the caller's zone; <c>N/A</c> for none.</summary>
     public static string Show(DateTimeOffset? time, TimeProvider clock) => time is { } at && at.Year > 1
         ? Rfc3339(TimeZoneInfo.ConvertTime(at, clock.LocalTimeZone))

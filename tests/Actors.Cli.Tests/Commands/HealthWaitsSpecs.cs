@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.Commands;
+using Actors.Connection.Answers;
 using Microsoft.Extensions.Time.Testing;
 
 namespace Actors.Cli.Tests.Commands;

@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.Commands.Jobs;
+using Actors.Connection.Answers;
 
 namespace Actors.Cli.Tests.Commands;
 

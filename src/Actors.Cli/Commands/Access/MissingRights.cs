@@ -1,7 +1,6 @@
 using System.Net;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.State.Access;
 
 namespace Actors.Cli.Commands.Access;

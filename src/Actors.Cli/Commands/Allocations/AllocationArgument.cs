@@ -1,7 +1,6 @@
-using Actors.Cli.Answers;
-using Actors.Contracts.Text;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
+using Actors.Contracts.Text;
 
 namespace Actors.Cli.Commands.Allocations;
 

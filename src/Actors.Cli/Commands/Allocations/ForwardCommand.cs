@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;

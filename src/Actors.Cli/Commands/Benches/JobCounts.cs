@@ -1,5 +1,3 @@
-using Actors.Cli.Answers;
-
 namespace Actors.Cli.Commands.Benches;
 
 /// <summary>What has become of the jobs of a bench, as the API counts it.</summary>

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Net;
-using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Contracts.Text;
 using Actors.Ingress;

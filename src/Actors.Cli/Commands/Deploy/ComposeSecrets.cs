@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Variables;
 using Actors.Cli.Http;

@@ -1,10 +1,8 @@
 using System.Globalization;
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
@@ -48,7 +46,7 @@ internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, Regio
                 invocation.Cli.Error.WriteLine($"Warning: volume {name} is in the configuration of a node, and is not backed up. Use pbm volume register.");
             foreach (var volume in volumes)
                 await api.PutAsync(
-                    $"{VolumeLookup.Path(volume.Json)}/backup-settings", body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
+                    $"{VolumeLookup.Path(volume)}/backup-settings", body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
         }
     }
 
@@ -71,7 +69,7 @@ internal sealed class ComposeVolumes(Invocation invocation, ApiClient api, Regio
                     // The user of the image is not known here. The node sets owner and mode when it copies files into the volume.
                     Parameters = volume.Owner is { } owner ? EquatableMap.Of(("mode", "0755"), ("uid", owner.ToString(CultureInfo.InvariantCulture))) : EquatableMap.Of(("mode", "0777")),
                 };
-                node = (await VolumeApplyCommands.Create.ApplyAsync(api, wanted, waits: true, invocation.Cancellation).ConfigureAwait(false)).Text("NodeID");
+                node = (await VolumeApplyCommands.Create.ApplyAsync(api, wanted, waits: true, invocation.Cancellation).ConfigureAwait(false)).NodeId;
                 invocation.Cli.Out.WriteLine($"Created  volume {volume.Name} on {nodes.NameOf(node)}");
             }
         }

@@ -1,5 +1,4 @@
 using System.Net;
-using Actors.Cli.Answers;
 using Actors.Cli.Http;
 using Actors.Deploy.Jobs;
 

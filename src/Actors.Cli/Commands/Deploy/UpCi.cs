@@ -2,7 +2,6 @@ using System.Net;
 using System.Reflection;
 using System.Text.Json.Nodes;
 using Actors.Agent;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;

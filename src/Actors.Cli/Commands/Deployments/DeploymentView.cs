@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Cli.Answers;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Deployments;

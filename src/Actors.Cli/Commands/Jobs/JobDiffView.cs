@@ -1,4 +1,3 @@
-using Actors.Cli.Answers;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Jobs;

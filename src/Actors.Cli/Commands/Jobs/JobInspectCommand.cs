@@ -1,9 +1,7 @@
 using System.Net;
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 

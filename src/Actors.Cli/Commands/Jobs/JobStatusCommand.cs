@@ -1,13 +1,12 @@
-using Actors.Cli.Answers;
-using Actors.Cli.Commands.Volumes;
-using Actors.Contracts.Jobs;
 using System.Net;
 using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Commands.Regions;
+using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Periodic;
 using Actors.State.Images;
 

@@ -1,5 +1,3 @@
-using Actors.Cli.Answers;
-
 namespace Actors.Cli.Commands.Jobs;
 
 /// <summary>

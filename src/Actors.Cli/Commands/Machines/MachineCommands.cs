@@ -95,8 +95,8 @@ internal static class MachineCommands
     /// <summary>Without all servers, a layout would appoint further ones.</summary>
     public static async Task CheckServersAreKnownAsync(Invocation invocation, ApiClient api, IEnumerable<string> names)
     {
-        var peers = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).Body.Items("Servers");
-        ThrowIfAny(peers.Select(peer => peer.Text("ID")).Except(names)
+        var peers = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).As<ApiPeers>().Servers;
+        ThrowIfAny(peers.Select(peer => peer.Id).Except(names)
             .Select(name => $"This context does not know how to reach server {name} over SSH. Name all machines once: pbm machine add <user@host>..."));
     }
 

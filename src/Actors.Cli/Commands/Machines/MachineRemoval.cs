@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Commands.Nodes;
@@ -45,8 +44,8 @@ internal sealed class MachineRemoval(Invocation invocation, ApiClient api, Regio
         var machines = await MachineCommands.ExamineAsync(invocation, reachable).ConfigureAwait(false);
         MachineCommands.ThrowIfAny(MachineChecks.OfExistingRegion(RegionLayout.Of(machines, null), context.Authority));
         var others = machines.FindAll(machine => machine.Destination != context.Machines[name]);
-        var nodes = (await GetAsync("/v1/nodes").ConfigureAwait(false)).Entries().Where(node => node.Text("Name") == name).ToList();
-        var servers = (await GetAsync("/v1/operator/raft/configuration").ConfigureAwait(false)).Items("Servers").Select(server => server.Text("ID")).ToList();
+        var nodes = (await GetAsync("/v1/nodes").ConfigureAwait(false)).AsList<ApiNode>().Where(node => node.Name == name).ToList();
+        var servers = (await GetAsync("/v1/operator/raft/configuration").ConfigureAwait(false)).As<ApiPeers>().Servers.Select(server => server.Id).ToList();
         var othersAlive = others.Count(machine => machine.IsRunning && servers.Contains(machine.Name));
         string?[] problems =
         [
@@ -61,7 +60,7 @@ internal sealed class MachineRemoval(Invocation invocation, ApiClient api, Regio
         if (!Confirmation.Ask(invocation))
             return 1;
         foreach (var node in nodes.Where(IsReady))
-            await invocation.RunAsync(NodeDrainCommand.Make(), "-enable", "-no-deadline", node.Text("ID")).ConfigureAwait(false);
+            await invocation.RunAsync(NodeDrainCommand.Make(), "-enable", "-no-deadline", node.Id).ConfigureAwait(false);
         await RetireAsync(layout, nodes).ConfigureAwait(false);
         return await ReportAsync().ConfigureAwait(false);
     }
@@ -74,14 +73,14 @@ internal sealed class MachineRemoval(Invocation invocation, ApiClient api, Regio
             Deploy.UpSteps.Note(invocation.Cli, "Two servers remain. Until you add a machine, the region takes no changes while either of them is away.");
     }
 
-    private async Task RetireAsync(RegionLayout layout, List<JsonElement> nodes)
+    private async Task RetireAsync(RegionLayout layout, List<ApiNode> nodes)
     {
         if (!IsGone)
             await new RemoteShell(invocation, context.Machines[name]).RunAsync("retire").ConfigureAwait(false);
         var proof = new RegionProof(invocation, api);
         await proof.RemoveServerAsync(name).ConfigureAwait(false);
         foreach (var node in nodes)
-            await api.PutAsync($"/v1/node/{node.Text("ID")}/purge", "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false);
+            await api.PutAsync($"/v1/node/{node.Id}/purge", "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false);
         var setup = new RegionSetup(invocation, layout, new SiteFiles(null, null));
         await setup.ApplyAsync().ConfigureAwait(false);
         setup.Save(context);
@@ -99,15 +98,15 @@ internal sealed class MachineRemoval(Invocation invocation, ApiClient api, Regio
         return failing.Count == 0 ? 0 : 2;
     }
 
-    private async Task<string?> FindVolumesAsync(List<JsonElement> nodes)
+    private async Task<string?> FindVolumesAsync(List<ApiNode> nodes)
     {
-        var all = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", "*")).ConfigureAwait(false)).Body;
-        var own = all.Entries().Where(volume => nodes.Exists(node => node.Text("ID") == volume.Text("NodeID"))).Select(volume => volume.Text("Name")).ToList();
+        var all = (await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", "host"), ("namespace", "*")).ConfigureAwait(false)).AsList<ApiVolume>();
+        var own = all.Where(volume => nodes.Exists(node => node.Id == volume.NodeId)).Select(volume => volume.Name).ToList();
         var remedy = IsGone ? "Restore them on other nodes first: pbm volume restore <volume>" : "Move them first: pbm volume move -node <node> <volume>";
         return own.Count == 0 ? null : $"{name} has the volumes {string.Join(", ", own)}. {remedy}";
     }
 
-    private static bool IsReady(JsonElement node) => node.Text("Status") == "ready";
+    private static bool IsReady(ApiNode node) => node.Status == "ready";
 
-    private async Task<JsonElement> GetAsync(string path) => (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).Body;
+    private Task<Answer> GetAsync(string path) => api.GetAsync(path, invocation.Cancellation);
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Operators;
 using Actors.Cli.Commands.Upgrades;
@@ -48,14 +47,18 @@ internal static class MachineUpgrade
         using var api = new ApiClient(invocation);
         var proof = new RegionProof(invocation, api);
         await proof.WaitForServersAsync(1).ConfigureAwait(false);
-        var servers = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).Body.Items("Servers").ToList();
+        var servers = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).As<ApiPeers>().Servers.ToList();
         var listed = await api.GetAsync("/v1/nodes", invocation.Cancellation).ConfigureAwait(false);
-        var nodes = listed.Body.Entries().Where(node => node.Text("Status") == "ready").ToList();
-        var turns = machines.Select(machine => new Turn(machine, Find(servers, "ID", machine), Find(nodes, "Name", machine)))
-            .OrderBy(turn => turn.Server is null).ThenBy(turn => turn.Server?.Flag("Leader")).ToList();
+        var nodes = listed.AsList<ApiNode>().Where(node => node.Status == "ready").ToList();
+        var turns = machines
+            .Select(machine => new Turn(
+                machine,
+                servers.Find(server => RunsOn(machine, server.Id, server.Address)),
+                nodes.Find(node => RunsOn(machine, node.Name, node.Address))))
+            .OrderBy(turn => turn.Server is null).ThenBy(turn => turn.Server?.Leader).ToList();
         await invocation.RunAsync(UpgradeCheckCommand.Make()).ConfigureAwait(false);
         cli.Out.WriteLine($"Plan     upgrade {string.Join(", then ", turns.Select(turn => turn.Machine.Name))}");
-        if (nodes.Select(node => node.Text("Name")).Except(turns.Select(turn => turn.Node?.Text("Name"))).ToList() is [_, ..] others)
+        if (nodes.Select(node => node.Name).Except(turns.Select(turn => turn.Node?.Name)).ToList() is [_, ..] others)
             Deploy.UpSteps.Note(cli, $"These nodes are not upgraded unless you name their machines: {string.Join(", ", others)}");
         if (!Confirmation.Ask(invocation))
             return 1;
@@ -67,7 +70,7 @@ internal static class MachineUpgrade
             var version = await ApplyAsync(invocation, machine, packages, site.StepsFor(server is not null)).ConfigureAwait(false);
             await proof.WaitForServersAsync(servers.Count).ConfigureAwait(false);
             if (node is not null || server is null)
-                await proof.WaitForNodeAsync(node?.Text("Name") ?? machine.Name, needsEngine: false).ConfigureAwait(false);
+                await proof.WaitForNodeAsync(node?.Name ?? machine.Name, needsEngine: false).ConfigureAwait(false);
             cli.Out.WriteLine($"{cli.Paint(Paint.Green, "✓")} {machine.Name} runs {version}");
         }
 
@@ -78,10 +81,8 @@ internal static class MachineUpgrade
     private static bool IsOf(RegionContext context, MachineFacts machine) =>
         machine.Authority is null || MachineChecks.IsSameAuthority(machine.Authority, context.Authority);
 
-    private static JsonElement? Find(List<JsonElement> agents, string nameKey, MachineFacts machine) => agents
-        .Where(agent => agent.Text(nameKey) == machine.Name || machine.Addresses.Any(own => agent.Text("Address").Split(':')[0] == own.Address.ToString()))
-        .Cast<JsonElement?>()
-        .FirstOrDefault();
+    private static bool RunsOn(MachineFacts machine, string name, string address) =>
+        name == machine.Name || machine.Addresses.Any(own => address.Split(':')[0] == own.Address.ToString());
 
     /// <returns>The version that runs.</returns>
     private static async Task<string> ApplyAsync(
@@ -97,5 +98,5 @@ internal static class MachineUpgrade
         return (await shell.RunAsync([.. settings, "start", "wait_ready", "pbm version"]).ConfigureAwait(false)).ReplaceLineEndings(", ");
     }
 
-    private sealed record Turn(MachineFacts Machine, JsonElement? Server, JsonElement? Node);
+    private sealed record Turn(MachineFacts Machine, ApiPeer? Server, ApiNode? Node);
 }

@@ -1,9 +1,7 @@
 using System.Net;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Machines;
 
@@ -57,15 +55,15 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
     /// <summary>Waits until the servers have a leader, and each of them is alive, has caught up and counts for the majority.</summary>
     public Task WaitForServersAsync(int count) => WaitAsync(async () =>
     {
-        var servers = (await GetAsync("/v1/operator/autopilot/health").ConfigureAwait(false)).Items("Servers").Count(server => server.Flag("Voter"));
+        var servers = (await GetAsync("/v1/operator/autopilot/health").ConfigureAwait(false)).As<ApiAutopilotHealth>().Servers.Count(server => server.Voter);
         return servers >= count ? null : $"Only {servers} of {count} servers count for the majority. See: pbm server members";
     });
 
     /// <summary>Removes the server of a stopped agent, if it has one. The others refuse that until they have noticed it, and have a leader.</summary>
     public Task RemoveServerAsync(string name) => WaitAsync(async () =>
     {
-        var peers = (await GetAsync("/v1/operator/raft/configuration").ConfigureAwait(false)).Items("Servers").ToList();
-        if (peers.Exists(peer => peer.Flag("Leader")) && !peers.Exists(peer => peer.Text("ID") == name))
+        var peers = (await GetAsync("/v1/operator/raft/configuration").ConfigureAwait(false)).As<ApiPeers>().Servers.ToList();
+        if (peers.Exists(peer => peer.Leader) && !peers.Exists(peer => peer.Id == name))
         {
             await api.PutAsync("/v1/agent/force-leave", "{}"u8.ToArray(), invocation.Cancellation, ("node", name)).ConfigureAwait(false);
             return null;
@@ -78,10 +76,10 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
     /// <summary>Waits until a node answers the servers. Its status alone may be from before its restart.</summary>
     public Task WaitForNodeAsync(string name, bool needsEngine) => WaitAsync(async () =>
     {
-        var node = (await GetAsync("/v1/nodes").ConfigureAwait(false)).Entries().FirstOrDefault(node => node.Text("Name") == name && IsReady(node));
-        if (!IsReady(node))
+        var node = (await GetAsync("/v1/nodes").ConfigureAwait(false)).AsList<ApiNode>().FirstOrDefault(node => node.Name == name && IsReady(node));
+        if (node is null)
             return $"Node {name} is not ready. See: pbm node status";
-        await GetAsync($"/v1/client/stats?node_id={node.Text("ID")}").ConfigureAwait(false);
+        await GetAsync($"/v1/client/stats?node_id={node.Id}").ConfigureAwait(false);
         return !needsEngine || HasDriver(node, "docker") || HasDriver(node, "podman")
             ? null
             : $"Node {name} cannot run containers. Check there: systemctl status docker";
@@ -92,8 +90,8 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
     /// <exception cref="CommandFailedException">One does not work. The message names its nodes and its port.</exception>
     public async Task<int> ConnectServicesAsync()
     {
-        var nodes = (await GetAsync("/v1/nodes").ConfigureAwait(false)).Entries().Where(IsReady).ToList();
-        var targets = Math.Min(MaxTargets, nodes.Count(node => node.Text("SchedulingEligibility") == "eligible"));
+        var nodes = (await GetAsync("/v1/nodes").ConfigureAwait(false)).AsList<ApiNode>().Where(IsReady).ToList();
+        var targets = Math.Min(MaxTargets, nodes.Count(node => node.SchedulingEligibility == "eligible"));
         var sources = Math.Min(MaxSources, nodes.Count);
         var text = JobText.Replace("DRIVER", nodes.TrueForAll(node => HasDriver(node, "raw_exec")) ? "raw_exec" : "exec", StringComparison.Ordinal);
         var job = await JobSource.ParseAsync(invocation, JobId, text).ConfigureAwait(false);
@@ -109,14 +107,14 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
         }
     }
 
-    private static bool IsReady(JsonElement node) => node.Text("Status") == "ready";
+    private static bool IsReady(ApiNode node) => node.Status == "ready";
 
-    private static bool HasDriver(JsonElement node, string driver) => node.Child("Drivers")?.Child(driver)?.Flag("Healthy") == true;
+    private static bool HasDriver(ApiNode node, string driver) => node.Drivers.Find(driver)?.Healthy == true;
 
     private async Task<string?> FindBrokenConnectionsAsync(int expected)
     {
-        var results = (await GetAsync($"/v1/jobs/probe?job={JobId}").ConfigureAwait(false)).Entries().ToList();
-        if (results.Where(result => result.Text("Result") != "Open").Select(result => result.Text("Problem")).ToList() is [_, ..] problems)
+        var results = (await GetAsync($"/v1/jobs/probe?job={JobId}").ConfigureAwait(false)).AsList<ApiProbe>().ToList();
+        if (results.Where(result => result.Result != "Open").Select(result => result.Problem).ToList() is [_, ..] problems)
             return string.Join('\n', problems);
         if (results.Count >= expected)
             return null;
@@ -124,7 +122,7 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
         return string.Join('\n', ["A small service did not start on all nodes. See: pbm doctor", .. health.Lines(withJob: false)]);
     }
 
-    private async Task<JsonElement> GetAsync(string path) => (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).Body;
+    private Task<Answer> GetAsync(string path) => api.GetAsync(path, invocation.Cancellation);
 
     private async Task WaitAsync(Func<Task<string?>> findProblem)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
@@ -10,7 +9,7 @@ namespace Actors.Cli.Commands.Nodes;
 internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, string nodeId)
 {
     private readonly Dictionary<string, string> _shown = [];
-    private List<JsonElement> _staying = [];
+    private List<ApiVolumeStatus> _staying = [];
 
     /// <summary>Says at once which volumes will move, and when the groups of the others will be stopped.</summary>
     /// <param name="deadline">Null: there is none.</param>
@@ -18,9 +17,9 @@ internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, strin
     {
         var stop = deadline is { } left
             ? $"will be stopped at {Times.Show(invocation.Cli.Time.GetUtcNow() + left, invocation.Cli.Time)}" : "holds up the drain";
-        foreach (var volume in (await ReadAsync().ConfigureAwait(false)).Where(volume => IsHere(volume) && volume.Items("Jobs").Any()))
+        foreach (var volume in (await ReadAsync().ConfigureAwait(false)).Where(volume => IsHere(volume) && volume.Jobs.Any()))
         {
-            var subject = $"Volume {volume.Text("Name")} of job {VolumeDataView.Jobs(volume)}";
+            var subject = $"Volume {volume.Name} of job {VolumeDataView.Jobs(volume)}";
             var obstacle = deadline == TimeSpan.Zero ? "A forced drain moves no volumes" : await FindObstacleAsync(volume).ConfigureAwait(false);
             invocation.Cli.Out.WriteLine(obstacle is null
                 ? $"{subject} is on this node. The volumes of running services move with them."
@@ -33,13 +32,13 @@ internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, strin
     {
         var volumes = await ReadAsync().ConfigureAwait(false);
         _staying = volumes.FindAll(IsHere);
-        foreach (var volume in volumes.Where(volume => IsHere(volume) || _shown.ContainsKey(volume.Text("ID"))))
+        foreach (var volume in volumes.Where(volume => IsHere(volume) || _shown.ContainsKey(volume.Id)))
         {
-            var hasFailed = VolumeDataView.Ended(volume).Any(ended => ended.Text("Kind") == "Move" && ended.Text("Problem") != "");
-            var text = !IsHere(volume) ? $"Volume {volume.Text("Name")} has moved to node {volume.Text("NodeName")}"
-                : volume.Text(hasFailed ? "Obstacle" : "Progress");
-            if (text.Length > 0 && text != _shown.GetValueOrDefault(volume.Text("ID"))) Output.Say(invocation.Cli, text);
-            _shown[volume.Text("ID")] = text;
+            var hasFailed = volume.Data.Ended.Any(ended => ended.Kind == "Move" && ended.Problem != "");
+            var text = !IsHere(volume) ? $"Volume {volume.Name} has moved to node {volume.NodeName}"
+                : hasFailed ? volume.Obstacle : volume.Progress;
+            if (text.Length > 0 && text != _shown.GetValueOrDefault(volume.Id)) Output.Say(invocation.Cli, text);
+            _shown[volume.Id] = text;
         }
     }
 
@@ -47,20 +46,20 @@ internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, strin
     {
         foreach (var volume in _staying)
         {
-            var jobs = volume.Items("Jobs").Any() ? $", so its group of job {VolumeDataView.Jobs(volume)} runs nowhere" : "";
-            Output.Say(invocation.Cli, $"Volume {volume.Text("Name")} is still on the node{jobs}");
+            var jobs = volume.Jobs.Any() ? $", so its group of job {VolumeDataView.Jobs(volume)} runs nowhere" : "";
+            Output.Say(invocation.Cli, $"Volume {volume.Name} is still on the node{jobs}");
         }
     }
 
-    private bool IsHere(JsonElement volume) => volume.Text("NodeID") == nodeId;
+    private bool IsHere(ApiVolumeStatus volume) => volume.NodeId == nodeId;
 
-    private Task<List<JsonElement>> ReadAsync() => VolumeDataView.ReadAsync(api, invocation.Cancellation, ("namespace", "*"));
+    private Task<List<ApiVolumeStatus>> ReadAsync() => VolumeDataView.ReadAsync(api, invocation.Cancellation, ("namespace", "*"));
 
-    private async Task<string?> FindObstacleAsync(JsonElement volume)
+    private async Task<string?> FindObstacleAsync(ApiVolumeStatus volume)
     {
         try
         {
-            if (volume.Text("Progress") == "")
+            if (volume.Progress == "")
                 await new VolumeSession(invocation, api, volume).RequestAsync("move", ("dry_run", "true")).ConfigureAwait(false);
             return null;
         }

@@ -1,4 +1,3 @@
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 

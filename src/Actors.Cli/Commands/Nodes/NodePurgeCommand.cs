@@ -1,8 +1,6 @@
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Volumes;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Nodes;
 
@@ -29,9 +27,9 @@ internal static class NodePurgeCommand
             throw new CommandFailedException($"Node {name} is ready, and would register again. Drain it and stop its agent first.");
 
         var volumes = await VolumeDataView.ReadAsync(api, cancellation, ("namespace", "*")).ConfigureAwait(false);
-        foreach (var volume in volumes.Where(volume => volume.Text("NodeID") == id))
+        foreach (var volume in volumes.Where(volume => volume.NodeId == id))
             cli.Out.WriteLine(
-                $"It has volume {volume.Text("Name")}. Jobs: {VolumeDataView.Jobs(volume)}. Last backup: {VolumeDataView.LastBackup(volume, cli.Time)}.");
+                $"It has volume {volume.Name}. Jobs: {VolumeDataView.Jobs(volume)}. Last backup: {VolumeDataView.LastBackup(volume, cli.Time)}.");
         Confirmation.Demand(invocation, $"Remove node {name}?");
         await api.PutAsync($"/v1/node/{id}/purge", "{}"u8.ToArray(), cancellation).ConfigureAwait(false);
         cli.Out.WriteLine($"Removed node {name}");

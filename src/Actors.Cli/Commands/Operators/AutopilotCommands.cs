@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;

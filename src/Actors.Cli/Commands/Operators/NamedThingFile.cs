@@ -2,7 +2,6 @@ using System.Text.Json;
 using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Operators;
 

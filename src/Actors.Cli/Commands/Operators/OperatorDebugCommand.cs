@@ -2,10 +2,8 @@ using System.Formats.Tar;
 using System.Globalization;
 using System.IO.Compression;
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
 using Actors.Machine;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Text.Json;
 using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;

@@ -102,34 +102,34 @@ internal static class SnapshotCommands
 
         var saved = Run(() => StateBackups.Inspect(file));
         using var api = new ApiClient(invocation);
-        var answer = (await api.PutAsync("/v1/operator/snapshot", await File.ReadAllBytesAsync(file, invocation.Cancellation).ConfigureAwait(false), invocation.Cancellation).ConfigureAwait(false)).Body;
-        await cli.Out.WriteLineAsync($"Restored the state of index {saved.Index}: {saved.Jobs} jobs, {saved.Allocations} allocations. The region continues at index {answer.Text("Index")}.").ConfigureAwait(false);
+        var answer = (await api.PutAsync("/v1/operator/snapshot", await File.ReadAllBytesAsync(file, invocation.Cancellation).ConfigureAwait(false), invocation.Cancellation).ConfigureAwait(false)).As<ApiSnapshot>();
+        await cli.Out.WriteLineAsync($"Restored the state of index {saved.Index}: {saved.Jobs} jobs, {saved.Allocations} allocations. The region continues at index {answer.Index}.").ConfigureAwait(false);
         return 0;
     }
 
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/operator/snapshot/scheduled", invocation.Cancellation).ConfigureAwait(false)).Body;
+        var answer = (await api.GetAsync("/v1/operator/snapshot/scheduled", invocation.Cancellation).ConfigureAwait(false)).As<ApiSnapshotSchedule>();
         if (Output.TryRaw(invocation, answer))
             return 0;
         var cli = invocation.Cli;
-        if (answer.Text("Target") is not { Length: > 0 } target)
+        if (answer.Target is not { Length: > 0 } target)
         {
             await cli.Out.WriteLineAsync("No backups are scheduled. Set server.backups.target in the configuration of the servers.").ConfigureAwait(false);
             return 0;
         }
 
-        await cli.Out.WriteLineAsync(Columns.Pairs([("Target", target), ("Interval", answer.Text("Interval")), ("Kept", answer.Text("Keep"))])).ConfigureAwait(false);
-        await cli.Out.WriteLineAsync("\n" + (answer.Items("Backups").Any()
-            ? Columns.Table([["Name", "Time", "Index", "Size"], .. answer.Items("Backups").Select(b => Output.Row(b.Text("Name"), Times.Show(b.Time("Time"), cli.Time), b.Text("Index"), b.Text("Bytes")))])
+        await cli.Out.WriteLineAsync(Columns.Pairs([("Target", target), ("Interval", answer.Interval), ("Kept", $"{answer.Keep}")])).ConfigureAwait(false);
+        await cli.Out.WriteLineAsync("\n" + (answer.Backups.Any()
+            ? Columns.Table([["Name", "Time", "Index", "Size"], .. answer.Backups.Select(b => Output.Row(b.Name, Times.Show(b.Time, cli.Time), $"{b.Index}", $"{b.Bytes}"))])
             : "No backups yet.")).ConfigureAwait(false);
-        var lag = answer.Flag("HasLatestVolumes") ? "" : ", without the newest backups of volumes";
-        if (answer.Time("RecoveryPoint") is { Year: > 1 } point)
+        var lag = answer.HasLatestVolumes ? "" : ", without the newest backups of volumes";
+        if (answer.RecoveryPoint is { Year: > 1 } point)
             await cli.Out.WriteLineAsync($"\nThe whole region can be recovered as of {Times.Show(point, cli.Time)}{lag}.").ConfigureAwait(false);
-        if (answer.Text("RecoveryProblem") is { Length: > 0 } failure)
+        if (answer.RecoveryProblem is { Length: > 0 } failure)
             await cli.Error.WriteLineAsync($"\nWarning: the last backup of the whole region failed. {failure}").ConfigureAwait(false);
-        if (answer.Text("Problem") is not { Length: > 0 } problem)
+        if (answer.Problem is not { Length: > 0 } problem)
             return 0;
         await cli.Error.WriteLineAsync($"\nThe last attempt failed: {problem}").ConfigureAwait(false);
         return 1;

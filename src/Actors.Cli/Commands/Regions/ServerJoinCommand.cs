@@ -1,6 +1,5 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Regions;
 
@@ -17,8 +16,8 @@ internal static class ServerJoinCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var joined = (await api.PutAsync("/v1/agent/join", default(ReadOnlyMemory<byte>), invocation.Cancellation, [.. invocation.Arguments.Select(address => ("address", (string?)address))]).ConfigureAwait(false)).Body;
-            await invocation.Cli.Out.WriteLineAsync($"Joined {joined.Text("num_joined")} servers successfully").ConfigureAwait(false);
+            var answer = (await api.PutAsync("/v1/agent/join", default(ReadOnlyMemory<byte>), invocation.Cancellation, [.. invocation.Arguments.Select(address => ("address", (string?)address))]).ConfigureAwait(false)).As<ApiJoin>();
+            await invocation.Cli.Out.WriteLineAsync($"Joined {answer.Joined} servers successfully").ConfigureAwait(false);
             return 0;
         });
 }

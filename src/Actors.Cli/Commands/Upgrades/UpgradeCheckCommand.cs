@@ -3,7 +3,6 @@ using System.Text.Json;
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;

@@ -2,7 +2,6 @@ using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
 using System.Text.Json;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Contracts.Jobs;

@@ -1,5 +1,4 @@
 using System.Net;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Commands.Deploy;

@@ -3,7 +3,6 @@ using Actors.Agent.Configuration;
 using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Variables;
 

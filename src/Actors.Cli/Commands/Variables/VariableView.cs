@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Cli.Answers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
 using Actors.Templates;

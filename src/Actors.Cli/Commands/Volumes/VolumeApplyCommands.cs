@@ -2,7 +2,6 @@ using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec;
@@ -46,19 +45,19 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
         if (invocation.Flags.Text("id") is { } prefix)
         {
             var known = await VolumeLookup.OneAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false);
-            volume = volume with { Id = known.Text("ID"), Namespace = known.Text("Namespace") };
+            volume = volume with { Id = known.Id, Namespace = known.Namespace };
         }
 
         var made = await ApplyAsync(api, volume, waits: !invocation.Flags.IsOn("detach"), invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, made))
             return 0;
-        await invocation.Cli.Out.WriteLineAsync($"{Past} host volume {made.Text("Name")} with ID {made.Text("ID")}").ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync($"{Past} host volume {made.Name} with ID {made.Id}").ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, made)).ConfigureAwait(false);
-        return made.Text("State") == "unavailable" ? 1 : 0;
+        return made.State == "unavailable" ? 1 : 0;
     }
 
     /// <param name="waits">Return only when the volume is not pending any more.</param>
-    public async Task<JsonElement> ApplyAsync(ApiClient api, HostVolume volume, bool waits, CancellationToken cancellation)
+    public async Task<ApiVolume> ApplyAsync(ApiClient api, HostVolume volume, bool waits, CancellationToken cancellation)
     {
         void Body(Utf8JsonWriter writer)
         {
@@ -69,7 +68,7 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
         }
 
         var answer = await api.PutAsync($"/v1/volume/host/{Verb}", Body, cancellation).ConfigureAwait(false);
-        var made = answer.Body.Child("Volume") ?? throw new CommandFailedException("the agent did not return the volume");
+        var made = answer.As<ApiVolumeChange>().Volume ?? throw new CommandFailedException("the agent did not return the volume");
         return waits ? await ReadyAsync(api, made, cancellation).ConfigureAwait(false) : made;
     }
 
@@ -88,13 +87,13 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
             : throw new CommandFailedException($"{path} is invalid: {errors} error{(errors == 1 ? "" : "s")}");
     }
 
-    private static async Task<JsonElement> ReadyAsync(ApiClient api, JsonElement volume, CancellationToken cancellation)
+    private static async Task<ApiVolume> ReadyAsync(ApiClient api, ApiVolume volume, CancellationToken cancellation)
     {
         ulong index = 0;
-        while (volume.Text("State") == "pending")
+        while (volume.State == "pending")
         {
-            var answer = await api.GetAfterAsync(VolumeLookup.Path(volume), index, Wait, cancellation, ("namespace", volume.Text("Namespace"))).ConfigureAwait(false);
-            (volume, index) = (answer.Body, answer.Index);
+            var answer = await api.GetAfterAsync(VolumeLookup.Path(volume), index, Wait, cancellation, ("namespace", volume.Namespace)).ConfigureAwait(false);
+            (volume, index) = (answer.As<ApiVolume>(), answer.Index);
         }
 
         return volume;

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -31,7 +30,7 @@ internal static class VolumeDeleteCommand
         {
             await api.DeleteAsync(
                 VolumeLookup.Path(volume) + "/delete", invocation.Cancellation,
-                ("namespace", volume.Text("Namespace")), ("force", invocation.Flags.IsOn("force") ? "true" : null)).ConfigureAwait(false);
+                ("namespace", volume.Namespace), ("force", invocation.Flags.IsOn("force") ? "true" : null)).ConfigureAwait(false);
         }
         catch (ApiException e) when (e.Body.StartsWith("No path to node", StringComparison.Ordinal))
         {
@@ -39,19 +38,19 @@ internal static class VolumeDeleteCommand
                 $"{e.Body}. To delete the volume without its node, use -force. Its files are then erased if the node returns.", 1, e);
         }
 
-        await invocation.Cli.Out.WriteLineAsync($"Successfully deleted volume \"{volume.Text("ID")}\"!").ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync($"Successfully deleted volume \"{volume.Id}\"!").ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task ConfirmAsync(Invocation invocation, ApiClient api, JsonElement volume)
+    private static async Task ConfirmAsync(Invocation invocation, ApiClient api, ApiVolume volume)
     {
         foreach (var data in await VolumeDataView.ReadAsync(api, invocation.Cancellation, VolumeDataView.Selecting(volume)).ConfigureAwait(false))
         {
             var backup = VolumeDataView.LastBackup(data, invocation.Cli.Time);
             invocation.Cli.Out.WriteLine(
-                Columns.Pairs([("Node", data.Text("NodeName")), ("Used by jobs", VolumeDataView.Jobs(data)), ("Last backup", backup)]));
+                Columns.Pairs([("Node", data.NodeName), ("Used by jobs", VolumeDataView.Jobs(data)), ("Last backup", backup)]));
         }
 
-        Confirmation.Demand(invocation, $"Delete volume {volume.Text("Name")}{(volume.Text("PluginID").Length > 0 ? " and its files" : "")}?");
+        Confirmation.Demand(invocation, $"Delete volume {volume.Name}{(volume.PluginId.Length > 0 ? " and its files" : "")}?");
     }
 }

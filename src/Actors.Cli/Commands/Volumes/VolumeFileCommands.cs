@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
 using Actors.Machine;
 
 namespace Actors.Cli.Commands.Volumes;
@@ -59,7 +58,7 @@ internal static class VolumeFileCommands
         using var content = new StreamContent(File.OpenRead(file));
         using var response = await SendAsync(session, HttpMethod.Put, content).ConfigureAwait(false);
         using var begun = JsonDocument.Parse(await response.Content.ReadAsStringAsync(invocation.Cancellation).ConfigureAwait(false));
-        await session.FollowAsync(begun.RootElement).ConfigureAwait(false);
+        await session.FollowAsync(new ApiVolumePlan { Json = begun.RootElement }).ConfigureAwait(false);
     }
 
     private static async Task<HttpResponseMessage> SendAsync(VolumeSession session, HttpMethod method, HttpContent? content)

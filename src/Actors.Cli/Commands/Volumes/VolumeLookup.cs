@@ -1,7 +1,5 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Volumes;
 
@@ -9,14 +7,14 @@ namespace Actors.Cli.Commands.Volumes;
 internal static class VolumeLookup
 {
     /// <summary>The API's path of a volume.</summary>
-    public static string Path(JsonElement volume) => $"/v1/volume/host/{Uri.EscapeDataString(volume.Text("ID"))}";
+    public static string Path(ApiVolume volume) => $"/v1/volume/host/{Uri.EscapeDataString(volume.Id)}";
 
     /// <summary>The only volume whose id or name begins with what was written, or is just that.</summary>
     /// <exception cref="CommandFailedException">There is none, or there are several; the message names them.</exception>
-    public static async Task<JsonElement> OneAsync(ApiClient api, string prefix, CancellationToken cancellation)
+    public static async Task<ApiVolume> OneAsync(ApiClient api, string prefix, CancellationToken cancellation)
     {
-        var found = (await api.GetAsync("/v1/volumes", cancellation, ("type", VolumeTypes.Host), ("prefix", prefix)).ConfigureAwait(false)).Body.EnumerateArray().ToList();
-        var exact = found.Where(volume => volume.Text("ID") == prefix || volume.Text("Name") == prefix).ToList();
+        var found = (await api.GetAsync("/v1/volumes", cancellation, ("type", VolumeTypes.Host), ("prefix", prefix)).ConfigureAwait(false)).AsList<ApiVolume>().ToList();
+        var exact = found.Where(volume => volume.Id == prefix || volume.Name == prefix).ToList();
         return (exact.Count == 1 ? exact : found) switch
         {
             [] => throw new CommandFailedException($"No volumes with prefix or ID \"{prefix}\" found"),

@@ -1,7 +1,6 @@
 using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
@@ -79,10 +78,10 @@ internal static class VolumeOperationCommands
         {
             using var api = new ApiClient(invocation);
             var id = invocation.Arguments[0];
-            if (!Guid.TryParseExact(id, "D", out _)) id = (await VolumeLookup.OneAsync(api, id, invocation.Cancellation).ConfigureAwait(false)).Text("ID");
-            var found = (await api.GetAsync($"/v1/volume/host/{id}/repository", invocation.Cancellation).ConfigureAwait(false)).Body;
-            invocation.Cli.Out.WriteLine($"export RESTIC_REPOSITORY={ShellWord.Quote(found.Text("Repository"))}");
-            invocation.Cli.Out.WriteLine($"export RESTIC_PASSWORD={found.Text("Password")}");
+            if (!Guid.TryParseExact(id, "D", out _)) id = (await VolumeLookup.OneAsync(api, id, invocation.Cancellation).ConfigureAwait(false)).Id;
+            var found = (await api.GetAsync($"/v1/volume/host/{id}/repository", invocation.Cancellation).ConfigureAwait(false)).As<ApiRepository>();
+            invocation.Cli.Out.WriteLine($"export RESTIC_REPOSITORY={ShellWord.Quote(found.Repository)}");
+            invocation.Cli.Out.WriteLine($"export RESTIC_PASSWORD={found.Password}");
             return 0;
         });
 
@@ -93,36 +92,36 @@ internal static class VolumeOperationCommands
         var plan = await session.RequestAsync("restore", [.. query, ("at", flags.Text("at")), ("machine_is_off", "true"), ("dry_run", "true")])
             .ConfigureAwait(false);
         session.Describe(plan);
-        var isOff = plan.Flag("IsMachineOff");
+        var isOff = plan.IsMachineOff;
         Confirmation.Demand(session.Invocation, $"{(isOff ? "Is the machine off, and do" : "Do")} you want to lose the changes since that backup?");
 
         // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
-        query = [.. query, ("at", plan.Text("BackupID")), ("machine_is_off", isOff ? "true" : null)];
+        query = [.. query, ("at", plan.BackupId), ("machine_is_off", isOff ? "true" : null)];
         await session.FollowAsync(await session.RequestAsync("restore", query).ConfigureAwait(false)).ConfigureAwait(false);
     }
 
     private static async Task CopyAsync(VolumeSession session, string name)
     {
         var (api, cancellation) = (session.Api, session.Invocation.Cancellation);
-        if ((await VolumeDataView.ReadAsync(api, cancellation, session.Namespace).ConfigureAwait(false)).Exists(volume => volume.Text("Name") == name))
+        if ((await VolumeDataView.ReadAsync(api, cancellation, session.Namespace).ConfigureAwait(false)).Exists(volume => volume.Name == name))
             throw new CommandFailedException($"A volume named {name} exists already. Delete it, or choose another name.");
 
-        var original = (await api.GetAsync(VolumeLookup.Path(session.Volume), cancellation, session.Namespace).ConfigureAwait(false)).Body;
+        var original = (await api.GetAsync(VolumeLookup.Path(session.Volume), cancellation, session.Namespace).ConfigureAwait(false)).As<ApiVolume>();
         var node = await session.FindNodeAsync().ConfigureAwait(false);
-        var wanted = original.Deserialize(ContractsJson.Default.HostVolume)! with
+        var wanted = original.Json.Deserialize(ContractsJson.Default.HostVolume)! with
         {
             Id = "",
             Name = name,
             HostPath = "",
             NodeId = node ?? "",
-            NodePool = node is null ? original.Text("NodePool") : "",
+            NodePool = node is null ? original.NodePool : "",
             Constraints = [],
             Backup = new BackupSettings { Disabled = true },
         };
         var copy = session with { Volume = await VolumeApplyCommands.Create.ApplyAsync(api, wanted, waits: true, cancellation).ConfigureAwait(false) };
         try
         {
-            await copy.RunAsync("restore", ("source_id", original.Text("ID")), ("at", session.Invocation.Flags.Text("at"))).ConfigureAwait(false);
+            await copy.RunAsync("restore", ("source_id", original.Id), ("at", session.Invocation.Flags.Text("at"))).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ApiException or CommandFailedException)
         {

@@ -1,12 +1,10 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Volumes;
 
 /// <summary>A command's work with one volume: begins operations, and follows them.</summary>
-internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, JsonElement Volume)
+internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVolume Volume)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OfferedWithin = TimeSpan.FromMinutes(2);
@@ -15,9 +13,9 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, JsonE
 
     public static Flag Detach { get; } = Flag.Switch("detach", "Exit without waiting for the result.");
 
-    public string Name => Volume.Text("Name");
+    public string Name => Volume.Name;
 
-    public (string, string?) Namespace => ("namespace", Volume.Text("Namespace"));
+    public (string, string?) Namespace => ("namespace", Volume.Namespace);
 
     /// <summary>A command whose first argument is a volume.</summary>
     public static Command Make(string verb, string arguments, string help, IReadOnlyList<Flag> flags, Func<VolumeSession, Task> run)
@@ -38,8 +36,8 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, JsonE
     public async Task<string?> FindNodeAsync() =>
         Invocation.Flags.Text("node") is { } node ? await Lookup.IdAsync(Api, ThingKind.Node, node, Invocation.Cancellation).ConfigureAwait(false) : null;
 
-    public async Task<JsonElement> RequestAsync(string action, params (string, string?)[] query) =>
-        (await Api.PutAsync(PathOf(action), "{}"u8.ToArray(), Invocation.Cancellation, [Namespace, .. query]).ConfigureAwait(false)).Body;
+    public async Task<ApiVolumePlan> RequestAsync(string action, params (string, string?)[] query) =>
+        (await Api.PutAsync(PathOf(action), "{}"u8.ToArray(), Invocation.Cancellation, [Namespace, .. query]).ConfigureAwait(false)).As<ApiVolumePlan>();
 
     public async Task RunAsync(string action, params (string, string?)[] query)
     {
@@ -48,25 +46,25 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, JsonE
         await FollowAsync(begun).ConfigureAwait(false);
     }
 
-    public void Describe(JsonElement operation)
+    public void Describe(ApiVolumePlan operation)
     {
-        foreach (var line in operation.Items("Text")) Invocation.Cli.Out.WriteLine(line.GetString());
+        foreach (var line in operation.Text) Invocation.Cli.Out.WriteLine(line);
     }
 
     /// <exception cref="CommandFailedException">The operation failed.</exception>
-    public async Task FollowAsync(JsonElement begun)
+    public async Task FollowAsync(ApiVolumePlan begun)
     {
-        var (id, shown, index) = (begun.Text("OperationID"), "", 0UL);
+        var (id, shown, index) = (begun.OperationId, "", 0UL);
         while (!Invocation.Flags.IsOn("detach"))
         {
             var answer = await Api.GetAfterAsync(VolumeDataView.Path, index, Wait, Invocation.Cancellation, VolumeDataView.Selecting(Volume))
                 .ConfigureAwait(false);
-            var volume = answer.Body.GetArrayLength() > 0 ? answer.Body[0] : throw new CommandFailedException($"Volume {Name} was deleted");
+            var volume = answer.AsList<ApiVolumeStatus>().FirstOrDefault() ?? throw new CommandFailedException($"Volume {Name} was deleted");
             index = answer.Index;
-            if (volume.GetProperty("Data").Child("Operation") is { } running && running.Text("ID") == id)
+            if (volume.Data.Operation is { } running && running.Id == id)
             {
-                if (running.Text("NodeID") != "" && running.Number("Term") > 0 && volume.Text("Progress") != shown)
-                    Output.Say(Invocation.Cli, shown = volume.Text("Progress"));
+                if (running.NodeId != "" && running.Term > 0 && volume.Progress != shown)
+                    Output.Say(Invocation.Cli, shown = volume.Progress);
             }
             else if (Result(volume, id) is { } result)
             {
@@ -77,20 +75,20 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, JsonE
     }
 
     /// <returns>Null: the node does not offer the new data yet.</returns>
-    private string? Result(JsonElement volume, string id)
+    private string? Result(ApiVolumeStatus volume, string id)
     {
-        if (VolumeDataView.Ended(volume).Where(operation => operation.Text("ID") == id).ToList() is not [var ended])
+        if (volume.Data.Ended.Where(operation => operation.Id == id).ToList() is not [var ended])
             throw new CommandFailedException($"Another operation has followed. For its result: pbm volume status {Name}");
-        if (ended.Text("Problem") is { Length: > 0 } problem) throw new CommandFailedException($"{ended.Text("Kind")} of volume {Name} failed. {problem}.");
-        return ended.Text("Kind") switch
+        if (ended.Problem is { Length: > 0 } problem) throw new CommandFailedException($"{ended.Kind} of volume {Name} failed. {problem}.");
+        return ended.Kind switch
         {
-            "Backup" when VolumeDataView.Backups(volume).First() is var made =>
-                $"Backup {made.Text("ID")} has {VolumeDataView.Size(made)}. Tasks were frozen for {VolumeDataView.Seconds(made, "Pause")}",
+            "Backup" when volume.Data.Backups[0] is var made =>
+                $"Backup {made.Id} has {VolumeDataView.Size(made)}. Tasks were frozen for {VolumeDataView.Pause(made)}",
             "Verify" => "The backup was restored, and all files have the right hashes",
-            _ when volume.Text("State") == "ready" => $"Volume {Name} is ready on node {volume.Text("NodeName")}. Its earlier files are kept for 7 days",
+            _ when volume.State == "ready" => $"Volume {Name} is ready on node {volume.NodeName}. Its earlier files are kept for 7 days",
             _ when Invocation.Cli.Time.GetUtcNow() - (_switchedAt ??= Invocation.Cli.Time.GetUtcNow()) < OfferedWithin => null,
             _ => throw new CommandFailedException(
-                $"Node {volume.Text("NodeName")} has the data of volume {Name}, but does not offer it. See the leader's log"),
+                $"Node {volume.NodeName} has the data of volume {Name}, but does not offer it. See the leader's log"),
         };
     }
 }

@@ -1,6 +1,5 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Volumes;
 
@@ -31,7 +30,7 @@ internal static class VolumeStatusCommand
             return await ListAsync(invocation, api).ConfigureAwait(false);
 
         var found = await VolumeLookup.OneAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var volume = (await api.GetAsync(VolumeLookup.Path(found), invocation.Cancellation, ("namespace", found.Text("Namespace"))).ConfigureAwait(false)).Body;
+        var volume = (await api.GetAsync(VolumeLookup.Path(found), invocation.Cancellation, ("namespace", found.Namespace)).ConfigureAwait(false)).As<ApiVolume>();
         if (Output.TryRaw(invocation, volume))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, volume)).ConfigureAwait(false);
@@ -47,10 +46,10 @@ internal static class VolumeStatusCommand
         var answer = await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", VolumeTypes.Host), ("node_id", node), ("node_pool", invocation.Flags.Text("node-pool"))).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer.Body))
             return 0;
-        var volumes = answer.Body.EnumerateArray().ToList();
+        var volumes = answer.AsList<ApiVolume>();
         await invocation.Cli.Out.WriteLineAsync(volumes.Count == 0 ? "No dynamic host volumes" : VolumeView.Table(volumes, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
         var data = await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false);
-        VolumeDataView.Warn(invocation.Cli, [.. data.IntersectBy(volumes.Select(volume => volume.Text("ID")), volume => volume.Text("ID"))]);
+        VolumeDataView.Warn(invocation.Cli, [.. data.IntersectBy(volumes.Select(volume => volume.Id), volume => volume.Id)]);
         return 0;
     }
 }

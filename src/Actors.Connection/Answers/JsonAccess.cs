@@ -1,13 +1,13 @@
 using System.Globalization;
 using System.Text.Json;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
 /// <summary>
 /// Reads the API's JSON leniently: a missing or null member is an empty text, zero, false or no items, as it would be in the
 /// structs of Nomad's own clients. Without reflection, because a command's start counts.
 /// </summary>
-internal static class JsonAccess
+public static class JsonAccess
 {
     /// <summary>A member, or null when it is missing or null.</summary>
     public static JsonElement? Child(this JsonElement element, string name) =>
@@ -44,7 +44,7 @@ internal static class JsonAccess
     /// <summary>A member's time, written as RFC 3339 or as unix nanoseconds.</summary>
     public static DateTimeOffset? Time(this JsonElement element, string name) => element.Child(name) switch
     {
-        { ValueKind: JsonValueKind.Number } => Times.FromNanoseconds(element.Number(name)),
+        { ValueKind: JsonValueKind.Number } when element.Number(name) is > 0 and var nanoseconds => DateTimeOffset.UnixEpoch.AddTicks(nanoseconds / 100),
         { ValueKind: JsonValueKind.String } text when DateTimeOffset.TryParse(text.GetString(), CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) && time.Year > 1 => time,
         _ => null,
     };

@@ -1,9 +1,7 @@
-using Actors.Cli.Terminal;
-
-namespace Actors.Cli.Answers;
+namespace Actors.Connection.Answers;
 
 /// <summary>A public address or a stable port.</summary>
-internal sealed class ApiRoute : ApiObject
+public sealed class ApiRoute : ApiObject
 {
     public ApiCertificate? Certificate => Child<ApiCertificate>("Certificate");
     public string Conflict => Json.Text("Conflict");
@@ -18,7 +16,7 @@ internal sealed class ApiRoute : ApiObject
     public string Url => Json.Text("Url");
 }
 
-internal sealed class ApiRouteInstance : ApiObject
+public sealed class ApiRouteInstance : ApiObject
 {
     public string Address => Json.Text("Address");
     public string AllocId => Json.Text("AllocID");
@@ -27,7 +25,7 @@ internal sealed class ApiRouteInstance : ApiObject
     public long? Weight => OptionalNumber("Weight");
 }
 
-internal sealed class ApiCertificate : ApiObject
+public sealed class ApiCertificate : ApiObject
 {
     public DateTimeOffset? Expires => Json.Time("Expires");
     public string Host => Json.Text("Host");
@@ -35,14 +33,14 @@ internal sealed class ApiCertificate : ApiObject
     public string Problem => Json.Text("Problem");
 }
 
-internal sealed class ApiRouteExplanation : ApiObject
+public sealed class ApiRouteExplanation : ApiObject
 {
     public bool IsPortClosed => Json.Flag("IsPortClosed");
     public IReadOnlyList<string> Reasons => Texts("Reasons");
     public ApiRoute? Route => Child<ApiRoute>("Route");
 }
 
-internal sealed class ApiProxy : ApiObject
+public sealed class ApiProxy : ApiObject
 {
     public long? Pid => OptionalNumber("Pid");
     public IReadOnlyList<ApiListener> Ports => List<ApiListener>("Ports");
@@ -50,7 +48,7 @@ internal sealed class ApiProxy : ApiObject
     public IReadOnlyList<ApiTraffic> Services => List<ApiTraffic>("Services");
 }
 
-internal sealed class ApiTraffic : ApiObject
+public sealed class ApiTraffic : ApiObject
 {
     public long? Errors => OptionalNumber("Errors");
     public string Job => Json.Text("Job");
@@ -60,13 +58,13 @@ internal sealed class ApiTraffic : ApiObject
     public double Seconds => Json.Real("Seconds");
 }
 
-internal sealed class ApiListener : ApiObject
+public sealed class ApiListener : ApiObject
 {
     public ApiListenerAddress? Address => Child<ApiListenerAddress>("Address");
     public string Problem => Json.Text("Problem");
 }
 
-internal sealed class ApiListenerAddress : ApiObject
+public sealed class ApiListenerAddress : ApiObject
 {
     public string Address => Json.Text("Address");
     public bool IsUdp => Json.Flag("IsUdp");
@@ -74,12 +72,12 @@ internal sealed class ApiListenerAddress : ApiObject
     public long Port => Json.Number("Port");
 }
 
-internal sealed class ApiMaintenance : ApiObject
+public sealed class ApiMaintenance : ApiObject
 {
     public IReadOnlyList<string> Urls => Texts("Urls");
 }
 
-internal sealed class ApiProbe : ApiObject
+public sealed class ApiProbe : ApiObject
 {
     public string Group => Json.Text("Group");
     public bool IsCaller => Json.Flag("IsCaller");
@@ -88,7 +86,7 @@ internal sealed class ApiProbe : ApiObject
     public string Result => Json.Text("Result");
 }
 
-internal sealed class ApiServiceInstance : ApiObject
+public sealed class ApiServiceInstance : ApiObject
 {
     public string Address => Json.Text("Address");
     public string AllocId => Json.Text("AllocID");
@@ -103,7 +101,7 @@ internal sealed class ApiServiceInstance : ApiObject
     public IReadOnlyList<string> Tags => Texts("Tags");
 }
 
-internal sealed class ApiNamespaceServices : ApiObject
+public sealed class ApiNamespaceServices : ApiObject
 {
     public string Namespace => Json.Text("Namespace");
     public IReadOnlyList<ApiServiceInstance> Services => List<ApiServiceInstance>("Services");

@@ -1,19 +1,17 @@
-using Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
-namespace Actors.Cli.Answers;
-
-internal sealed class ApiAgent : ApiObject
+public sealed class ApiAgent : ApiObject
 {
     public ApiAgentConfig? Config => Child<ApiAgentConfig>("config");
     public ApiAgentStats? Stats => Child<ApiAgentStats>("stats");
 }
 
-internal sealed class ApiAgentStats : ApiObject
+public sealed class ApiAgentStats : ApiObject
 {
     public TextMap Client => TextMap("client");
 }
 
-internal sealed class ApiAgentConfig : ApiObject
+public sealed class ApiAgentConfig : ApiObject
 {
     public ApiAccessConfig? Acl => Child<ApiAccessConfig>("ACL");
     public string DataDir => Json.Text("DataDir");
@@ -21,23 +19,23 @@ internal sealed class ApiAgentConfig : ApiObject
     public ApiAgentVersion? Version => Child<ApiAgentVersion>("Version");
 }
 
-internal sealed class ApiAgentVersion : ApiObject
+public sealed class ApiAgentVersion : ApiObject
 {
     public string Revision => Json.Text("Revision");
 }
 
-internal sealed class ApiAccessConfig : ApiObject
+public sealed class ApiAccessConfig : ApiObject
 {
     public bool Enabled => Json.Flag("Enabled");
 }
 
-internal sealed class ApiServers : ApiObject
+public sealed class ApiServers : ApiObject
 {
     public IReadOnlyList<ApiServer> Members => List<ApiServer>("Members");
     public string ServerName => Json.Text("ServerName");
 }
 
-internal sealed class ApiServer : ApiObject
+public sealed class ApiServer : ApiObject
 {
     public string Addr => Json.Text("Addr");
     public string Name => Json.Text("Name");
@@ -46,12 +44,12 @@ internal sealed class ApiServer : ApiObject
     public TextMap Tags => TextMap("Tags");
 }
 
-internal sealed class ApiPeers : ApiObject
+public sealed class ApiPeers : ApiObject
 {
     public IReadOnlyList<ApiPeer> Servers => List<ApiPeer>("Servers");
 }
 
-internal sealed class ApiPeer : ApiObject
+public sealed class ApiPeer : ApiObject
 {
     public string Address => Json.Text("Address");
     public string Id => Json.Text("ID");
@@ -61,12 +59,12 @@ internal sealed class ApiPeer : ApiObject
     public bool Voter => Json.Flag("Voter");
 }
 
-internal sealed class ApiLeaderTransfer : ApiObject
+public sealed class ApiLeaderTransfer : ApiObject
 {
     public ApiPeer? To => Child<ApiPeer>("To");
 }
 
-internal sealed class ApiAutopilot : ApiObject
+public sealed class ApiAutopilot : ApiObject
 {
     public bool CleanupDeadServers => Json.Flag("CleanupDeadServers");
     public string LastContactThreshold => Json.Text("LastContactThreshold");
@@ -76,14 +74,14 @@ internal sealed class ApiAutopilot : ApiObject
     public string ServerStabilizationTime => Json.Text("ServerStabilizationTime");
 }
 
-internal sealed class ApiAutopilotHealth : ApiObject
+public sealed class ApiAutopilotHealth : ApiObject
 {
     public long FailureTolerance => Json.Number("FailureTolerance");
     public bool Healthy => Json.Flag("Healthy");
     public IReadOnlyList<ApiServerHealth> Servers => List<ApiServerHealth>("Servers");
 }
 
-internal sealed class ApiServerHealth : ApiObject
+public sealed class ApiServerHealth : ApiObject
 {
     public string Address => Json.Text("Address");
     public bool Healthy => Json.Flag("Healthy");
@@ -94,13 +92,13 @@ internal sealed class ApiServerHealth : ApiObject
     public bool Voter => Json.Flag("Voter");
 }
 
-internal sealed class ApiSchedulerState : ApiObject
+public sealed class ApiSchedulerState : ApiObject
 {
     public ApiSchedulerConfig? SchedulerConfig => Child<ApiSchedulerConfig>("SchedulerConfig");
     public bool Updated => Json.Flag("Updated");
 }
 
-internal sealed class ApiSchedulerConfig : ApiObject
+public sealed class ApiSchedulerConfig : ApiObject
 {
     public bool MemoryOversubscriptionEnabled => Json.Flag("MemoryOversubscriptionEnabled");
     public long? ModifyIndex => OptionalNumber("ModifyIndex");
@@ -111,7 +109,7 @@ internal sealed class ApiSchedulerConfig : ApiObject
     public string SchedulerAlgorithm => Json.Text("SchedulerAlgorithm");
 }
 
-internal sealed class ApiPreemption : ApiObject
+public sealed class ApiPreemption : ApiObject
 {
     public bool BatchSchedulerEnabled => Json.Flag("BatchSchedulerEnabled");
     public bool ServiceSchedulerEnabled => Json.Flag("ServiceSchedulerEnabled");
@@ -119,19 +117,19 @@ internal sealed class ApiPreemption : ApiObject
     public bool SystemSchedulerEnabled => Json.Flag("SystemSchedulerEnabled");
 }
 
-internal sealed class ApiKey : ApiObject
+public sealed class ApiKey : ApiObject
 {
     public DateTimeOffset? CreateTime => Json.Time("CreateTime");
     public string KeyId => Json.Text("KeyID");
     public string State => Json.Text("State");
 }
 
-internal sealed class ApiKeyRotation : ApiObject
+public sealed class ApiKeyRotation : ApiObject
 {
     public ApiKey? Key => Child<ApiKey>("Key");
 }
 
-internal sealed class ApiRegion : ApiObject
+public sealed class ApiRegion : ApiObject
 {
     public bool Authoritative => Json.Flag("Authoritative");
     public string Leader => Json.Text("Leader");
@@ -141,4 +139,39 @@ internal sealed class ApiRegion : ApiObject
     public string Status => Json.Text("Status");
     public DateTimeOffset? UnreachableSince => Json.Time("UnreachableSince");
     public IReadOnlyList<string> Versions => Texts("Versions");
+}
+
+public sealed class ApiAgentHealth : ApiObject
+{
+    public ApiHealthMessage? Server => Child<ApiHealthMessage>("server");
+}
+
+public sealed class ApiHealthMessage : ApiObject
+{
+    public string Message => Json.Text("message");
+}
+
+public sealed class ApiJoin : ApiObject
+{
+    public long Joined => Json.Number("num_joined");
+}
+
+public sealed class ApiSnapshotSchedule : ApiObject
+{
+    public IReadOnlyList<ApiSnapshot> Backups => List<ApiSnapshot>("Backups");
+    public bool HasLatestVolumes => Json.Flag("HasLatestVolumes");
+    public string Interval => Json.Text("Interval");
+    public long Keep => Json.Number("Keep");
+    public string Problem => Json.Text("Problem");
+    public DateTimeOffset? RecoveryPoint => Json.Time("RecoveryPoint");
+    public string RecoveryProblem => Json.Text("RecoveryProblem");
+    public string Target => Json.Text("Target");
+}
+
+public sealed class ApiSnapshot : ApiObject
+{
+    public long Bytes => Json.Number("Bytes");
+    public long Index => Json.Number("Index");
+    public string Name => Json.Text("Name");
+    public DateTimeOffset? Time => Json.Time("Time");
 }

@@ -1,9 +1,7 @@
-using Actors.Cli.Terminal;
-
-namespace Actors.Cli.Answers;
+namespace Actors.Connection.Answers;
 
 /// <summary>The answer to a command that changes a job, an allocation or a deployment.</summary>
-internal sealed class ApiChange : ApiObject
+public sealed class ApiChange : ApiObject
 {
     public string DispatchedJobId => Json.Text("DispatchedJobID");
     public string EvalId => Json.Text("EvalID");
@@ -13,7 +11,7 @@ internal sealed class ApiChange : ApiObject
     public string Warnings => Json.Text("Warnings");
 }
 
-internal sealed class ApiPlan : ApiObject
+public sealed class ApiPlan : ApiObject
 {
     public ApiPlanAnnotations? Annotations => Child<ApiPlanAnnotations>("Annotations");
     public ApiDiff? Diff => Child<ApiDiff>("Diff");
@@ -24,13 +22,13 @@ internal sealed class ApiPlan : ApiObject
     public string Warnings => Json.Text("Warnings");
 }
 
-internal sealed class ApiPlanAnnotations : ApiObject
+public sealed class ApiPlanAnnotations : ApiObject
 {
     public ApiMap<ApiGroupUpdates> GroupUpdates => Map<ApiGroupUpdates>("DesiredTGUpdates");
     public IReadOnlyList<ApiAllocation> PreemptedAllocs => List<ApiAllocation>("PreemptedAllocs");
 }
 
-internal sealed class ApiGroupUpdates : ApiObject
+public sealed class ApiGroupUpdates : ApiObject
 {
     public long Canary => Json.Number("Canary");
     public long DestructiveUpdate => Json.Number("DestructiveUpdate");
@@ -43,7 +41,7 @@ internal sealed class ApiGroupUpdates : ApiObject
 }
 
 /// <summary>What differs in a job, a group, a task, a block or a field.</summary>
-internal sealed class ApiDiff : ApiObject
+public sealed class ApiDiff : ApiObject
 {
     public IReadOnlyList<string> Annotations => Texts("Annotations");
     public IReadOnlyList<ApiDiff> Fields => List<ApiDiff>("Fields");
@@ -58,7 +56,7 @@ internal sealed class ApiDiff : ApiObject
     public ApiMap<double> Updates => Numbers("Updates");
 }
 
-internal sealed class ApiEvaluation : ApiObject
+public sealed class ApiEvaluation : ApiObject
 {
     public string BlockedEval => Json.Text("BlockedEval");
     public long CreateIndex => Json.Number("CreateIndex");
@@ -81,7 +79,7 @@ internal sealed class ApiEvaluation : ApiObject
 }
 
 /// <summary>What the scheduler saw when it searched a node for a group.</summary>
-internal sealed class ApiPlacement : ApiObject
+public sealed class ApiPlacement : ApiObject
 {
     public ApiMap<double> ClassExhausted => Numbers("ClassExhausted");
     public ApiMap<double> ClassFiltered => Numbers("ClassFiltered");
@@ -96,13 +94,13 @@ internal sealed class ApiPlacement : ApiObject
     public IReadOnlyList<ApiVerdict> Verdicts => List<ApiVerdict>("Verdicts");
 }
 
-internal sealed class ApiVerdict : ApiObject
+public sealed class ApiVerdict : ApiObject
 {
     public string Remedy => Json.Text("Remedy");
     public string Text => Json.Text("Text");
 }
 
-internal sealed class ApiNodeScore : ApiObject
+public sealed class ApiNodeScore : ApiObject
 {
     public string Check => Json.Text("Check");
     public string Had => Json.Text("Had");
@@ -113,7 +111,7 @@ internal sealed class ApiNodeScore : ApiObject
     public ApiMap<double> Scores => Numbers("Scores");
 }
 
-internal sealed class ApiExplanation : ApiObject
+public sealed class ApiExplanation : ApiObject
 {
     public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
     public ApiMap<ApiList<ApiNodeScore>> Nodes => new(Member("Nodes"), nodes => new(nodes));
@@ -121,7 +119,7 @@ internal sealed class ApiExplanation : ApiObject
     public IReadOnlyList<string> Unplaced => Texts("Unplaced");
 }
 
-internal sealed class ApiDeployment : ApiObject
+public sealed class ApiDeployment : ApiObject
 {
     public string Id => Json.Text("ID");
     public string JobId => Json.Text("JobID");
@@ -134,7 +132,7 @@ internal sealed class ApiDeployment : ApiObject
     public ApiMap<ApiDeploymentGroup> TaskGroups => Map<ApiDeploymentGroup>("TaskGroups");
 }
 
-internal sealed class ApiDeploymentGroup : ApiObject
+public sealed class ApiDeploymentGroup : ApiObject
 {
     public bool AutoRevert => Json.Flag("AutoRevert");
     public long DesiredCanaries => Json.Number("DesiredCanaries");

@@ -1,37 +1,35 @@
-using Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
-namespace Actors.Cli.Answers;
-
-internal sealed class ApiAllocationUsage : ApiObject
+public sealed class ApiAllocationUsage : ApiObject
 {
     public ApiMap<ApiTaskUsage> Tasks => Map<ApiTaskUsage>("Tasks");
 }
 
-internal sealed class ApiTaskUsage : ApiObject
+public sealed class ApiTaskUsage : ApiObject
 {
     public ApiResourceUsage? ResourceUsage => Child<ApiResourceUsage>("ResourceUsage");
 }
 
-internal sealed class ApiResourceUsage : ApiObject
+public sealed class ApiResourceUsage : ApiObject
 {
     public ApiCpuUsage? CpuStats => Child<ApiCpuUsage>("CpuStats");
     public ApiMemoryUsage? MemoryStats => Child<ApiMemoryUsage>("MemoryStats");
 }
 
-internal sealed class ApiCpuUsage : ApiObject
+public sealed class ApiCpuUsage : ApiObject
 {
     public double Percent => Json.Real("Percent");
     public double TotalTicks => Json.Real("TotalTicks");
 }
 
-internal sealed class ApiMemoryUsage : ApiObject
+public sealed class ApiMemoryUsage : ApiObject
 {
     public long Cache => Json.Number("Cache");
     public long Rss => Json.Number("RSS");
     public long Usage => Json.Number("Usage");
 }
 
-internal sealed class ApiHostUsage : ApiObject
+public sealed class ApiHostUsage : ApiObject
 {
     public IReadOnlyList<ApiHostCore> Cpu => List<ApiHostCore>("CPU");
     public double CpuTicksConsumed => Json.Real("CPUTicksConsumed");
@@ -40,13 +38,13 @@ internal sealed class ApiHostUsage : ApiObject
     public long Uptime => Json.Number("Uptime");
 }
 
-internal sealed class ApiHostMemory : ApiObject
+public sealed class ApiHostMemory : ApiObject
 {
     public long Total => Json.Number("Total");
     public long Used => Json.Number("Used");
 }
 
-internal sealed class ApiHostCore : ApiObject
+public sealed class ApiHostCore : ApiObject
 {
     public string Cpu => Json.Text("CPU");
     public double Idle => Json.Real("Idle");
@@ -54,7 +52,7 @@ internal sealed class ApiHostCore : ApiObject
     public double User => Json.Real("User");
 }
 
-internal sealed class ApiHostDisk : ApiObject
+public sealed class ApiHostDisk : ApiObject
 {
     public long Available => Json.Number("Available");
     public double InodesUsedPercent => Json.Real("InodesUsedPercent");

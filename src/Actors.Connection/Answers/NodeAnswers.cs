@@ -1,8 +1,6 @@
-using Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
-namespace Actors.Cli.Answers;
-
-internal sealed class ApiNode : ApiObject
+public sealed class ApiNode : ApiObject
 {
     public string Address => Json.Text("Address");
     public TextMap Attributes => TextMap("Attributes");
@@ -28,7 +26,7 @@ internal sealed class ApiNode : ApiObject
     public string Version => Json.Text("Version");
 }
 
-internal sealed class ApiDriver : ApiObject
+public sealed class ApiDriver : ApiObject
 {
     public bool Detected => Json.Flag("Detected");
     public string HealthDescription => Json.Text("HealthDescription");
@@ -36,23 +34,23 @@ internal sealed class ApiDriver : ApiObject
     public DateTimeOffset? UpdateTime => Json.Time("UpdateTime");
 }
 
-internal sealed class ApiNodeVolume : ApiObject
+public sealed class ApiNodeVolume : ApiObject
 {
     public string Id => Json.Text("ID");
     public string Path => Json.Text("Path");
 }
 
-internal sealed class ApiDrain : ApiObject
+public sealed class ApiDrain : ApiObject
 {
     public string ForceDeadline => Json.Text("ForceDeadline");
 }
 
-internal sealed class ApiLastDrain : ApiObject
+public sealed class ApiLastDrain : ApiObject
 {
     public string Status => Json.Text("Status");
 }
 
-internal sealed class ApiNodeEvent : ApiObject
+public sealed class ApiNodeEvent : ApiObject
 {
     public TextMap Details => TextMap("Details");
     public string Message => Json.Text("Message");
@@ -60,20 +58,14 @@ internal sealed class ApiNodeEvent : ApiObject
     public DateTimeOffset? Timestamp => Json.Time("Timestamp");
 }
 
-internal sealed class ApiVolume : ApiObject
-{
-    public string Name => Json.Text("Name");
-    public string NodeId => Json.Text("NodeID");
-}
-
-internal sealed class ApiDiagnosis : ApiObject
+public sealed class ApiDiagnosis : ApiObject
 {
     public IReadOnlyList<ApiFinding> Findings => List<ApiFinding>("Findings");
     public long? Nodes => OptionalNumber("Nodes");
     public long? Omitted => OptionalNumber("Omitted");
 }
 
-internal sealed class ApiFinding : ApiObject
+public sealed class ApiFinding : ApiObject
 {
     public string Advice => Json.Text("Advice");
     public bool IsProblem => Json.Flag("IsProblem");

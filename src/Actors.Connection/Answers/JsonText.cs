@@ -1,9 +1,9 @@
 using System.Text.Json;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
 /// <summary>JSON that is written by hand.</summary>
-internal static class JsonText
+public static class JsonText
 {
     /// <summary>What is written, compact, in UTF-8.</summary>
     public static byte[] Write(Action<Utf8JsonWriter> body)

@@ -1,9 +1,9 @@
 using System.Net;
 
-namespace Actors.Cli.Http;
+namespace Actors.Connection.Answers;
 
 /// <summary>The agent answered with an error.</summary>
-internal sealed class ApiException(HttpStatusCode status, string body) : Exception($"Unexpected response code: {(int)status} ({body})")
+public sealed class ApiException(HttpStatusCode status, string body) : Exception($"Unexpected response code: {(int)status} ({body})")
 {
     /// <summary>HTTP's code for it.</summary>
     public HttpStatusCode Status { get; } = status;

@@ -1,10 +1,9 @@
 using System.Text.Json;
-using Actors.Cli.Terminal;
 
-namespace Actors.Cli.Answers;
+namespace Actors.Connection.Answers;
 
 /// <summary>A job, or its entry in a list.</summary>
-internal sealed class ApiJob : ApiObject
+public sealed class ApiJob : ApiObject
 {
     public long CreateIndex => Json.Number("CreateIndex");
     public IReadOnlyList<string> Datacenters => Texts("Datacenters");
@@ -29,22 +28,22 @@ internal sealed class ApiJob : ApiObject
     public ApiVersionTag? VersionTag => Child<ApiVersionTag>("VersionTag");
 }
 
-internal sealed class ApiPeriodic : ApiObject;
+public sealed class ApiPeriodic : ApiObject;
 
-internal sealed class ApiParameters : ApiObject
+public sealed class ApiParameters : ApiObject
 {
     public IReadOnlyList<string> MetaOptional => Texts("MetaOptional");
     public IReadOnlyList<string> MetaRequired => Texts("MetaRequired");
     public string Payload => Json.Text("Payload");
 }
 
-internal sealed class ApiVersionTag : ApiObject
+public sealed class ApiVersionTag : ApiObject
 {
     public string Description => Json.Text("Description");
     public string Name => Json.Text("Name");
 }
 
-internal sealed class ApiGroup : ApiObject
+public sealed class ApiGroup : ApiObject
 {
     public long Count => Json.Number("Count");
     public string Name => Json.Text("Name");
@@ -53,13 +52,13 @@ internal sealed class ApiGroup : ApiObject
     public ApiUpdate? Update => Child<ApiUpdate>("Update");
 }
 
-internal sealed class ApiUpdate : ApiObject
+public sealed class ApiUpdate : ApiObject
 {
     public string HealthCheck => Json.Text("HealthCheck");
     public long MinHealthyTime => Json.Number("MinHealthyTime");
 }
 
-internal sealed class ApiTask : ApiObject
+public sealed class ApiTask : ApiObject
 {
     public TextMap Config => TextMap("Config");
     public string Driver => Json.Text("Driver");
@@ -69,19 +68,19 @@ internal sealed class ApiTask : ApiObject
     public IReadOnlyList<ApiService> Services => List<ApiService>("Services");
 }
 
-internal sealed class ApiLifecycle : ApiObject
+public sealed class ApiLifecycle : ApiObject
 {
     public string Hook => Json.Text("Hook");
     public bool Sidecar => Json.Flag("Sidecar");
 }
 
-internal sealed class ApiService : ApiObject
+public sealed class ApiService : ApiObject
 {
     public IReadOnlyList<ApiCheck> Checks => List<ApiCheck>("Checks");
     public string PortLabel => Json.Text("PortLabel");
 }
 
-internal sealed class ApiCheck : ApiObject
+public sealed class ApiCheck : ApiObject
 {
     public string Name => Json.Text("Name");
     public string Path => Json.Text("Path");
@@ -89,13 +88,13 @@ internal sealed class ApiCheck : ApiObject
     public string Type => Json.Text("Type");
 }
 
-internal sealed class ApiJobSummary : ApiObject
+public sealed class ApiJobSummary : ApiObject
 {
     public ApiChildren? Children => Child<ApiChildren>("Children");
     public ApiMap<ApiGroupSummary> Summary => Map<ApiGroupSummary>("Summary");
 }
 
-internal sealed class ApiGroupSummary : ApiObject
+public sealed class ApiGroupSummary : ApiObject
 {
     public long Complete => Json.Number("Complete");
     public long Failed => Json.Number("Failed");
@@ -106,17 +105,18 @@ internal sealed class ApiGroupSummary : ApiObject
     public long Unknown => Json.Number("Unknown");
 }
 
-internal sealed class ApiChildren : ApiObject
+public sealed class ApiChildren : ApiObject
 {
     public long Dead => Json.Number("Dead");
     public long Pending => Json.Number("Pending");
     public long Running => Json.Number("Running");
 }
 
-internal sealed class ApiGroupHealth : ApiObject
+public sealed class ApiGroupHealth : ApiObject
 {
     public IReadOnlyList<string> Allocations => Texts("Allocations");
     public string Group => Json.Text("Group");
+    public long Healthy => Json.Number("Healthy");
     public string JobId => Json.Text("JobID");
     public string Namespace => Json.Text("Namespace");
     public string Reason => Json.Text("Reason");
@@ -125,7 +125,7 @@ internal sealed class ApiGroupHealth : ApiObject
     public long Wanted => Json.Number("Wanted");
 }
 
-internal sealed class ApiSubmission : ApiObject
+public sealed class ApiSubmission : ApiObject
 {
     public string Commit => Json.Text("Commit");
     public string Format => Json.Text("Format");
@@ -133,23 +133,23 @@ internal sealed class ApiSubmission : ApiObject
     public string SubmittedBy => Json.Text("SubmittedBy");
 }
 
-internal sealed class ApiJobVersions : ApiObject
+public sealed class ApiJobVersions : ApiObject
 {
     public IReadOnlyList<ApiDiff> Diffs => List<ApiDiff>("Diffs");
     public IReadOnlyList<ApiJob> Versions => List<ApiJob>("Versions");
 }
 
-internal sealed class ApiScaleStatus : ApiObject
+public sealed class ApiScaleStatus : ApiObject
 {
     public ApiMap<ApiGroupScale> TaskGroups => Map<ApiGroupScale>("TaskGroups");
 }
 
-internal sealed class ApiGroupScale : ApiObject
+public sealed class ApiGroupScale : ApiObject
 {
     public IReadOnlyList<ApiScalingEvent> Events => List<ApiScalingEvent>("Events");
 }
 
-internal sealed class ApiScalingEvent : ApiObject
+public sealed class ApiScalingEvent : ApiObject
 {
     public long? Count => OptionalNumber("Count");
     public bool Error => Json.Flag("Error");
@@ -159,7 +159,7 @@ internal sealed class ApiScalingEvent : ApiObject
     public DateTimeOffset? Time => Json.Time("Time");
 }
 
-internal sealed class ApiScalingPolicy : ApiObject
+public sealed class ApiScalingPolicy : ApiObject
 {
     public bool Enabled => Json.Flag("Enabled");
     public string Id => Json.Text("ID");

@@ -1,9 +1,8 @@
 using System.Text.Json;
-using Actors.Cli.Terminal;
 
-namespace Actors.Cli.Answers;
+namespace Actors.Connection.Answers;
 
-internal sealed class ApiAuthMethod : ApiObject
+public sealed class ApiAuthMethod : ApiObject
 {
     public JsonElement? Config => Json.Child("Config");
     public long? CreateIndex => OptionalNumber("CreateIndex");
@@ -16,7 +15,7 @@ internal sealed class ApiAuthMethod : ApiObject
     public string Type => Json.Text("Type");
 }
 
-internal sealed class ApiBindingRule : ApiObject
+public sealed class ApiBindingRule : ApiObject
 {
     public string AuthMethod => Json.Text("AuthMethod");
     public string BindName => Json.Text("BindName");
@@ -28,7 +27,7 @@ internal sealed class ApiBindingRule : ApiObject
     public string Selector => Json.Text("Selector");
 }
 
-internal sealed class ApiToken : ApiObject
+public sealed class ApiToken : ApiObject
 {
     public string AccessorId => Json.Text("AccessorID");
     public long? CreateIndex => OptionalNumber("CreateIndex");
@@ -43,7 +42,7 @@ internal sealed class ApiToken : ApiObject
     public string Type => Json.Text("Type");
 }
 
-internal sealed class ApiAccessExplanation : ApiObject
+public sealed class ApiAccessExplanation : ApiObject
 {
     public bool Allowed => Json.Flag("Allowed");
     public string Caller => Json.Text("Caller");
@@ -53,7 +52,7 @@ internal sealed class ApiAccessExplanation : ApiObject
     public string Route => Json.Text("Route");
 }
 
-internal sealed class ApiPolicy : ApiObject
+public sealed class ApiPolicy : ApiObject
 {
     public long? CreateIndex => OptionalNumber("CreateIndex");
     public string Description => Json.Text("Description");
@@ -63,7 +62,7 @@ internal sealed class ApiPolicy : ApiObject
     public string Rules => Json.Text("Rules");
 }
 
-internal sealed class ApiPolicyJob : ApiObject
+public sealed class ApiPolicyJob : ApiObject
 {
     public string Group => Json.Text("Group");
     public string JobId => Json.Text("JobID");
@@ -71,7 +70,7 @@ internal sealed class ApiPolicyJob : ApiObject
     public string Task => Json.Text("Task");
 }
 
-internal sealed class ApiRole : ApiObject
+public sealed class ApiRole : ApiObject
 {
     public long? CreateIndex => OptionalNumber("CreateIndex");
     public string Description => Json.Text("Description");
@@ -81,13 +80,13 @@ internal sealed class ApiRole : ApiObject
     public IReadOnlyList<ApiPolicy> Policies => List<ApiPolicy>("Policies");
 }
 
-internal sealed class ApiSignIn : ApiObject
+public sealed class ApiSignIn : ApiObject
 {
     public string AuthUrl => Json.Text("AuthURL");
     public ApiOneTimeToken? OneTimeToken => Child<ApiOneTimeToken>("OneTimeToken");
 }
 
-internal sealed class ApiOneTimeToken : ApiObject
+public sealed class ApiOneTimeToken : ApiObject
 {
     public string OneTimeSecretId => Json.Text("OneTimeSecretID");
 }

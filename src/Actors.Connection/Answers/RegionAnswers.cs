@@ -1,9 +1,8 @@
 using System.Text.Json;
-using Actors.Cli.Terminal;
 
-namespace Actors.Cli.Answers;
+namespace Actors.Connection.Answers;
 
-internal sealed class ApiListed : ApiObject
+public sealed class ApiListed : ApiObject
 {
     public string ClientStatus => Json.Text("ClientStatus");
     public string Datacenter => Json.Text("Datacenter");
@@ -15,7 +14,7 @@ internal sealed class ApiListed : ApiObject
 }
 
 /// <summary>A namespace or a node pool.</summary>
-internal sealed class ApiNamedThing : ApiObject
+public sealed class ApiNamedThing : ApiObject
 {
     public JsonElement? Capabilities => Json.Child("Capabilities");
     public string Description => Json.Text("Description");
@@ -24,7 +23,7 @@ internal sealed class ApiNamedThing : ApiObject
     public string Quota => Json.Text("Quota");
 }
 
-internal sealed class ApiQuota : ApiObject
+public sealed class ApiQuota : ApiObject
 {
     public string Description => Json.Text("Description");
     public IReadOnlyList<ApiQuotaLimit> Limits => List<ApiQuotaLimit>("Limits");
@@ -32,12 +31,12 @@ internal sealed class ApiQuota : ApiObject
     public ApiMap<ApiQuotaLimit> Used => Map<ApiQuotaLimit>("Used");
 }
 
-internal sealed class ApiQuotaLimit : ApiObject
+public sealed class ApiQuotaLimit : ApiObject
 {
     public JsonElement? RegionLimit => Json.Child("RegionLimit");
 }
 
-internal sealed class ApiVariable : ApiObject
+public sealed class ApiVariable : ApiObject
 {
     public long? CreateIndex => OptionalNumber("CreateIndex");
     public DateTimeOffset? CreateTime => Json.Time("CreateTime");
@@ -49,12 +48,12 @@ internal sealed class ApiVariable : ApiObject
     public string Path => Json.Text("Path");
 }
 
-internal sealed class ApiLock : ApiObject
+public sealed class ApiLock : ApiObject
 {
     public string Id => Json.Text("ID");
 }
 
-internal sealed class ApiImage : ApiObject
+public sealed class ApiImage : ApiObject
 {
     public string Digest => Json.Text("Digest");
     public bool Incomplete => Json.Flag("Incomplete");
@@ -66,13 +65,13 @@ internal sealed class ApiImage : ApiObject
     public IReadOnlyList<string> Tags => Texts("Tags");
 }
 
-internal sealed class ApiImageUser : ApiObject
+public sealed class ApiImageUser : ApiObject
 {
     public string JobId => Json.Text("JobID");
     public long Version => Json.Number("Version");
 }
 
-internal sealed class ApiAlerts : ApiObject
+public sealed class ApiAlerts : ApiObject
 {
     public string CertificateWarning => Json.Text("CertificateWarning");
     public string Format => Json.Text("Format");
@@ -84,7 +83,7 @@ internal sealed class ApiAlerts : ApiObject
     public long? Waiting => OptionalNumber("Waiting");
 }
 
-internal sealed class ApiFollow : ApiObject
+public sealed class ApiFollow : ApiObject
 {
     public long Answered => Json.Number("Answered");
     public string Branch => Json.Text("Branch");
@@ -107,7 +106,7 @@ internal sealed class ApiFollow : ApiObject
     public bool Webhook => Json.Flag("Webhook");
 }
 
-internal sealed class ApiFollowedJob : ApiObject
+public sealed class ApiFollowedJob : ApiObject
 {
     public string Commit => Json.Text("Commit");
     public string File => Json.Text("File");

@@ -1,20 +1,19 @@
 using System.Collections;
 using System.Text.Json;
-using Actors.Cli.Terminal;
 
-namespace Actors.Cli.Answers;
+namespace Actors.Connection.Answers;
 
 /// <summary>
 /// A part of an answer, with typed properties that read its JSON when they are used. So a command needs no serializer to start,
 /// and <c>-json</c> prints also what this release does not know.
 /// </summary>
-internal abstract class ApiValue
+public abstract class ApiValue
 {
     public JsonElement Json { get; init; }
 }
 
 /// <summary>A member that the agent did not send is empty, zero, false or null, because earlier releases and Nomad lack some.</summary>
-internal abstract class ApiObject : ApiValue
+public abstract class ApiObject : ApiValue
 {
     /// <summary>False if the agent answered with <c>null</c> or with nothing.</summary>
     public bool Exists => Json.ValueKind == JsonValueKind.Object;
@@ -38,7 +37,7 @@ internal abstract class ApiObject : ApiValue
     protected JsonElement Member(string name) => Json.Child(name) ?? default;
 }
 
-internal sealed class ApiList<T> : ApiValue, IReadOnlyList<T> where T : ApiObject, new()
+public sealed class ApiList<T> : ApiValue, IReadOnlyList<T> where T : ApiObject, new()
 {
     private readonly List<T> _items = [];
 
@@ -58,10 +57,10 @@ internal sealed class ApiList<T> : ApiValue, IReadOnlyList<T> where T : ApiObjec
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
 
-internal sealed record Named<T>(string Name, T Value);
+public sealed record Named<T>(string Name, T Value);
 
 /// <summary>Values by name, in the order of their names.</summary>
-internal class ApiMap<T> : ApiValue, IReadOnlyCollection<Named<T>>
+public class ApiMap<T> : ApiValue, IReadOnlyCollection<Named<T>>
 {
     private readonly Func<JsonElement, T> _read;
 
@@ -86,7 +85,7 @@ internal class ApiMap<T> : ApiValue, IReadOnlyCollection<Named<T>>
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 }
 
-internal sealed class TextMap(JsonElement json) : ApiMap<string>(json, JsonAccess.Show)
+public sealed class TextMap(JsonElement json) : ApiMap<string>(json, JsonAccess.Show)
 {
     /// <summary>The value, or "" if there is none.</summary>
     public string this[string name] => Find(name) ?? "";

@@ -1,8 +1,6 @@
-using Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
-namespace Actors.Cli.Answers;
-
-internal sealed class ApiAllocation : ApiObject
+public sealed class ApiAllocation : ApiObject
 {
     public ApiAllocatedResources? AllocatedResources => Child<ApiAllocatedResources>("AllocatedResources");
     public string ClientDescription => Json.Text("ClientDescription");
@@ -33,13 +31,13 @@ internal sealed class ApiAllocation : ApiObject
     public ApiMap<ApiTaskState> TaskStates => Map<ApiTaskState>("TaskStates");
 }
 
-internal sealed class ApiAllocationHealth : ApiObject
+public sealed class ApiAllocationHealth : ApiObject
 {
     public bool Canary => Json.Flag("Canary");
     public bool? Healthy => Json.Child("Healthy") is null ? null : Json.Flag("Healthy");
 }
 
-internal sealed class ApiTaskState : ApiObject
+public sealed class ApiTaskState : ApiObject
 {
     public IReadOnlyList<ApiTaskEvent> Events => List<ApiTaskEvent>("Events");
     public bool Failed => Json.Flag("Failed");
@@ -50,27 +48,27 @@ internal sealed class ApiTaskState : ApiObject
     public string State => Json.Text("State");
 }
 
-internal sealed class ApiTaskEvent : ApiObject
+public sealed class ApiTaskEvent : ApiObject
 {
     public string DisplayMessage => Json.Text("DisplayMessage");
     public DateTimeOffset? Time => Json.Time("Time");
     public string Type => Json.Text("Type");
 }
 
-internal sealed class ApiAllocatedResources : ApiObject
+public sealed class ApiAllocatedResources : ApiObject
 {
     public ApiSharedResources? Shared => Child<ApiSharedResources>("Shared");
     public ApiMap<ApiResources> Tasks => Map<ApiResources>("Tasks");
 }
 
-internal sealed class ApiSharedResources : ApiObject
+public sealed class ApiSharedResources : ApiObject
 {
     public long DiskMb => Json.Number("DiskMB");
     public IReadOnlyList<ApiPort> Ports => List<ApiPort>("Ports");
 }
 
 /// <summary>What a task has got, or what a node has or reserves.</summary>
-internal sealed class ApiResources : ApiObject
+public sealed class ApiResources : ApiObject
 {
     public ApiCpu? Cpu => Child<ApiCpu>("Cpu");
     public ApiDisk? Disk => Child<ApiDisk>("Disk");
@@ -78,23 +76,23 @@ internal sealed class ApiResources : ApiObject
     public IReadOnlyList<ApiNetwork> Networks => List<ApiNetwork>("Networks");
 }
 
-internal sealed class ApiCpu : ApiObject
+public sealed class ApiCpu : ApiObject
 {
     public long CpuShares => Json.Number("CpuShares");
 }
 
-internal sealed class ApiMemory : ApiObject
+public sealed class ApiMemory : ApiObject
 {
     public long MemoryMaxMb => Json.Number("MemoryMaxMB");
     public long MemoryMb => Json.Number("MemoryMB");
 }
 
-internal sealed class ApiDisk : ApiObject
+public sealed class ApiDisk : ApiObject
 {
     public long DiskMb => Json.Number("DiskMB");
 }
 
-internal sealed class ApiNetwork : ApiObject
+public sealed class ApiNetwork : ApiObject
 {
     public IReadOnlyList<ApiPort> DynamicPorts => List<ApiPort>("DynamicPorts");
     public string Ip => Json.Text("IP");
@@ -102,7 +100,7 @@ internal sealed class ApiNetwork : ApiObject
     public IReadOnlyList<ApiPort> ReservedPorts => List<ApiPort>("ReservedPorts");
 }
 
-internal sealed class ApiPort : ApiObject
+public sealed class ApiPort : ApiObject
 {
     public string HostIp => Json.Text("HostIP");
     public string Label => Json.Text("Label");
@@ -110,7 +108,7 @@ internal sealed class ApiPort : ApiObject
     public long Value => Json.Number("Value");
 }
 
-internal sealed class ApiCheckResult : ApiObject
+public sealed class ApiCheckResult : ApiObject
 {
     public string Check => Json.Text("Check");
     public string Mode => Json.Text("Mode");
@@ -122,7 +120,7 @@ internal sealed class ApiCheckResult : ApiObject
     public long Timestamp => Json.Number("Timestamp");
 }
 
-internal sealed class ApiFile : ApiObject
+public sealed class ApiFile : ApiObject
 {
     public string FileMode => Json.Text("FileMode");
     public bool IsDir => Json.Flag("IsDir");
@@ -131,20 +129,20 @@ internal sealed class ApiFile : ApiObject
     public long Size => Json.Number("Size");
 }
 
-internal sealed class ApiKeptLogs : ApiObject
+public sealed class ApiKeptLogs : ApiObject
 {
     public string NodeId => Json.Text("NodeID");
     public IReadOnlyList<string> Tasks => Texts("Tasks");
 }
 
-internal sealed class ApiLogSearch : ApiObject
+public sealed class ApiLogSearch : ApiObject
 {
     public IReadOnlyList<ApiLogLine> Lines => List<ApiLogLine>("Lines");
     public IReadOnlyList<string> Missing => Texts("Missing");
     public long Omitted => Json.Number("Omitted");
 }
 
-internal sealed class ApiLogLine : ApiObject
+public sealed class ApiLogLine : ApiObject
 {
     public string Allocation => Json.Text("Allocation");
     public string Instance => Json.Text("Instance");

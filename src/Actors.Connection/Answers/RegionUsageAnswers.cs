@@ -1,8 +1,6 @@
-using Actors.Cli.Terminal;
+namespace Actors.Connection.Answers;
 
-namespace Actors.Cli.Answers;
-
-internal sealed class ApiRegionUsage : ApiObject
+public sealed class ApiRegionUsage : ApiObject
 {
     public ApiList<ApiConsumer> Jobs => List<ApiConsumer>("Jobs");
     public ApiList<ApiConsumer> Nodes => List<ApiConsumer>("Nodes");
@@ -10,7 +8,7 @@ internal sealed class ApiRegionUsage : ApiObject
 }
 
 /// <summary>A job or a node.</summary>
-internal sealed class ApiConsumer : ApiObject
+public sealed class ApiConsumer : ApiObject
 {
     public long CpuMhz => Json.Number("CpuMhz");
     public string Id => Json.Text("ID");
@@ -20,7 +18,7 @@ internal sealed class ApiConsumer : ApiObject
     public ApiUsageValues Values => new() { Json = Member("Values") };
 }
 
-internal sealed class ApiUsageValues : ApiObject
+public sealed class ApiUsageValues : ApiObject
 {
     public double? CpuMhz => Measured("CpuMhz");
     public double? CpuReservedMhz => Measured("CpuReservedMhz");

@@ -1,0 +1,82 @@
+using System.Globalization;
+
+namespace Actors.Connection.Answers;
+
+public class ApiVolume : ApiObject
+{
+    public IReadOnlyList<ApiAllocation> Allocations => List<ApiAllocation>("Allocations");
+    public long CapacityBytes => Json.Number("CapacityBytes");
+    public string HostPath => Json.Text("HostPath");
+    public string Id => Json.Text("ID");
+    public string Name => Json.Text("Name");
+    public string Namespace => Json.Text("Namespace");
+    public string NodeId => Json.Text("NodeID");
+    public string NodePool => Json.Text("NodePool");
+    public string PluginId => Json.Text("PluginID");
+    public IReadOnlyList<ApiVolumeCapability> RequestedCapabilities => List<ApiVolumeCapability>("RequestedCapabilities");
+    public string State => Json.Text("State");
+}
+
+public sealed class ApiVolumeCapability : ApiObject
+{
+    public string AccessMode => Json.Text("AccessMode");
+    public string AttachmentMode => Json.Text("AttachmentMode");
+}
+
+public sealed class ApiVolumeChange : ApiObject
+{
+    public ApiVolume? Volume => Child<ApiVolume>("Volume");
+}
+
+/// <summary>A volume with its backups, operations and problems.</summary>
+public sealed class ApiVolumeStatus : ApiVolume
+{
+    public string BackupProblem => Json.Text("BackupProblem");
+    public ApiVolumeData Data => Child<ApiVolumeData>("Data") ?? new();
+    public IReadOnlyList<string> Jobs => Texts("Jobs");
+    public string NodeName => Json.Text("NodeName");
+    public string Obstacle => Json.Text("Obstacle");
+    public string Progress => Json.Text("Progress");
+    public bool WantsBackups => Json.Flag("WantsBackups");
+}
+
+public sealed class ApiVolumeData : ApiObject
+{
+    public IReadOnlyList<ApiVolumeBackup> Backups => List<ApiVolumeBackup>("Backups");
+    public IReadOnlyList<ApiVolumeOperation> Ended => List<ApiVolumeOperation>("Ended");
+    public ApiVolumeOperation? Operation => Child<ApiVolumeOperation>("Operation");
+}
+
+public sealed class ApiVolumeBackup : ApiObject
+{
+    public DateTimeOffset? At => Json.Time("At");
+    public long Bytes => Json.Number("Bytes");
+    public string Id => Json.Text("ID");
+    public bool IsDump => Json.Flag("IsDump");
+    public TimeSpan Pause => TimeSpan.Parse(Json.Text("Pause"), CultureInfo.InvariantCulture);
+}
+
+public sealed class ApiVolumeOperation : ApiObject
+{
+    public DateTimeOffset? EndedAt => Json.Time("EndedAt");
+    public string Id => Json.Text("ID");
+    public string Kind => Json.Text("Kind");
+    public string NodeId => Json.Text("NodeID");
+    public string Problem => Json.Text("Problem");
+    public long Term => Json.Number("Term");
+}
+
+/// <summary>An operation that has begun, or that a dry run would begin.</summary>
+public sealed class ApiVolumePlan : ApiObject
+{
+    public string BackupId => Json.Text("BackupID");
+    public bool IsMachineOff => Json.Flag("IsMachineOff");
+    public string OperationId => Json.Text("OperationID");
+    public IReadOnlyList<string> Text => Texts("Text");
+}
+
+public sealed class ApiRepository : ApiObject
+{
+    public string Password => Json.Text("Password");
+    public string Repository => Json.Text("Repository");
+}

@@ -1,0 +1,247 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Net;
+using System.Net.Http.Headers;
+using System.Net.Sockets;
+using System.Net.WebSockets;
+using System.Text.Json;
+using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Serialization;
+using Actors.Contracts.Tracing;
+
+namespace Actors.Connection;
+
+/// <summary>The typed client of the HTTP API, for <c>pbm</c> and Aspire. Every request has a deadline, and every answer a size limit.</summary>
+public abstract class RegionClient : IDisposable
+{
+    private const long MaxAnswerBytes = 512L * 1024 * 1024;
+    private const int AskFirstFrom = 1024 * 1024;
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(60);
+
+    /// <summary>How long a busy region is asked again before the command fails.</summary>
+    private static readonly TimeSpan BusyLimit = TimeSpan.FromMinutes(5);
+
+    private readonly HttpClient _http;
+    private int _rejections;
+    private string? _advice;
+
+    protected RegionClient(AgentConnection connection)
+    {
+        (Connection, _http) = (connection, connection.Http);
+        _http.Timeout = Timeout.InfiniteTimeSpan;
+        _http.MaxResponseContentBufferSize = MaxAnswerBytes;
+    }
+
+    /// <summary>Where the agent is.</summary>
+    public Uri Address => Connection.Address;
+
+    /// <summary>The namespace that requests name unless they have their own; null: the default one.</summary>
+    public string? Namespace { get; protected init; }
+
+    /// <summary>How many requests the agent rejected because the region was busy. They were sent again.</summary>
+    public int Rejections => Volatile.Read(ref _rejections);
+
+    /// <summary>Null: the agent's own.</summary>
+    protected string? Region { get; init; }
+
+    protected AgentConnection Connection { get; }
+
+    /// <summary>Reads something.</summary>
+    /// <param name="path">Such as <c>/v1/jobs</c>; ids in it already escaped.</param>
+    /// <param name="query">Further parameters.</param>
+    /// <param name="cancellation">Nobody waits any more.</param>
+    /// <exception cref="ApiException">The agent answered with an error.</exception>
+    public Task<Answer> GetAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
+        SendAsync(HttpMethod.Get, path, null, query, cancellation);
+
+    /// <summary>Reads something once it is newer than an index, or when the wait is up.</summary>
+    public Task<Answer> GetAfterAsync(string path, ulong index, TimeSpan wait, CancellationToken cancellation, params (string Name, string? Value)[] query) => SendAsync(
+        HttpMethod.Get,
+        path,
+        null,
+        [.. query, ("index", index.ToString(CultureInfo.InvariantCulture)), ("wait", GoDuration.Format(wait))],
+        cancellation,
+        wait);
+
+    /// <summary>Changes something.</summary>
+    public Task<Answer> PutAsync(string path, ReadOnlyMemory<byte> json, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
+        SendAsync(HttpMethod.Put, path, json, query, cancellation);
+
+    /// <summary>Changes something, with a body written by hand.</summary>
+    public Task<Answer> PutAsync(string path, Action<Utf8JsonWriter> body, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
+        PutAsync(path, JsonText.Write(body), cancellation, query);
+
+    /// <summary>For the few routes that know no PUT.</summary>
+    public Task<Answer> PostAsync(string path, Action<Utf8JsonWriter> body, CancellationToken cancellation) =>
+        SendAsync(HttpMethod.Post, path, JsonText.Write(body), [], cancellation);
+
+    /// <summary>Removes something.</summary>
+    public Task<Answer> DeleteAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
+        SendAsync(HttpMethod.Delete, path, null, query, cancellation);
+
+    /// <summary>Sends a request, and gives its answer as it is.</summary>
+    public async Task<HttpResponseMessage> SendRawAsync(HttpRequestMessage request, CancellationToken cancellation, TimeSpan? within = null)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(within ?? Deadline);
+        return await TrySendAsync(request, deadline, within ?? Deadline, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Opens a stream; the deadline is for its beginning only.</summary>
+    /// <exception cref="ApiException">The agent answered with an error.</exception>
+    public async Task<HttpResponseMessage> OpenAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query)
+    {
+        using var request = new HttpRequestMessage(HttpMethod.Get, Url(path, query));
+        var response = await SendRawAsync(request, cancellation).ConfigureAwait(false);
+        if (response.IsSuccessStatusCode)
+            return response;
+        using (response)
+            throw new ApiException(response.StatusCode, (await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false)).Trim()) { Advice = _advice };
+    }
+
+    /// <summary>Opens a WebSocket.</summary>
+    public async Task<WebSocket> OpenSocketAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query)
+    {
+        var agent = _http.BaseAddress!;
+        var target = new Uri((agent.Scheme == "https" ? "wss" : "ws") + agent.GetLeftPart(UriPartial.Authority)[agent.Scheme.Length..] + Url(path, query));
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(Deadline);
+        var socket = new ClientWebSocket();
+        socket.Options.CollectHttpResponseDetails = true;
+        try
+        {
+            if (_http.DefaultRequestHeaders.TryGetValues(AgentConnection.TokenHeader, out var tokens))
+                socket.Options.SetRequestHeader(AgentConnection.TokenHeader, tokens.First());
+            await socket.ConnectAsync(target, _http, deadline.Token).ConfigureAwait(false);
+            return socket;
+        }
+        catch (Exception e) when (e is WebSocketException or OperationCanceledException)
+        {
+            var status = socket.HttpStatusCode;
+            socket.Dispose();
+            cancellation.ThrowIfCancellationRequested();
+            throw Failure(status is 0 ? $"cannot reach an agent at {Address} ({e.Message})" : $"the agent at {Address} answered {(int)status} to {path}", e);
+        }
+    }
+
+    /// <summary>A path with its parameters, region and namespace included.</summary>
+    public string Url(string path, params (string Name, string? Value)[] query)
+    {
+        var all = query.Where(parameter => parameter.Value is not null).ToList();
+        if (Region is not null && all.TrueForAll(parameter => parameter.Name != "region"))
+            all.Add(("region", Region));
+        if (Namespace is not null && all.TrueForAll(parameter => parameter.Name != "namespace"))
+            all.Add(("namespace", Namespace));
+        if (all.Count == 0)
+            return path;
+        var separator = path.Contains('?') ? '&' : '?';
+        return path + separator + string.Join('&', all.Select(parameter => $"{Uri.EscapeDataString(parameter.Name)}={Uri.EscapeDataString(parameter.Value!)}"));
+    }
+
+    public void Dispose() => Connection.Dispose();
+
+    /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
+    protected void UseMachineToken(string file) => _advice = Connection.UseMachineToken(file);
+
+    /// <summary>Creates the exception for a request that no agent answered.</summary>
+    protected abstract Exception Failure(string message, Exception? cause = null);
+
+    /// <summary>Says why a connection failed, and which setting of the program would help.</summary>
+    protected abstract string Describe(HttpRequestException e);
+
+    protected virtual void OnSending(HttpRequestMessage request)
+    {
+    }
+
+    protected virtual void OnFirstRejection()
+    {
+    }
+
+    private async Task<Answer> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait = default)
+    {
+        var begun = Stopwatch.GetTimestamp();
+        while (true)
+        {
+            try
+            {
+                return await SendOnceAsync(method, path, body, query, cancellation, wait).ConfigureAwait(false);
+            }
+            catch (ApiException e) when (e is { Status: HttpStatusCode.TooManyRequests, RetryAfter: { } retryAfter } && Stopwatch.GetElapsedTime(begun) + retryAfter < BusyLimit)
+            {
+                if (Interlocked.Increment(ref _rejections) == 1)
+                    OnFirstRejection();
+
+                // All callers that were rejected together would come back together.
+                await Task.Delay(retryAfter * (1 + Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
+            }
+        }
+    }
+
+    private async Task<Answer> SendOnceAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait)
+    {
+        using var request = new HttpRequestMessage(method, Url(path, query));
+        if (body is { } json)
+        {
+            request.Content = new ReadOnlyMemoryContent(json) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+
+            // The agent refuses what is too large before it is sent. Otherwise it would end the connection, and its reason would be lost.
+            request.Headers.ExpectContinue = json.Length > AskFirstFrom;
+        }
+
+        // A blocking query may take its wait and a sixteenth more before the agent answers.
+        var limit = Deadline + (wait * 1.0625);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(limit);
+        using var response = await TrySendAsync(request, deadline, limit, cancellation).ConfigureAwait(false);
+        var bytes = await response.Content.ReadAsByteArrayAsync(deadline.Token).ConfigureAwait(false);
+        if (response.Content.Headers.ContentType?.MediaType == "text/html")
+            throw Failure($"{Address} is another web server, not an agent. By default, agents listen on port 4646.");
+        if (response.StatusCode == HttpStatusCode.BadRequest && bytes.AsSpan().IndexOf("HTTP/2 only endpoint"u8) >= 0)
+            throw Failure($"{Address} is the port for clients (RPC) of an agent. Use the port of its HTTP API instead. Default: 4646.");
+        if (!response.IsSuccessStatusCode)
+            throw new ApiException(response.StatusCode, System.Text.Encoding.UTF8.GetString(bytes).Trim()) { RetryAfter = response.Headers.RetryAfter?.Delta, Advice = _advice };
+        var index = response.Headers.TryGetValues("X-Nomad-Index", out var values) && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var parsed) ? parsed : 0;
+        if (bytes.Length == 0)
+            return new Answer(default, index);
+        try
+        {
+            using var document = JsonDocument.Parse(bytes);
+            return new Answer(document.RootElement.Clone(), index)
+            {
+                NextPage = response.Headers.TryGetValues("X-Nomad-NextToken", out var next) ? next.First() : "",
+                MessageType = response.Headers.TryGetValues(GatewayProtocol.HttpTypeHeader, out var types) ? types.First() : null,
+            };
+        }
+        catch (JsonException e)
+        {
+            throw Failure($"{Address} answered {method} {path} with invalid JSON ({e.Message}). Check that it is the address of an agent", e);
+        }
+    }
+
+    private async Task<HttpResponseMessage> TrySendAsync(HttpRequestMessage request, CancellationTokenSource deadline, TimeSpan limit, CancellationToken cancellation)
+    {
+        OnSending(request);
+
+        // Otherwise HttpClient names a step of its own as the parent, which is not exported.
+        if (Tracer.Current is { } trace)
+            request.Headers.TryAddWithoutValidation("traceparent", trace);
+        try
+        {
+            return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
+        {
+            throw Failure($"no answer from {Address} within {GoDuration.Format(limit)}", e);
+        }
+        catch (SocketException e)
+        {
+            // HttpClient does not wrap the error of a connection that is reset at once.
+            throw Failure($"The agent at {Address} closed the connection. Try again.", e);
+        }
+        catch (HttpRequestException e)
+        {
+            throw Failure(Describe(e), e);
+        }
+    }
+}
