@@ -1,7 +1,6 @@
 using System.Net;
 using System.Text.Json;
 using Actors.Api.Consul;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Services;

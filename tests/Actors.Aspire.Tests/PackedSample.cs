@@ -1,6 +1,5 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
-using Actors.Cli.Tests.Deploy;
 using Actors.Testing;
 
 namespace Actors.Aspire.Tests;

@@ -1,9 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
-using Actors.Cli.Tests.Deploy;
 using Actors.Testing;
-using Actors.Web.Tests.Browser;
 using Xunit.Abstractions;
 
 namespace Actors.Aspire.Tests;

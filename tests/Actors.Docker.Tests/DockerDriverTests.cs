@@ -2,7 +2,6 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Drivers;
 using Actors.Drivers.Docker;
-using Actors.Drivers.Tests;
 using Actors.Machine;
 using Docker.DotNet.Models;
 using Xunit;

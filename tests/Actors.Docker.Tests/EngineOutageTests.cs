@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Actors.Client.Tests;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;

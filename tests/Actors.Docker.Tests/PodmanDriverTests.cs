@@ -6,7 +6,6 @@ using Actors.Drivers;
 using Actors.Drivers.Docker;
 using Actors.Drivers.Podman;
 using Actors.Drivers.Rkt;
-using Actors.Drivers.Tests;
 using Xunit;
 
 namespace Actors.Docker.Tests;

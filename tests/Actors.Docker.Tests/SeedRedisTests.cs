@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Actors.Client.Tests;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;

@@ -43,7 +43,7 @@ public sealed class NetworkJourney(ThreeMachines machines, ITestOutputHelper out
     [Fact]
     public async Task The_site_works_after_a_firewall_has_replaced_all_rules_with_its_own()
     {
-        Machine[] both = [Machines.Web, Machines.Database];
+        TestMachine[] both = [Machines.Web, Machines.Database];
         var before = await ReadContainersAsync(both);
         try
         {
@@ -94,7 +94,7 @@ public sealed class NetworkJourney(ThreeMachines machines, ITestOutputHelper out
         await Eventually.IsSoAsync(async () => !await Visitor.CanConnectAsync(Machines.Database, port), "it is no longer admitted", TimeSpan.FromMinutes(1));
     }
 
-    private static Task<string[]> ReadContainersAsync(IEnumerable<Machine> machines) =>
+    private static Task<string[]> ReadContainersAsync(IEnumerable<TestMachine> machines) =>
         Task.WhenAll(machines.Select(machine => machine.RunAsync("docker ps --quiet | sort")));
 
     private async Task AssertOnlySiteIsOpenAsync()

@@ -12,14 +12,14 @@ public sealed class ThreeMachines : IAsyncLifetime
     private readonly TemporaryFolder _folder = new("actors-machines-");
     private TestHosts? _hosts;
 
-    public IReadOnlyList<Machine> All { get; private set; } = [];
+    public IReadOnlyList<TestMachine> All { get; private set; } = [];
 
     /// <summary>The machine on which commands are typed. It runs no service.</summary>
-    public Machine A => All[0];
+    public TestMachine A => All[0];
 
-    public Machine Web => All[1];
+    public TestMachine Web => All[1];
 
-    public Machine Database => All[2];
+    public TestMachine Database => All[2];
 
     /// <summary>The address at which the machines see the test.</summary>
     public string OutsideAddress => _hosts!.TestAddress;
@@ -38,9 +38,9 @@ public sealed class ThreeMachines : IAsyncLifetime
     {
         var package = Environment.GetEnvironmentVariable("ACTORS_DEB") ?? throw new InvalidOperationException("ACTORS_DEB names no Debian package. Run: tests/run Machines");
         _hosts = await TestHosts.CreateAsync(3);
-        (All, Laptop) = (Machine.On(_hosts, _folder.Path), await Laptop.CreateAsync(_folder.At("laptop")));
+        (All, Laptop) = (TestMachine.On(_hosts, _folder.Path), await Laptop.CreateAsync(_folder.At("laptop")));
         Alerts = new AlertReceiver(OutsideAddress);
-        await Machine.StartAllAsync(All, Laptop);
+        await TestMachine.StartAllAsync(All, Laptop);
 
         // Machine c has no Docker yet, and admits a user with sudo.
         await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io; nft flush ruleset; sysctl net.ipv4.ip_forward=0");
@@ -80,7 +80,7 @@ public sealed class ThreeMachines : IAsyncLifetime
     }
 
     /// <summary>The end of each agent's log, for the output of a test.</summary>
-    public Task<string> ReadLogsAsync() => Machine.ReadLogsAsync(All);
+    public Task<string> ReadLogsAsync() => TestMachine.ReadLogsAsync(All);
 
     public async Task DisposeAsync()
     {

@@ -4,7 +4,6 @@ using System.Text.Json.Nodes;
 using Actors.Contracts.Collections;
 using Actors.Drivers;
 using Actors.Drivers.Plugins;
-using Actors.Drivers.Tests;
 using Xunit;
 
 namespace Actors.Plugins.Tests;

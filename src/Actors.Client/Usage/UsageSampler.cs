@@ -5,7 +5,6 @@ using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Drivers;
 using Actors.Ingress;
-using Actors.Machine;
 
 namespace Actors.Client.Usage;
 

@@ -1,6 +1,5 @@
 using System.Text.Json;
 using Actors.Api.Alerts;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Text;
-using Actors.Api.Tests.Hosting;
+using Actors.Api.Fixtures;
 using Actors.Benchmarks.Web;
 using Actors.Server;
 using Actors.Server.Access;

@@ -1,9 +1,8 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using Actors.Machines.Tests;
+using Actors.Testing.Machines;
 using Actors.Testing;
 using Actors.Testing.Volumes;
-using TestMachine = Actors.Machines.Tests.Machine;
 
 namespace Actors.Benchmarks.Machines;
 

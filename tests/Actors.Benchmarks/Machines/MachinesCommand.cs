@@ -1,7 +1,6 @@
 using System.Diagnostics;
-using Actors.Machines.Tests;
+using Actors.Testing.Machines;
 using Actors.Testing;
-using TestMachine = Actors.Machines.Tests.Machine;
 
 namespace Actors.Benchmarks.Machines;
 

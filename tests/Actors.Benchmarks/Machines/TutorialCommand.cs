@@ -1,12 +1,11 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Images;
-using Actors.Machines.Tests;
+using Actors.Testing.Machines;
 using Actors.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using TestMachine = Actors.Machines.Tests.Machine;
 
 namespace Actors.Benchmarks.Machines;
 

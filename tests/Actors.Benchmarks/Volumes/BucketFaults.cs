@@ -1,4 +1,4 @@
-using Actors.Machines.Tests;
+using Actors.Testing.Machines;
 using Actors.Testing;
 using Actors.Testing.Volumes;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Actors.Api.Hosting;
-using Actors.Api.Tests.Hosting;
+using Actors.Api.Fixtures;
 using Actors.Server;
 using Actors.Server.Admission;
 using Actors.Web;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Api.Tests.Hosting;
+using Actors.Api.Fixtures;
 using Actors.Server.Admission;
 using Actors.Web.Frame;
-using Sample = Actors.Api.Tests.Hosting.Samples;
+using Sample = Actors.Api.Fixtures.Samples;
 
 namespace Actors.Benchmarks.Web;
 

@@ -32,7 +32,7 @@ public sealed class UpArchitectureJourney
         await using var other = PbmProcess.StartProgram("setarch", [
             "linux32", "dotnet", "exec", PbmProcess.Program, "agent", "-client", "-servers", $"127.0.0.1:{ports[1]}", "-bind", "127.0.0.1", "-http-port", $"{ports[3]}",
             "-config", folder.At("client.hocon"), "-node-name", "other", "-data-dir", folder.At("other")]);
-        await using var agent = await Agents.RunningAgent.StartAsync(folder.At("data"), ports);
+        await using var agent = await RunningAgent.StartAsync(folder.At("data"), ports);
         var source = Directory.CreateDirectory(folder.At("mixed")).FullName;
         File.Copy("/bin/busybox", Path.Combine(source, "busybox"));
         await File.WriteAllTextAsync(Path.Combine(source, "Dockerfile"), "FROM scratch\nCOPY busybox /\nCMD [\"/busybox\", \"sleep\", \"1d\"]\n");

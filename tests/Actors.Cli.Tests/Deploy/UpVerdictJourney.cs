@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Sockets;
-using Actors.Cli.Tests.Agents;
 using Actors.Cli.Tests.Following;
 using Actors.Testing;
 

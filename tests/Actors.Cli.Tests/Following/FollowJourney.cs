@@ -2,7 +2,6 @@ using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Following;

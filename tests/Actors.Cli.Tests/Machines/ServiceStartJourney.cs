@@ -1,6 +1,5 @@
 using System.Net.Sockets;
 using System.Text;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Machines;

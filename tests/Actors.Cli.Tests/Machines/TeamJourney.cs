@@ -2,7 +2,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Actors.Cli.Tests.Agents;
 using Actors.Cli.Tests.Following;
 using Actors.Testing;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text.Json.Nodes;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Telemetry;

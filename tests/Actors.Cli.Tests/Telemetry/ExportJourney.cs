@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Net.Http.Json;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Telemetry;

@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Api.Tests.Hosting;
 using Actors.Web.Tests.Hosting;
 using Deque.AxeCore.Commons;
 using PuppeteerSharp;

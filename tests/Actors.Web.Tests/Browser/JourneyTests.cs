@@ -1,4 +1,3 @@
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Testing;

@@ -1,4 +1,3 @@
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;

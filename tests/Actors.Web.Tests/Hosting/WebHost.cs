@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Actors.Api.Hosting;
-using Actors.Api.Tests.Hosting;
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;

@@ -1,4 +1,3 @@
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Server.Admission;
 using Actors.Web.Jobs;

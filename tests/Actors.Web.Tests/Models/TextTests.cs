@@ -1,5 +1,4 @@
 using System.Text;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Web.Jobs;
 using Actors.Web.Live;

@@ -1,5 +1,4 @@
 using Actors.Api.Explaining;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts.Evaluations;
 using Actors.Web.Tests.Hosting;
 using Actors.Web.Why;

@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.JobSpec;
 using Actors.Web.Jobs;

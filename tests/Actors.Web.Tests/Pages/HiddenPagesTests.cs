@@ -1,5 +1,4 @@
 using System.Net;
-using Actors.Api.Tests.Hosting;
 using Actors.Server.Access;
 using Actors.Web.Tests.Hosting;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Net.WebSockets;
 using System.Text;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using System.Net;
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;

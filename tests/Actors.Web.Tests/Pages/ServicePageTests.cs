@@ -1,4 +1,3 @@
-using Actors.Api.Tests.Hosting;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Services;
 using Actors.Web.Tests.Hosting;

@@ -1,8 +1,6 @@
-using Actors.Testing;
+namespace Actors.Testing.Machines;
 
-namespace Actors.Machines.Tests;
-
-internal static class Programs
+public static class Programs
 {
     public static string Script(string name) => Path.Combine(AppContext.BaseDirectory, "Scripts", name);
 

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json.Nodes;
-using Actors.Testing;
 
-namespace Actors.Machines.Tests;
+namespace Actors.Testing.Machines;
 
 /// <summary>A webhook that keeps the texts of the alerts that it receives.</summary>
 public sealed class AlertReceiver : IDisposable

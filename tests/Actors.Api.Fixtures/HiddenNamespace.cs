@@ -10,7 +10,7 @@ using Actors.Contracts.Services;
 using Actors.Contracts.Variables;
 using Actors.Contracts.Volumes;
 
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>A region with a namespace that some callers cannot read, and with those callers. Every name in that namespace contains <see cref="Mark"/>.</summary>
 internal sealed class HiddenNamespace

@@ -3,7 +3,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
 
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>Nodes in racks of 40, and jobs of up to 200 allocations that run on them.</summary>
 internal static class LargeRegion

@@ -21,7 +21,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Client.Tests;
+namespace Actors.Client.Fixtures;
 
 /// <summary>The servers' end of the link, over real gRPC: says what should be, hears what is, and can be told to misbehave.</summary>
 internal sealed class FakeServer : IAsyncDisposable

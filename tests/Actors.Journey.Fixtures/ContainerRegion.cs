@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Actors.Testing;
 
-namespace Actors.Cli.Tests.Deploy;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>An encrypted region with access control on three machines that were set up as README says, each with a container engine.</summary>
 public sealed partial class ContainerRegion : IAsyncLifetime

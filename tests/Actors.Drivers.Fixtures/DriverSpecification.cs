@@ -1,8 +1,8 @@
-using Actors.Machine;
 using Actors.Contracts.Collections;
+using Actors.Machine;
 using Xunit;
 
-namespace Actors.Drivers.Tests;
+namespace Actors.Drivers.Fixtures;
 
 /// <summary>What every driver does whose tasks are programs, whatever it runs them with. Each such driver's tests derive from it and add their own.</summary>
 public abstract class DriverSpecification : AnyDriverSpecification

@@ -1,6 +1,6 @@
 using PuppeteerSharp;
 
-namespace Actors.Web.Tests.Browser;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>The browser of the machine. <c>tests/run</c> installs it.</summary>
 public sealed class BrowserFixture : IAsyncLifetime

@@ -1,6 +1,6 @@
 using Actors.Testing;
 
-namespace Actors.Cli.Tests.Agents;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>An agent in a process of its own, ready, on free ports.</summary>
 internal sealed class RunningAgent : IAsyncDisposable

@@ -1,4 +1,4 @@
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>A clock that stands still (timers run by the real one), so that answers are the same in every run.</summary>
 internal sealed class FixedTime : TimeProvider

@@ -1,6 +1,6 @@
 using Actors.Testing;
 
-namespace Actors.Cli.Tests.Deploy;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>A Docker engine in the network of each test host. The machine's own engine could not pull from their agents.</summary>
 internal sealed class HostEngines : IAsyncDisposable

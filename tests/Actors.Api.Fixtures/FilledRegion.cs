@@ -1,7 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>A region with one node, one job, two allocations of it that run, and their deployment.</summary>
 internal sealed record FilledRegion(NodeId Node, Job Job, EvaluationId Evaluation, DeploymentId Deployment, AllocationId First, AllocationId Second)

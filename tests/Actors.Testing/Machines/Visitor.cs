@@ -1,15 +1,14 @@
 using System.Text.RegularExpressions;
-using Actors.Testing;
 
-namespace Actors.Machines.Tests;
+namespace Actors.Testing.Machines;
 
 /// <summary>Somebody outside the region.</summary>
-internal static partial class Visitor
+public static partial class Visitor
 {
     /// <summary>Signs in to Adminer through a machine's ingress, and lets it send a statement to the database.</summary>
     /// <returns>The page with the result.</returns>
     /// <exception cref="HttpRequestException">The site does not work.</exception>
-    public static async Task<string> QueryAsync(Machine machine, string statement)
+    public static async Task<string> QueryAsync(TestMachine machine, string statement)
     {
         using var browser = new HttpClient(new HttpClientHandler { UseProxy = false })
         {
@@ -30,7 +29,7 @@ internal static partial class Visitor
         return await PostAsync(browser, Editor, new() { ["query"] = statement, ["token"] = token });
     }
 
-    public static Task<bool> CanConnectAsync(Machine machine, int port) => TcpPorts.CanConnectAsync(machine.Address, port);
+    public static Task<bool> CanConnectAsync(TestMachine machine, int port) => TcpPorts.CanConnectAsync(machine.Address, port);
 
     private static async Task<string> PostAsync(HttpClient browser, string path, Dictionary<string, string> form)
     {

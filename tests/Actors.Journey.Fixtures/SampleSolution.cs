@@ -1,8 +1,7 @@
 using System.Text.RegularExpressions;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
-namespace Actors.Cli.Tests.Deploy;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>The solution in <c>samples/notes</c>, and how tests deploy it.</summary>
 internal static partial class SampleSolution

@@ -5,7 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Services;
 
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>The job <c>shop</c>, which was deployed an hour ago and works, and ways to break it. Its instances and its volume are on node-1.</summary>
 internal sealed class RunningShop

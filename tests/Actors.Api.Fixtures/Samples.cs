@@ -5,7 +5,7 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>Things to fill a region with.</summary>
 internal static class Samples

@@ -1,10 +1,10 @@
-using Actors.Machine;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Machine;
 using Xunit;
 
-namespace Actors.Drivers.Tests;
+namespace Actors.Drivers.Fixtures;
 
 /// <summary>What every driver does, even one that only pretends. Each driver's tests derive from it, or from <see cref="DriverSpecification"/> where its tasks are real.</summary>
 public abstract class AnyDriverSpecification : IAsyncLifetime

@@ -1,8 +1,7 @@
 using System.Diagnostics;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
-namespace Actors.Cli.Tests.Deploy;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>An agent whose region stores a base image for .NET applications, in place of the registry of Microsoft.</summary>
 public sealed class BaseImage : IAsyncLifetime
@@ -55,6 +54,3 @@ public sealed class BaseImage : IAsyncLifetime
         Assert.True(process.ExitCode == 0, $"{program} ended with {process.ExitCode}:\n{await output}{await error}");
     }
 }
-
-[CollectionDefinition(BaseImage.Collection)]
-public sealed class BaseImageCollection : ICollectionFixture<BaseImage>;

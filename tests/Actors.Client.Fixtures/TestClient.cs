@@ -11,7 +11,7 @@ using Actors.Contracts.Nodes;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
-namespace Actors.Client.Tests;
+namespace Actors.Client.Fixtures;
 
 /// <summary>A whole client on a data folder of its own, against a server's end of the link. It can be dropped and started again as after a crash.</summary>
 internal sealed class TestClient : IAsyncDisposable

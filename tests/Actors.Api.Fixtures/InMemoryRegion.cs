@@ -14,7 +14,7 @@ using Actors.State;
 using Actors.State.Evaluations;
 using Actors.State.Nodes;
 
-namespace Actors.Api.Tests.Hosting;
+namespace Actors.Api.Fixtures;
 
 /// <summary>A region in memory: the product's own state and decisions, without cluster, log and clients around them.</summary>
 internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) : IRegion, IReplica

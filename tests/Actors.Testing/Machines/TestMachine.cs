@@ -1,10 +1,9 @@
 using System.Globalization;
-using Actors.Testing;
 
-namespace Actors.Machines.Tests;
+namespace Actors.Testing.Machines;
 
 /// <summary>A Debian machine with systemd and Docker, booted with systemd-nspawn in a network namespace of its own. Needs root.</summary>
-public sealed class Machine(string name, string address, string root, string network)
+public sealed class TestMachine(string name, string address, string root, string network)
 {
     private PbmProcess? _container;
     private string _init = "";
@@ -18,11 +17,11 @@ public sealed class Machine(string name, string address, string root, string net
     public string Destination => $"root@{address}";
 
     /// <summary>The machines a, b, c and so on, one on each host.</summary>
-    public static List<Machine> On(TestHosts hosts, string folder) =>
-        [.. "abcde".Take(hosts.Count).Select((letter, i) => new Machine($"{letter}", hosts.Address(i), Path.Combine(folder, $"{letter}"), hosts.Namespace(i)))];
+    public static List<TestMachine> On(TestHosts hosts, string folder) =>
+        [.. "abcde".Take(hosts.Count).Select((letter, i) => new TestMachine($"{letter}", hosts.Address(i), Path.Combine(folder, $"{letter}"), hosts.Namespace(i)))];
 
     /// <summary>Installs and boots machines that know each other's names, and admit a laptop as root.</summary>
-    public static async Task StartAllAsync(IReadOnlyList<Machine> machines, Laptop laptop)
+    public static async Task StartAllAsync(IReadOnlyList<TestMachine> machines, Laptop laptop)
     {
         var system = (await Programs.RunAsync("bash", Programs.Script("debian"))).TrimEnd().Split('\n')[^1];
         await Task.WhenAll(machines.Select(async machine =>
@@ -34,7 +33,7 @@ public sealed class Machine(string name, string address, string root, string net
     }
 
     /// <summary>The end of each agent's log.</summary>
-    public static async Task<string> ReadLogsAsync(IEnumerable<Machine> machines)
+    public static async Task<string> ReadLogsAsync(IEnumerable<TestMachine> machines)
     {
         var logs = await Task.WhenAll(machines.Where(machine => machine.IsOn).Select(machine => machine.TryRunAsync("journalctl -u actors -n 40 --no-pager")));
         return string.Join('\n', logs.Select(log => log.Output));

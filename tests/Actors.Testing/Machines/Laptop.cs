@@ -1,6 +1,4 @@
-using Actors.Testing;
-
-namespace Actors.Machines.Tests;
+namespace Actors.Testing.Machines;
 
 /// <summary>A user outside the region, with contexts and an SSH key of their own.</summary>
 public sealed class Laptop
@@ -36,7 +34,7 @@ public sealed class Laptop
     public string PathOf(string file) => Path.Combine(_folder, file);
 
     /// <summary>Images are built by the engine of a machine, because the test has none.</summary>
-    public void BuildOn(Machine machine) => _environment["DOCKER_HOST"] = $"ssh://{machine.Destination}";
+    public void BuildOn(TestMachine machine) => _environment["DOCKER_HOST"] = $"ssh://{machine.Destination}";
 
     public PbmProcess Start(params string[] arguments) => PbmProcess.Start(arguments, _environment);
 

@@ -1,0 +1,4 @@
+namespace Actors.Cli.Tests.Deploy;
+
+[CollectionDefinition(BaseImage.Collection)]
+public sealed class BaseImageCollection : ICollectionFixture<BaseImage>;
