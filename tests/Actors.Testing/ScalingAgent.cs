@@ -15,6 +15,7 @@ public sealed class ScalingAgent : IAsyncDisposable
             actors {
               server.scaling.interval = 1s
               client.cloud-metadata = ""
+              client.stop-tasks-on-shutdown = true
               client.ingress.http-port = {{_ports[3]}}
               client.services.dns.listen = ["127.0.0.1:{{_ports[4]}}"]
               {{settings}}
@@ -39,7 +40,7 @@ public sealed class ScalingAgent : IAsyncDisposable
 
     /// <summary>A job that answers at <c>name.test</c>.</summary>
     /// <param name="check">The source and the query.</param>
-    /// <param name="script">Listens on <c>$NOMAD_PORT_http</c>.</param>
+    /// <param name="script">Listens on <c>$NOMAD_ADDR_http</c>.</param>
     public static string Job(string name, int min, int cooldownSeconds, string check, int target, string script) => $$"""
         job "{{name}}" {
           group "web" {

@@ -24,14 +24,14 @@ internal sealed class LoadShapesBenchmark : IBenchmark
         """;
 
     private const string Nginx = """
-        echo "daemon off; master_process off; pid pid; events {} http { access_log off; server { listen 127.0.0.1:$NOMAD_PORT_http; return 200; } }" > nginx.conf
+        echo "daemon off; master_process off; pid pid; events {} http { access_log off; server { listen $NOMAD_ADDR_http; return 200; } }" > nginx.conf
         exec /usr/sbin/nginx -p . -e stderr -c nginx.conf
         """;
 
     private static readonly string Leak = string.Create(CultureInfo.InvariantCulture, $"""
         exec /usr/bin/python3 -c '
         import os, socket, time
-        listener, began, kept = socket.create_server(("127.0.0.1", int(os.environ["NOMAD_PORT_http"])), backlog=1000), time.time(), []
+        listener, began, kept = socket.create_server(("", int(os.environ["NOMAD_PORT_http"])), backlog=1000), time.time(), []
         while True:
             while int(open("/proc/self/statm").read().split()[1]) / 256 < {LoadShape.FirstMb} + {LoadShape.LeakMbPerSecond} * (time.time() - began):
                 kept.append(b"x" * 200000)

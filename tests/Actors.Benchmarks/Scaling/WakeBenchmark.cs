@@ -19,9 +19,9 @@ internal sealed class WakeBenchmark : IBenchmark
         if (await Shell.RunAsync($"cd '{agent.Folder.Path}' && dotnet new web -o site && dotnet publish site -o out", cancellationToken) != 0)
             throw new InvalidOperationException("The template \"web\" cannot be built.");
 
-        var start = $"cd '{agent.Folder.At("out")}' && exec dotnet site.dll --urls http://127.0.0.1:";
+        var start = $"cd '{agent.Folder.At("out")}' && exec dotnet site.dll --urls http://";
         await agent.Api.ReadyAsync(nodes: 1);
-        await agent.Api.RunAsync(ScalingAgent.Job("site", min: 0, cooldownSeconds: 3, "query = \"avg_cpu\"", target: 70, start + "$NOMAD_PORT_http"));
+        await agent.Api.RunAsync(ScalingAgent.Job("site", min: 0, cooldownSeconds: 3, "query = \"avg_cpu\"", target: 70, start + "$NOMAD_ADDR_http"));
         await Eventually.IsSoAsync(async () => await agent.VisitAsync("site") is (200, _), "the site answers");
         foreach (var callers in (int[])[1, 500])
         {
@@ -47,7 +47,7 @@ internal sealed class WakeBenchmark : IBenchmark
     {
         using var http = new HttpClient();
         var (port, watch) = (FreePorts.Take(1)[0], Stopwatch.StartNew());
-        await using var site = PbmProcess.StartProgram("/bin/sh", ["-c", start + port]);
+        await using var site = PbmProcess.StartProgram("/bin/sh", ["-c", $"{start}127.0.0.1:{port}"]);
         while (site.Running && !site.Output.Contains("Now listening", StringComparison.Ordinal)) await Task.Delay(2, cancellationToken);
         await http.GetStringAsync($"http://127.0.0.1:{port}", cancellationToken);
         return watch.Elapsed.TotalMilliseconds;
