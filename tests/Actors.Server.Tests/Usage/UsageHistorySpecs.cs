@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Server.Usage;
 using Actors.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
 
 namespace Actors.Server.Tests.Usage;
 
