@@ -33,6 +33,7 @@ internal static class AgentParts
         Regions = settings.Server.Regions with { Port = settings.RegionsPort ?? settings.ClusterPort + 2 },
         Backups = settings.Server.Backups with { S3 = settings.Server.Backups.S3 with { CloudMetadata = settings.Client.CloudMetadata } },
         Images = settings.Server.Images with { S3 = settings.Server.Images.S3 with { CloudMetadata = settings.Client.CloudMetadata } },
+        Machines = MachineKeys.Complete(settings),
 
         Keyring = settings.Server.Keyring with { MasterKeyFile = isTemporary ? settings.Server.Keyring.MasterKeyFile ?? Path.Combine(settings.DataDir!, "master-key") : MasterKeyFile(settings) },
         DriverConfig = CheckDriverConfig,

@@ -1,7 +1,7 @@
 namespace Actors.ObjectStore;
 
 /// <summary>The configured keys of a bucket, or else those of the machine's role.</summary>
-internal sealed class BucketCredentials(S3Options options, TimeProvider time)
+public sealed class BucketCredentials(S3Options options, TimeProvider time)
 {
     // The keys of a role are replaced some minutes before they expire.
     private static readonly TimeSpan RenewAfter = TimeSpan.FromMinutes(1);

@@ -18,7 +18,7 @@ public static class S3Signature
 
     /// <summary>Signs a request: adds the headers <c>x-amz-date</c>, <c>x-amz-content-sha256</c> and <c>Authorization</c>.</summary>
     /// <param name="bodyHash">The SHA-256 of the body, in hexadecimal digits.</param>
-    public static void Sign(HttpRequestMessage request, S3Credentials credentials, string region, DateTimeOffset now, string bodyHash = EmptyHash)
+    public static void Sign(HttpRequestMessage request, S3Credentials credentials, string region, DateTimeOffset now, string bodyHash = EmptyHash, string service = "s3")
     {
         var stamp = now.UtcDateTime.ToString("yyyyMMdd'T'HHmmss'Z'", CultureInfo.InvariantCulture);
         request.Headers.TryAddWithoutValidation("x-amz-content-sha256", bodyHash);
@@ -34,9 +34,9 @@ public static class S3Signature
             request.Method.Method, address.AbsolutePath, CanonicalQuery(address.Query),
             string.Concat(headers.Select(h => $"{h.Name}:{h.Value}\n")), names, bodyHash);
 
-        var scope = $"{stamp[..8]}/{region}/s3/aws4_request";
+        var scope = $"{stamp[..8]}/{region}/{service}/aws4_request";
         var toSign = $"AWS4-HMAC-SHA256\n{stamp}\n{scope}\n{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(canonical)))}";
-        var key = ((string[])[stamp[..8], region, "s3", "aws4_request"])
+        var key = ((string[])[stamp[..8], region, service, "aws4_request"])
             .Aggregate(Encoding.UTF8.GetBytes("AWS4" + credentials.Secret), (k, part) => HMACSHA256.HashData(k, Encoding.UTF8.GetBytes(part)));
         var signature = Convert.ToHexStringLower(HMACSHA256.HashData(key, Encoding.UTF8.GetBytes(toSign)));
         request.Headers.TryAddWithoutValidation("Authorization", $"AWS4-HMAC-SHA256 Credential={credentials.KeyId}/{scope},SignedHeaders={names},Signature={signature}");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Actors.Api.Explaining;
 using Actors.Api.Http;
+using Actors.Api.Sizing;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Nodes;
@@ -131,6 +132,7 @@ internal static class Routes
     {
         Charts = job.Job.ParentId.Length == 0 ? await ChartsAsync(visit, UsageSeries.Of(job.Id), Links.Job(job.Id), isJob: true) : null,
         Scaling = [.. ScalingReport.Of(job, visit.Api.Region.Usage)],
+        Sizing = SizingLines.OfJob(visit.Api, visit.State, job.Job),
     };
 
     private static JobAllocationsModel JobAllocations(PageRequest visit, JobState job)
@@ -163,7 +165,8 @@ internal static class Routes
     private static Page Nodes(PageRequest visit)
     {
         var query = QueryOf(visit);
-        return Page.Of<NodesPage>("Nodes", Sections.Nodes, NodesModel.Of(visit.State, visit.May, query), WatchTarget.Nodes, WatchTarget.Allocations);
+        var model = NodesModel.Of(visit.State, visit.May, query) with { Machines = SizingLines.OfPools(visit.Api, visit.State) };
+        return Page.Of<NodesPage>("Nodes", Sections.Nodes, model, WatchTarget.Nodes, WatchTarget.Allocations);
     }
 
     public static NodeMap Map(PageRequest visit) => NodeMap.Of(visit.State, visit.May, QueryOf(visit));

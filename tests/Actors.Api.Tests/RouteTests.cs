@@ -122,7 +122,8 @@ public sealed class RouteTests : IAsyncLifetime
     [InlineData("GET", "/v1/quotas", 200)]
     [InlineData("GET", "/v1/quota/x", 404)]
     [InlineData("GET", "/v1/sentinel/policies", 501)]
-    [InlineData("GET", "/v1/recommendations", 501)]
+    [InlineData("GET", "/v1/recommendations", 200)]
+    [InlineData("PUT", "/v1/recommendation", 501)]
     [InlineData("GET", "/v1/nosuch", 404)]
     [InlineData("DELETE", "/v1/nodes", 405)]
     public async Task A_route_answers_as_expected(string method, string path, int status)

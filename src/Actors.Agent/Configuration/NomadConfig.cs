@@ -51,6 +51,12 @@ internal static class NomadConfig
     /// <exception cref="ConfigException">A key is not Nomad's, or its value is not what was expected.</exception>
     public static HoconObject Convert(HoconObject root, Action<string> warn)
     {
+        if (root.Members.TryGetValue("scaling", out var policy))
+        {
+            throw new ConfigException(policy.KeyPlace, "found a cluster policy of Nomad's autoscaler. The region adds nodes for waiting work instead of following checks; "
+                + "set min, max, target-percent and aws-group in actors.server.machines.pools");
+        }
+
         var actors = new HoconObject(root.Place);
 
         // In Nomad, these are off until they are switched on.

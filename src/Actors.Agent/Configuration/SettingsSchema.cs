@@ -115,6 +115,8 @@ internal static class SettingsSchema
         new("server.images.bucket", "s3://bucket/prefix", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Host.Length > 0 && text.Text.StartsWith(S3Bucket.Scheme, StringComparison.Ordinal) ? Images(s, o => o with { Bucket = text.Text }) : null),
         .. ObjectStoreKeys("server.images.s3", (s, change) => Images(s, o => o with { S3 = change(o.S3) })),
         ConfigKey.Whole("server.images.cache-size-mb", 0, int.MaxValue, (s, value) => Images(s, o => o with { CacheBytes = value * Megabyte })),
+        .. MachineKeys.All,
+        ConfigKey.Duration("server.sizing.min-history", TimeSpan.FromSeconds(1), (s, value) => Server(s, o => o with { SizingHistory = value })),
         ConfigKey.Flag("server.images.resolve-tags", (s, value) => Images(s, o => o with { ResolvesTags = value })),
         ConfigKey.Choice(
             "server.scaling.jobs",
@@ -238,7 +240,7 @@ internal static class SettingsSchema
 
     private static AgentSettings Backups(AgentSettings settings, Func<BackupOptions, BackupOptions> change) => Server(settings, server => server with { Backups = change(server.Backups) });
 
-    private static IEnumerable<ConfigKey> ObjectStoreKeys(string path, Func<AgentSettings, Func<S3Options, S3Options>, AgentSettings> apply) =>
+    public static IEnumerable<ConfigKey> ObjectStoreKeys(string path, Func<AgentSettings, Func<S3Options, S3Options>, AgentSettings> apply) =>
     [
         new($"{path}.endpoint", "a URL such as https://minio.example.com:9000", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? apply(s, o => o with { Endpoint = text.Text }) : null),
         ConfigKey.Text($"{path}.region", (s, value) => apply(s, o => o with { Region = value })),
@@ -248,7 +250,7 @@ internal static class SettingsSchema
 
     private static AgentSettings Images(AgentSettings settings, Func<ImageOptions, ImageOptions> change) => Server(settings, o => o with { Images = change(o.Images) });
 
-    private static bool IsHttpUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
+    public static bool IsHttpUrl(string text) => Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https";
 
     private static AgentSettings Scaling(AgentSettings settings, Func<ScalingOptions, ScalingOptions> change) =>
         Server(settings, o => o with { Scaling = change(o.Scaling) });

@@ -104,6 +104,8 @@ internal static class RouteNeeds
 
         ("GET /v1/nodes", Need.NodeRead),
         ("GET /v1/nodes/doctor", Need.NodeRead),
+        ("GET /v1/nodes/advice", Need.NodeRead),
+        ("PUT /v1/node/pool/{id}/resume", Need.NodeWrite),
         ("GET /v1/node/{id}", Need.NodeRead),
         ("GET /v1/node/{id}/allocations", Need.NodeRead),
         ("PUT /v1/node/{id}/evaluate", Need.NodeWrite),
@@ -261,10 +263,11 @@ internal static class RouteNeeds
         ("* /v1/volume/csi/{id}/{action}", Need.Filtered),
         ("* /v1/sentinel/policies", Need.Filtered),
         ("* /v1/sentinel/policy/{name}", Need.Filtered),
-        ("* /v1/recommendations", Need.Filtered),
-        ("* /v1/recommendations/apply", Need.Filtered),
+        ("GET /v1/recommendations", Need.List(ReadJob, SubmitJob, SubmitRecommendation)),
+        ("PUT /v1/recommendations/apply", Need.InAnyNamespace(SubmitJob, SubmitRecommendation)),
+        ("GET /v1/recommendations/apply", Need.Filtered),
         ("* /v1/recommendation", Need.Filtered),
-        ("* /v1/recommendation/{name}", Need.Filtered),
+        ("GET /v1/recommendation/{id}", Need.InAnyNamespace(ReadJob, SubmitJob, SubmitRecommendation)),
         ("* /v1/operator/utilization", Need.Filtered),
     }.ToFrozenDictionary(entry => entry.Route, entry => entry.Need);
 

@@ -7,12 +7,15 @@ namespace Actors.Api.Endpoints;
 internal static class AbsentFeatures
 {
     private const string EnterpriseOnly = "Nomad Enterprise only endpoint";
+    private const string OwnRecommendations = "The region makes its own recommendations. Use GET /v1/recommendations and PUT /v1/recommendations/apply.";
 
     public static void Map(ApiRoutes routes)
     {
         routes.Group = "Not available";
         Csi(routes);
         Enterprise(routes);
+        routes.Map("/v1/recommendation", ["GET", "PUT", "POST", "DELETE"], "Submits a recommendation", _ => throw new ApiException(501, OwnRecommendations));
+        routes.Get("/v1/recommendations/apply", "Recommendations are applied with PUT", _ => throw new ApiException(501, OwnRecommendations));
         routes.Map("/v1/agent/pprof/{name}", ["GET"], "Profiles the agent", _ => throw new ApiException(501, "Actors is a .NET program and has no pprof profiles. To profile it: dotnet-trace"));
         routes.Map("/v1/agent/keyring/{name}", ["GET", "PUT", "POST"], "Manages gossip keys", _ => throw new ApiException(500, "keyring is empty: gossip encryption is not enabled"));
         routes.Get("/v1/agent/monitor/export", "Exports the agent's log file", _ => throw new ApiException(501, "The agent writes no log file: it writes to standard output. To follow it: pbm monitor"));
@@ -41,7 +44,7 @@ internal static class AbsentFeatures
             request.Http.Response.StatusCode = 204;
             return Task.CompletedTask;
         });
-        foreach (var path in (string[])["sentinel/policies", "sentinel/policy/{name}", "recommendations", "recommendations/apply", "recommendation", "recommendation/{name}", "operator/utilization"])
+        foreach (var path in (string[])["sentinel/policies", "sentinel/policy/{name}", "operator/utilization"])
             routes.Map($"/v1/{path}", ["GET", "PUT", "POST", "DELETE"], EnterpriseOnly, _ => throw new ApiException(501, EnterpriseOnly));
     }
 

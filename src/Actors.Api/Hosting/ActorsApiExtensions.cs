@@ -13,6 +13,7 @@ using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Backups.Repositories;
 using Actors.Server.Images;
+using Actors.Server.Machines;
 using Actors.Server.Variables;
 using Actors.Tls;
 using Microsoft.AspNetCore.Builder;
@@ -47,6 +48,8 @@ public static class ActorsApiExtensions
         services.TryAddSingleton(new KeyringOptions());
         services.TryAddSingleton<Keyring>();
         services.TryAddSingleton<RegionRecords>();
+        services.TryAddSingleton(new MachineOptions());
+        services.TryAddSingleton<MachineAdvisor>();
         services.AddSingleton<Server.Alerts.IExplainer, Explaining.Explainer>();
         services.AddSingleton<RequestAccess>().AddSingleton<TrustedKeys>().AddSingleton<ForeignTokens>().AddSingleton<OidcSignIn>().AddSingleton<SignInEndpoints>();
         services.AddSingleton<RegistryEndpoints>();
@@ -78,6 +81,8 @@ public static class ActorsApiExtensions
         NodePoolEndpoints.Map(routes);
         NodeEndpoints.Map(routes);
         DoctorEndpoints.Map(routes);
+        new Sizing.MachineEndpoints(endpoints.ServiceProvider.GetRequiredService<MachineAdvisor>()).Map(routes);
+        Sizing.RecommendationEndpoints.Map(routes);
         AllocationEndpoints.Map(routes);
         EvaluationEndpoints.Map(routes);
         DeploymentEndpoints.Map(routes);

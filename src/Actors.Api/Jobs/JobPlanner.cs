@@ -57,6 +57,7 @@ internal static class JobPlanner
         return new JobPlanResponse
         {
             Annotations = ToModel(annotations, after, request),
+            Sizing = Sizing.SizingLines.OfTasks(request, state, job) is { Count: > 0 } sizing ? sizing : null,
             FailedTgAllocs = failed is { Count: > 0 } ? failed.ToDictionary(f => f.Key, f => EvaluationMapping.ToModel(f.Value)) : null,
             Failed = failed is { Count: > 0 } ? failed.ToDictionary(f => f.Key, f => Placements.Failed(f.Value)) : null,
             JobModifyIndex = registered?.JobModifyIndex ?? 0,

@@ -200,6 +200,10 @@ internal sealed record JobPlanResponse : MetaModel
 {
     public required PlanAnnotationsModel Annotations { get; init; }
 
+    /// <summary>Sentences about the CPU and memory that tasks should have. (Nomad does not say.)</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Sizing { get; init; }
+
     [JsonPropertyName("FailedTGAllocs")]
     public required IReadOnlyDictionary<string, AllocMetricModel>? FailedTgAllocs { get; init; }
 

@@ -58,6 +58,17 @@ public sealed class ApiNodeEvent : ApiObject
     public DateTimeOffset? Timestamp => Json.Time("Timestamp");
 }
 
+public sealed class ApiNodeAdvice : ApiObject
+{
+    public IReadOnlyList<ApiPoolAdvice> Pools => List<ApiPoolAdvice>("Pools");
+}
+
+public sealed class ApiPoolAdvice : ApiObject
+{
+    public IReadOnlyList<string> History => Texts("History");
+    public IReadOnlyList<string> Text => Texts("Text");
+}
+
 public sealed class ApiDiagnosis : ApiObject
 {
     public IReadOnlyList<ApiFinding> Findings => List<ApiFinding>("Findings");

@@ -19,6 +19,7 @@ public sealed class ApiPlan : ApiObject
     public ApiMap<ApiPlacement> FailedGroups => Map<ApiPlacement>("FailedTGAllocs");
     public long JobModifyIndex => Json.Number("JobModifyIndex");
     public DateTimeOffset? NextPeriodicLaunch => Json.Time("NextPeriodicLaunch");
+    public IReadOnlyList<string> Sizing => Texts("Sizing");
     public string Warnings => Json.Text("Warnings");
 }
 

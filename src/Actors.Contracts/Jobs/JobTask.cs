@@ -90,7 +90,7 @@ public sealed record JobTask
     [JsonConverter(typeof(TextConverter))]
     public string Kind { get; init => field = value ?? ""; } = "";
 
-    /// <summary>Vertical scaling policies.</summary>
+    /// <summary><c>cpu</c> or <c>mem</c>: lets the region change that resource within bounds.</summary>
     public EquatableList<ScalingPolicy> ScalingPolicies { get; init => field = value ?? []; } = [];
 
     /// <summary>Secrets fetched for it.</summary>

@@ -142,10 +142,26 @@ internal static class PolicyRules
         found.OneOf(disconnect.Reconcile, ["", "best_score", "longest_running", "keep_original", "keep_replacement"], $"{path}.Reconcile", $"{who}: reconcile");
     }
 
+    public static void Sizing(JobTask task, string path, string who, Findings found)
+    {
+        foreach (var (index, scaling) in task.ScalingPolicies.Index())
+        {
+            var (at, least) = ($"{path}[{index}]", scaling.Type == "vertical_mem" ? 10 : 1);
+            if (scaling.Type is not ("vertical_cpu" or "vertical_mem") || task.ScalingPolicies.Take(index).Any(other => other.Type == scaling.Type))
+                found.Error(DiagnosticCodes.InvalidPolicy, at, $"{who}: a task can have one scaling \"cpu\" and one scaling \"mem\"");
+            found.AtLeast(scaling.Min, least, $"{at}.Min", $"{who}: scaling min");
+            found.AtLeast(scaling.Max, least, $"{at}.Max", $"{who}: scaling max");
+            if (scaling.Max < scaling.Min) found.Error(DiagnosticCodes.InvalidPolicy, at, $"{who}: scaling max {scaling.Max} is less than min {scaling.Min}");
+        }
+    }
+
     public static void Scaling(TaskGroup group, string path, string who, Findings found)
     {
         if (group.Scaling is not { } scaling) return;
-        found.OneOf(scaling.Type, ["", "horizontal"], $"{path}.Type", $"{who}: scaling type");
+        if (scaling.Type == "cluster")
+            found.Error(DiagnosticCodes.NotSupported, $"{path}.Type", $"{who}: a job cannot scale machines", "set server.machines.pools in the configuration of the servers");
+        else
+            found.OneOf(scaling.Type, ["", "horizontal"], $"{path}.Type", $"{who}: scaling type");
         if (scaling.Max is null) found.Error(DiagnosticCodes.Required, path, $"{who}: scaling needs max");
         found.AtLeast(scaling.Max, 0, $"{path}.Max", $"{who}: scaling max");
         found.AtLeast(scaling.Min, 0, $"{path}.Min", $"{who}: scaling min");

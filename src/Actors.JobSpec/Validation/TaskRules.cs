@@ -43,7 +43,7 @@ internal static partial class TaskRules
         Vault(task, path, who, found);
         Plugin(task, path, who, found);
         if (task.Schedule is not null) found.Error(DiagnosticCodes.NotSupported, $"{path}.Schedule", $"{who}: schedules of tasks are not supported");
-        if (!task.ScalingPolicies.IsEmpty) found.Error(DiagnosticCodes.NotSupported, $"{path}.ScalingPolicies", $"{who}: scaling of a task's cpu or memory is not supported; groups scale horizontally");
+        PolicyRules.Sizing(task, $"{path}.ScalingPolicies", who, found);
     }
 
     private static void Resources(JobTask task, string path, string who, Findings found)

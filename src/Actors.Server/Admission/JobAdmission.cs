@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.JobSpec.Canonical;
+using Actors.Scheduling.Sizing;
 using Actors.Server.Scaling;
 using Actors.State;
 using Actors.State.Jobs;
@@ -23,6 +24,9 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
     public static CommandRefused NoJob { get; } = new(RefusalKind.Invalid, "Job must be specified");
 
     private static readonly CommandRefused NoId = new(RefusalKind.Invalid, "Job ID hasn't been provided");
+
+    /// <summary>Null where nothing is measured, and until the server has read its history.</summary>
+    public Sizing.ISizeAdvisor? Sizes { get; internal set; }
 
     /// <summary>Decides what comes of a job's command. A job to register is completed and checked first.</summary>
     /// <param name="state">The region's state, no older than the job's last event.</param>
@@ -67,6 +71,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             return new CheckedJob(job, []) { Misplaced = new CommandRefused(RefusalKind.Invalid, $"nonexistent node pool \"{job.NodePool}\": the region has {Listed(NodePools.All(state).Select(p => p.Name))}") };
 
         job = ImagePins.Pin(state, StablePorts.Assign(state, ConnectPorts.Add(job)));
+        job = Resizing.Admit(job, state.FindJob(new JobId(home, job.Id))?.Job, version => Sizes?.Advise(state, version).Select(found => found.Advice) ?? []);
         return new CheckedJob(job,
         [
             .. CheckSpecification(state, job),
@@ -76,6 +81,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             .. AwaitedServices.Check(state, job),
             .. VaultRules.Check(state, job),
             .. ImagePins.Check(state, job),
+            .. Resizing.FindProblems(job).Select(problem => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, problem)),
         ]);
     }
 

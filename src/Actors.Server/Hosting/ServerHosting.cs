@@ -8,7 +8,9 @@ using Actors.Server.Identity;
 using Actors.Server.Images;
 using Actors.Server.Leader;
 using Actors.Server.Link;
+using Actors.Server.Machines;
 using Actors.Server.Regions;
+using Actors.Server.Sizing;
 using Actors.Server.Usage;
 using Actors.Server.Variables;
 using Actors.Server.Volumes;
@@ -37,6 +39,8 @@ public static class ServerHosting
             grpc.MaxReceiveMessageSize = MaxFrameBytes;
             grpc.MaxSendMessageSize = null;
         });
+        foreach (var (pool, _) in options.Machines.Pools.Where(pool => pool.Value.IsManaged))
+            services.AddSingleton<ILeaderDuty>(provider => ActivatorUtilities.CreateInstance<PoolKeeper>(provider, pool));
         return services
             .AddActorsAccess(options.Access)
             .AddSingleton(options)
@@ -62,6 +66,11 @@ public static class ServerHosting
             .AddSingleton(provider => new Lazy<LeaderDuties>(provider.GetRequiredService<LeaderDuties>))
             .AddDuty<Alerts.AlertService>()
             .AddDuty<ImageCollector>()
+            .AddSingleton(options.Machines)
+            .AddSingleton<MachineAdvisor>()
+            .AddSingleton<TaskProfiles>()
+            .AddDuty<SizeAdvisor>()
+            .AddHostedService(provider => provider.GetRequiredService<SizeAdvisor>())
             .AddDuty<Following.FollowService>()
             .AddHostedService(provider => provider.GetRequiredService<Following.FollowService>())
             .AddSingleton(options.Backups)

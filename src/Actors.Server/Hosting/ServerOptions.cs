@@ -90,6 +90,11 @@ public sealed record ServerOptions
 
     public ImageOptions Images { get; init; } = new();
 
+    public Machines.MachineOptions Machines { get; init; } = new();
+
+    /// <summary>How long a task is observed before its use leads to advice.</summary>
+    public TimeSpan SizingHistory { get; init; } = TimeSpan.FromHours(24);
+
     /// <summary>From where the ingress gets certificates.</summary>
     public AcmeOptions Acme { get; init; } = new();
 

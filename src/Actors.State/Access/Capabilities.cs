@@ -48,6 +48,7 @@ public static class Capabilities
     public const string ReadJobScaling = "read-job-scaling";
     public const string ListScalingPolicies = "list-scaling-policies";
     public const string ReadScalingPolicy = "read-scaling-policy";
+    public const string SubmitRecommendation = "submit-recommendation";
     public const string ReadLogs = "read-logs";
     public const string ReadFs = "read-fs";
     public const string AllocExec = "alloc-exec";
@@ -72,7 +73,7 @@ public static class Capabilities
         [ListJobs, ParseJob, ReadJob, "csi-list-volume", "csi-read-volume", ReadJobScaling, ListScalingPolicies, ReadScalingPolicy, HostVolumeRead];
 
     private static readonly string[] WriteNamespace =
-        [.. ReadNamespace, ScaleJob, SubmitJob, DispatchJob, ReadLogs, ReadFs, AllocExec, AllocLifecycle, "csi-mount-volume", "csi-write-volume", "submit-recommendation", HostVolumeCreate];
+        [.. ReadNamespace, ScaleJob, SubmitJob, DispatchJob, ReadLogs, ReadFs, AllocExec, AllocLifecycle, "csi-mount-volume", "csi-write-volume", SubmitRecommendation, HostVolumeCreate];
 
     private static readonly string[] ReadOperator = [Read, "license-read", "keyring-read"];
 
@@ -80,7 +81,7 @@ public static class Capabilities
     {
         [(AccessKinds.Namespace, Read)] = ReadNamespace,
         [(AccessKinds.Namespace, Write)] = WriteNamespace,
-        [(AccessKinds.Namespace, "scale")] = [ListScalingPolicies, ReadScalingPolicy, ReadJobScaling, ScaleJob, ReadJob, "submit-recommendation"],
+        [(AccessKinds.Namespace, "scale")] = [ListScalingPolicies, ReadScalingPolicy, ReadJobScaling, ScaleJob, ReadJob, SubmitRecommendation],
         [(AccessKinds.NodePool, Read)] = [Read],
         [(AccessKinds.NodePool, Write)] = [Read, Write, Delete],
         [(AccessKinds.HostVolume, Read)] = [MountReadOnly],

@@ -31,6 +31,9 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
     /// <summary>Why the groups with a scaling policy have their counts.</summary>
     public IReadOnlyList<string> Scaling { get; init; } = [];
 
+    /// <summary>Advice on the sizes of tasks, and the machines that the job waits for.</summary>
+    public IReadOnlyList<string> Sizing { get; init; } = [];
+
     /// <param name="withTags">Tags for Traefik and Fabio give services public addresses.</param>
     public static JobModel Of(RegionState state, JobState job, bool withTags, DateTimeOffset now)
     {

@@ -12,6 +12,9 @@ public sealed record NodesModel(NodesQuery Query, IReadOnlyList<NodeRow> Rows, i
 {
     public bool IsMap => Query.IsMap(Total);
 
+    /// <summary>Missing and superfluous nodes, and the latest additions and removals.</summary>
+    public IReadOnlyList<string> Machines { get; init; } = [];
+
     private const int PageSize = 100;
 
     public static NodesModel Of(RegionState state, PageAccess may, NodesQuery query)

@@ -103,6 +103,8 @@ internal static class JobPlanCommand
                 .Select(allocation => Output.Row(Output.Id(allocation.Id, invocation.Flags.IsOn("verbose")), allocation.JobId, allocation.TaskGroup))]));
         }
 
+        if (plan.Sizing.Count > 0)
+            output.WriteLine($"\nSizing:\n{string.Join('\n', plan.Sizing.Select(line => "* " + line))}");
         if (FollowUp.Warnings(plan.Warnings, loaded.Warnings).ToList() is { Count: > 0 } warnings)
             output.WriteLine($"\n{cli.Paint(Paint.Yellow, "Job Warnings:")}\n{string.Join('\n', warnings.Select(warning => "* " + warning))}");
         var index = plan.JobModifyIndex;

@@ -1,0 +1,19 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts.Jobs;
+using Actors.State.Images;
+
+namespace Actors.Scheduling.Sizing;
+
+/// <summary>.NET and Java size their heaps by the memory limit. So their use does not tell with how little they would work.</summary>
+internal static partial class ManagedHeaps
+{
+    private const string MetaKey = "managed_heap";
+
+    /// <summary>The job of a .NET worker that <c>pbm up</c> has built does not show its runtime, so all jobs with images of the region count.</summary>
+    public static bool MayHaveOne(Job job, JobTask task) => task.Meta.TryGetValue(MetaKey, out var said)
+        ? said != "false"
+        : task.Config.Values.Select(value => value.ToString()).Concat(task.Env.Keys).Append(task.Driver).Any(text => Signs().IsMatch(text)) || ImageUse.ImagesOf(job).Any();
+
+    [GeneratedRegex(@"dotnet|aspnet|jdk|temurin|corretto|tomcat|(\b|_)(java|jre|jvm)(\b|_)|\.(dll|jar)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
+    private static partial Regex Signs();
+}
