@@ -34,8 +34,8 @@ public sealed class ChangeRules(RegionState state, PoolFacts pool, PoolLedger le
     private StoreLedger? AwaitNodes(MachineChange change)
     {
         // A machine that was only switched off returns with its earlier node.
-        var joined = state.Nodes.Count(node => node.NodePool == pool.Name && node.Status == NodeStatus.Ready
-            && (node.CreateIndex > change.Index || node.StatusUpdatedAt > ledger.Additions[^1].ToUnixTimeSeconds()));
+        var ready = state.Nodes.Where(node => node.NodePool == pool.Name && node.Status == NodeStatus.Ready).ToList();
+        var joined = Math.Max(ready.Count(node => node.CreateIndex > change.Index), ready.Count - change.NodesBefore);
         if (joined >= change.Count) return Succeed(change, $"{PoolAdvice.Count(change.Count, "node")} joined.");
         return IsLate(change) ? End(ledger.Fail($"{joined} of {change.Count} new nodes joined {Within}", now), change) : null;
     }

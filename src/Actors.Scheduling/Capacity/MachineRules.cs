@@ -44,7 +44,12 @@ public static class MachineRules
         if (count <= 0) return NoteOnce(ledger, $"No node is added, because group {group?.Name} has {Count(size, "machine")} and may have {max} now.", context.Now);
 
         var reason = $"Adding {Count(count, "node")} because {advice.Reason}.";
-        var change = new MachineChange(context.NewId().ToString("D"), ChangePhase.Adding, context.Now, state.Index, reason) { Count = count, Size = size + count };
+        var change = new MachineChange(context.NewId().ToString("D"), ChangePhase.Adding, context.Now, state.Index, reason)
+        {
+            Count = count,
+            Size = size + count,
+            NodesBefore = advice.Nodes,
+        };
         return ledger.Note(reason, context.Now) with { Pending = [.. ledger.Pending, change], Additions = [.. Recent(ledger.Additions, context.Now), context.Now] };
     }
 

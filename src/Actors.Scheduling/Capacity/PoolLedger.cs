@@ -32,6 +32,9 @@ public sealed record MachineChange(string Key, ChangePhase Phase, DateTimeOffset
     /// <summary>The number of machines after an addition.</summary>
     public int Size { get; init; }
 
+    /// <summary>The number of nodes that were not down before an addition.</summary>
+    public int NodesBefore { get; init; }
+
     /// <summary>Null for an addition.</summary>
     public RemovedMachine? Machine { get; init; }
 }

@@ -24,7 +24,9 @@ public static class Resizing
         if (current is null || !HasPolicies(submitted) || Describe(submitted).Any()) return submitted;
 
         var kept = Change(submitted, KeepSize);
-        return Apply(kept, [.. advise(kept).Where(advice => advice.IsPermitted && !IsEdited(advice) && TasksUpdated.Reason(current, kept, advice.Group) is not null)]);
+        return Apply(kept, [.. advise(kept).Where(advice => advice.IsPermitted && !IsEdited(advice) && IsReplaced(advice.Group))]);
+
+        bool IsReplaced(string group) => current.Stop == true || TasksUpdated.Reason(current, kept, group) is not null;
 
         JobTask KeepSize(TaskGroup group, JobTask task, SizedResource resource)
         {

@@ -50,6 +50,8 @@ public sealed record AlertKind(string Name, string Several)
 
     public static AlertKind FollowFailed { get; } = new("follow-failed", "followed folders are not applied");
 
+    public static AlertKind MachinesStopped { get; } = new("machines-stopped", "pools no longer add or remove machines");
+
     public static AlertKind Certificate { get; } = new("certificate-expires", "certificates expire");
 
     public static AlertKind Resolved { get; } = new("resolved", "problems are resolved");

@@ -4,6 +4,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
 using Actors.Machine;
+using Actors.Scheduling.Capacity;
 using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Health;
 using Actors.Server.Following;
@@ -27,6 +28,9 @@ public sealed record AlertFacts(RegionState State, DateTimeOffset Now, IExplaine
     public IReadOnlyList<Followed> Followed { get; init; } = [];
 
     public bool HasBackupTarget { get; init; }
+
+    /// <summary>The pools whose machines the region manages.</summary>
+    public IReadOnlyList<(string Name, PoolLedger Ledger)> Pools { get; init; } = [];
 
     /// <summary>Why the last backup of the region's state, CA and images failed, or null.</summary>
     public string? RegionBackupProblem { get; init; }
@@ -81,6 +85,7 @@ public static class AlertRules
         .. PeriodicAlerts.FindFailedCommands(facts),
         .. StuckFolders(facts.Followed),
         .. FullDisks(facts),
+        .. StoppedPools(facts),
         .. BackupAlerts.Find(facts),
         .. Certificates(facts, settings),
     ];
@@ -170,6 +175,14 @@ public static class AlertRules
         { Delay = isFinal ? TimeSpan.Zero : AbsenceDelay, IsLocal = isFinal, Incident = IncidentOf(followed) };
 
     private static string IncidentOf(Followed followed) => $"follow {followed.Source.Id}";
+
+    private static IEnumerable<Finding> StoppedPools(AlertFacts facts) =>
+        from pool in facts.Pools
+        where pool.Ledger.IsStopped()
+        let reason = $"{pool.Ledger.Notes[^1].Text}\nDetails: pbm node advice"
+        select new Finding($"machines {pool.Name}", () => new Alert(
+            AlertKind.MachinesStopped, pool.Name, "", $"Pool {pool.Name} no longer adds or removes machines", reason))
+        { Incident = $"machines {pool.Name}" };
 
     // An agent that is a server and a client has one disk, and mostly one name.
     private static IEnumerable<Finding> FullDisks(AlertFacts facts)

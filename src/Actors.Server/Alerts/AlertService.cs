@@ -12,7 +12,8 @@ namespace Actors.Server.Alerts;
 /// <summary>Sends the alerts of a region from its leader.</summary>
 /// <param name="explainer">Null in a host without the HTTP API, where alerts cannot be set up.</param>
 internal sealed class AlertService(
-    ServerOptions options, IRegion region, RegionRecords records, IRegionCertificates ingress, TimeProvider time, ILogger<AlertService> log, IExplainer? explainer = null) : ILeaderDuty
+    ServerOptions options, IRegion region, RegionRecords records, IRegionCertificates ingress, Machines.MachineAdvisor machines,
+    TimeProvider time, ILogger<AlertService> log, IExplainer? explainer = null) : ILeaderDuty
 {
     /// <summary>Certificates and servers change without an event in the log.</summary>
     private static readonly TimeSpan SearchAtLeastEvery = TimeSpan.FromSeconds(5);
@@ -83,6 +84,7 @@ internal sealed class AlertService(
             Warning = region.Warning,
             Certificates = read.All,
             Followed = Followed.All(records, state),
+            Pools = [.. machines.LedgersIn(state)],
             HasBackupTarget = region.HasBackupTarget,
             RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,
         };

@@ -11,7 +11,7 @@ namespace Actors.Server.Machines;
 public sealed class MachineAdvisor(MachineOptions options, IRegion region, RegionRecords records, TimeProvider time)
 {
     /// <summary>A survey reads all allocations, so a large region keeps it longer.</summary>
-    private static readonly TimeSpan KeptPerAllocation = TimeSpan.FromMilliseconds(1);
+    internal static readonly TimeSpan KeptPerAllocation = TimeSpan.FromMilliseconds(1);
 
     private readonly Lock _surveying = new();
     private PoolSurvey? _latest;
@@ -22,10 +22,10 @@ public sealed class MachineAdvisor(MachineOptions options, IRegion region, Regio
     /// <summary>The machines that a job waits for, and the removals that move it.</summary>
     public IEnumerable<string> Explain(RegionState state, JobId job)
     {
-        var moves = from pool in options.Pools.Keys
-                    from change in FindLedger(state, pool)?.Pending ?? []
+        var moves = from pool in LedgersIn(state)
+                    from change in pool.Ledger.Pending
                     where change.Machine?.Jobs.Contains(job) == true
-                    select $"Pool {pool}: {change.Reason}";
+                    select $"Pool {pool.Name}: {change.Reason}";
         if (BlockedPlacements.Of(state, job).Count == 0) return moves;
         return moves.Concat(Report(state).Where(pool => pool.Advice.Waiting.Contains(job)).SelectMany(pool => pool.Findings(time.GetUtcNow())));
     }
@@ -43,6 +43,9 @@ public sealed class MachineAdvisor(MachineOptions options, IRegion region, Regio
 
     internal PoolLedger? FindLedger(RegionState state, string pool) =>
         options.Pools.GetValueOrDefault(pool) is { IsManaged: true } ? records.Find(state, KeyOf(pool)) ?? PoolLedger.Empty : null;
+
+    internal IEnumerable<(string Name, PoolLedger Ledger)> LedgersIn(RegionState state) =>
+        options.Pools.Where(pool => pool.Value.IsManaged).Select(pool => (pool.Key, FindLedger(state, pool.Key)!));
 
     internal PoolSurvey Survey(RegionState state)
     {

@@ -21,6 +21,7 @@ internal sealed class PoolKeeper(string pool, MachineOptions options, MachineAdv
 
     private Dictionary<NodeId, long> _spareSince = [];
     private long? _failedAt;
+    private bool _wasMissing;
     private string? _limit;
 
     public string Purpose => $"manage the machines of pool {pool}";
@@ -41,7 +42,7 @@ internal sealed class PoolKeeper(string pool, MachineOptions options, MachineAdv
 
     public Task ResignAsync()
     {
-        (_spareSince, _failedAt, _limit) = ([], null, null);
+        (_spareSince, _failedAt, _wasMissing, _limit) = ([], null, false, null);
         return Task.CompletedTask;
     }
 
@@ -58,7 +59,11 @@ internal sealed class PoolKeeper(string pool, MachineOptions options, MachineAdv
         var limit = MachineRules.FindLimit(advice, _limits, ledger, time.GetUtcNow());
         if (limit is not null && limit != _limit) log.LogWarning("Pool {Pool}: {Limit}", pool, limit);
         _limit = limit;
-        if (IsBackingOff || !MachineRules.IsDue(advice, _limits, ledger, time.GetUtcNow())) return;
+
+        // Work often waits for a moment while other work stops, and that is not worth a machine.
+        var isNew = advice.Missing > 0 && !_wasMissing;
+        _wasMissing = advice.Missing > 0;
+        if (isNew || IsBackingOff || !MachineRules.IsDue(advice, _limits, ledger, time.GetUtcNow())) return;
 
         try
         {

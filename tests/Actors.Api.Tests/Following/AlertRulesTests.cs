@@ -60,6 +60,16 @@ public sealed class AlertRulesTests
     }
 
     [Fact]
+    public void A_pool_is_reported_when_failures_have_stopped_it()
+    {
+        var failing = Scheduling.Capacity.PoolLedger.Empty.Fail("timeout", _now).Fail("timeout", _now);
+        var facts = new AlertFacts(_region.State, _now, new Explainer()) { Pools = [("web", failing), ("gpu", failing.Fail("no quota", _now))] };
+
+        var alert = Assert.Single(AlertRules.Find(facts, Settings)).Describe();
+        Assert.Equal(("gpu", "Failure 3 of 3: no quota.\nDetails: pbm node advice"), (alert.Subject, alert.Reason));
+    }
+
+    [Fact]
     public void A_node_is_reported_once_each_time_that_it_is_lost_unless_it_was_drained()
     {
         Put(Samples.Node(1, NodeStatus.Disconnected));

@@ -40,7 +40,7 @@ public sealed class MachineHookJourney
         await using var agent = new SizingAgent();
         var folder = agent.Folder;
         var settings = $$"""
-            heartbeat-ttl = 2s, heartbeat-grace = 8s, machines.interval = 100ms
+            min-heartbeat-ttl = 2s, heartbeat-grace = 8s, machines.interval = 100ms
             machines.pools.workers { min = 0, max = 1, unneeded-time = 2s, command = [/bin/sh, "{{folder.At("hook")}}"] }
             """;
         await WriteHookAsync(agent);
@@ -84,7 +84,7 @@ public sealed class MachineHookJourney
             exec {program} agent -client -node-name worker -data-dir "$PWD/worker" -http-port {FreePorts.Take(1)[0]} -config worker.hocon
             """);
         await File.WriteAllTextAsync(folder.At("worker.hocon"), $$"""
-            actors { tls.auto = false, acl.enabled = false, bind-address = "127.0.0.1" }
+            actors { tls.auto = false, acl.enabled = false, bind-addr = "127.0.0.1" }
             actors.client { {{SizingAgent.ClientSettings}}, node-pool = workers, servers = ["127.0.0.1:{{agent.Ports[1]}}"], drivers.raw_exec.enabled = true }
             """);
     }

@@ -4,6 +4,7 @@ using Actors.ObjectStore;
 using Actors.Scheduling.Capacity;
 using Actors.Server.Machines;
 using Actors.Testing;
+using Xunit;
 
 namespace Actors.Server.Tests.Machines;
 
