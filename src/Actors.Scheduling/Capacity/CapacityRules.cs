@@ -114,9 +114,13 @@ public sealed class CapacityRules
         List<JobId> helped = [];
         foreach (var (id, job, name, slots) in groups)
         {
+            if (copies == MaxMissing) break;
             var wanted = slots.Count;
-            _trial.Place(job, name, slots);
-            while (slots.Count > 0 && copies < MaxMissing && _trial.PlaceWithCopy(template, job, name, slots) > 0) copies++;
+            _trial.Place(job, name, slots, wanted);
+
+            // No copy takes more than the one before, and asking for more would explain the failure for every node.
+            var perCopy = slots.Count;
+            while (slots.Count > 0 && copies < MaxMissing && (perCopy = _trial.PlaceWithCopy(template, job, name, slots, perCopy)) > 0) copies++;
             if (copies < MaxMissing) unplaceable += slots.Count;
             if (slots.Count == wanted) continue;
 

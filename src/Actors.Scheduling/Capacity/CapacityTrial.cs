@@ -23,20 +23,20 @@ internal sealed class CapacityTrial(RegionState state, DateTimeOffset now)
 
     /// <summary>Places instances on the nodes that the table has, and removes their slots from the list.</summary>
     /// <returns>How many found room.</returns>
-    public int Place(Job job, string group, List<PlacementSlot> slots)
+    public int Place(Job job, string group, List<PlacementSlot> slots, int most)
     {
-        var placed = Ask(job, group, slots, []).Placed;
+        var placed = Ask(job, group, [.. slots.Take(most)], []).Placed;
         _receivers.UnionWith(placed.Select(placement => placement.NodeId));
         slots.RemoveRange(0, placed.Count);
         return placed.Count;
     }
 
     /// <summary>As <see cref="Place"/>, with one more node. A node that takes nothing is removed again.</summary>
-    public int PlaceWithCopy(Node template, Job job, string group, List<PlacementSlot> slots)
+    public int PlaceWithCopy(Node template, Job job, string group, List<PlacementSlot> slots, int most)
     {
         var copy = template with { Id = NodeId.From(NextId()), Name = "" };
         Table.Upsert(copy);
-        var placed = Place(job, group, slots);
+        var placed = Place(job, group, slots, most);
         if (placed == 0) Table.Remove(copy.Id);
         return placed;
     }

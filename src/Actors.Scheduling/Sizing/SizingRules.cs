@@ -47,7 +47,7 @@ public static class SizingRules
         var (needed, why) = isMemory ? NeedOfMemory(profile) : NeedOfCpu(profile, policy);
         var advice = Bounded(needed, why);
         if (Math.Abs(advice.Value - current) < current * Tolerance || advice.Value > current != needed > current) return null;
-        return isMemory && advice.Value < current && ManagedHeaps.MayHaveOne(job, task) ? null : advice;
+        return isMemory && advice.Value < current && ManagedHeaps.MayHaveOne(task) ? null : advice;
 
         SizeAdvice Bounded(double wanted, string reason)
         {

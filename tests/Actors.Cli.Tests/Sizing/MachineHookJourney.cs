@@ -1,5 +1,4 @@
 using System.Text.Json.Nodes;
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Sizing;

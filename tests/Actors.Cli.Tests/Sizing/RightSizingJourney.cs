@@ -1,4 +1,3 @@
-using Actors.Cli.Tests.Agents;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Sizing;

@@ -43,6 +43,7 @@ public class SizingSpecs
     [InlineData("mcr.microsoft.com/dotnet/aspnet:10.0", true)]
     [InlineData("eclipse-temurin:21", true)]
     [InlineData("local/Shop.dll", true)]
+    [InlineData(Contracts.Images.RegionImage.Host + "/default/worker:1", true)]
     [InlineData("javascript-tools", false)]
     public void A_managed_heap_is_never_advised_less_but_more_after_a_failure(string image, bool isManaged)
     {
