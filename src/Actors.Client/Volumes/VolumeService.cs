@@ -10,6 +10,9 @@ namespace Actors.Client.Volumes;
 /// <summary>Answers <see cref="VolumeMethods"/>.</summary>
 internal sealed class VolumeService(ClientContext context)
 {
+    /// <summary>Restic begins with half a second on one core, to derive its key. More than two would take too much memory from the tasks.</summary>
+    private const int ParallelUploads = 2;
+
     private readonly VolumeCapture _capture = new(context, context.Freezer);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
 
@@ -40,13 +43,16 @@ internal sealed class VolumeService(ClientContext context)
     private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
     {
         var backups = new VolumeBackup[work.Volumes.Count];
-        foreach (var (i, volume) in work.Volumes.Index())
+        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelUploads, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, backups.Length, options, async (i, _) =>
         {
+            var volume = work.Volumes[i];
+
             // The files of a capture are new, so their inodes say nothing about changes. Restic reads them all, and uploads the new chunks.
             var (id, bytes) = await ResticOf(work, i).BackUpAsync(_capture.FolderOf(volume), ["--force", VolumeDirectories.Content], cancellationToken)
                 .ConfigureAwait(false);
             backups[i] = new VolumeBackup(id, OperationOf(volume).StartedAt, bytes, pause, VolumeCapture.IsDumped(volume));
-        }
+        }).ConfigureAwait(false);
 
         await write(JsonSerializer.SerializeToUtf8Bytes(backups, StreamJson.Default.VolumeBackupArray), cancellationToken).ConfigureAwait(false);
     }
