@@ -24,13 +24,14 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
         node { policy = "read" }
         """;
 
-    // What the sample does not have: one-off work that needs a file, a secret and a database, and a resource that fails.
+    // What the sample does not have: one-off work that needs a file, a secret and a database, settings of backups, and a resource that fails.
     private const string More = """
         var seed = builder.AddContainer("seed", "library/postgres", "18.3").WithImageRegistry("docker.io").WithEntrypoint("psql")
             .WithContainerFiles("/seed", [new ContainerFile { Name = "seed.sql", Contents = "CREATE TABLE visits (at timestamptz); INSERT INTO visits SELECT now() FROM generate_series(1, 100);" }])
             .WithArgs("--set", "ON_ERROR_STOP=1", "--file", "/seed/seed.sql", visits.Resource.UriExpression)
             .WaitFor(visits);
         builder.CreateResourceBuilder<ProjectResource>("worker").WaitForCompletion(seed);
+        postgres.WithActorsBackup(new() { Interval = TimeSpan.FromHours(6), KeepDaily = 3 });
         if (builder.Configuration["Broken"] is not null)
         {
             builder.AddContainer("broken", "library/redis", "8.6").WithImageRegistry("docker.io").WithEntrypoint("sh").WithArgs("-c", "echo no licence >&2; exit 3")
@@ -65,6 +66,9 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
         Assert.Matches(@"web: http://[\d.]+:8000", output);
         Assert.All((string[])["queue", "postgres", "seed", "worker"], name => Assert.Contains($"{name}: 1 of 1 healthy", output, StringComparison.Ordinal));
         await PageSaysAsync("Hello from Visits");
+        var volume = JsonNode.Parse(await PbmAsync("operator", "api", "/v1/volumes/data"))!.AsArray()
+            .Single(listed => (string?)listed!["Name"] == $"{Job}-postgres-data")!;
+        Assert.Equal(3, (int?)volume["Settings"]?["KeepDaily"]);
         var running = await RunningAsync();
         var secrets = await PbmAsync("var", "get", "-out", "json", $"nomad/jobs/{Job}");
         var password = (string)JsonNode.Parse(secrets)!["Items"]!["postgres_password"]!;
