@@ -72,13 +72,15 @@ internal static class ProgramImage
     public static async Task<LocalLayer> PackAsync(IEnumerable<(string Path, string Name)> files, string folder, CancellationToken cancellation)
     {
         var path = Path.Combine(folder, Path.GetRandomFileName());
+
+        // PAX headers contain the ID of this process. An unchanged layer would get a new digest, and the uploader would hash all its files again.
         await using (var archive = File.Create(path))
-        await using (var writer = new TarWriter(archive, TarEntryFormat.Pax))
+        await using (var writer = new TarWriter(archive, TarEntryFormat.Gnu))
         {
             foreach (var file in files)
             {
                 await using var content = File.OpenRead(file.Path);
-                var entry = new PaxTarEntry(TarEntryType.RegularFile, file.Name) { Mode = await ModeAsync(content, file.Name, cancellation).ConfigureAwait(false), ModificationTime = await TimeAsync(content, cancellation).ConfigureAwait(false), DataStream = content };
+                var entry = new GnuTarEntry(TarEntryType.RegularFile, file.Name) { Mode = await ModeAsync(content, file.Name, cancellation).ConfigureAwait(false), ModificationTime = await TimeAsync(content, cancellation).ConfigureAwait(false), DataStream = content };
                 await writer.WriteEntryAsync(entry, cancellation).ConfigureAwait(false);
             }
         }
