@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Machine;
 
 namespace Actors.Agent;
 
@@ -45,8 +46,7 @@ internal sealed class DataFolder : IDisposable
             foreach (var own in (string[])["server", "client"])
             {
                 var made = Directory.CreateDirectory(System.IO.Path.Combine(full, own)).FullName;
-                if (!OperatingSystem.IsWindows())
-                    File.SetUnixFileMode(made, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                ThisMachine.Files.SetMode(made, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             }
         }
         catch (IOException e) when (IsHeld(e))

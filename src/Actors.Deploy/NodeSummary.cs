@@ -3,12 +3,20 @@ namespace Actors.Deploy;
 /// <summary>A node that is ready for work.</summary>
 /// <param name="Architecture">As in its attribute <c>cpu.arch</c>, such as <c>amd64</c>.</param>
 /// <param name="Drivers">Its healthy task drivers.</param>
-public sealed record ReadyNode(string Name, string Architecture, IReadOnlySet<string> Drivers);
+public sealed record ReadyNode(string Name, string Architecture, IReadOnlySet<string> Drivers)
+{
+    /// <summary>As in its attribute <c>kernel.name</c>; "": not known.</summary>
+    public string Kernel { get; init; } = "";
+}
 
 /// <summary>How applications run on the nodes of a region.</summary>
 /// <param name="Nodes">The nodes that are ready.</param>
 public sealed record NodeSummary(IReadOnlyList<ReadyNode> Nodes)
 {
+    public const string Linux = "linux";
+    public const string Windows = "windows";
+    public const string MacOS = "darwin";
+
     private static readonly string[] Engines = ["docker", "podman"];
     private static readonly string[] Processes = ["exec", "raw_exec"];
 
@@ -20,6 +28,15 @@ public sealed record NodeSummary(IReadOnlyList<ReadyNode> Nodes)
 
     /// <summary>The driver for programs, or null.</summary>
     public string? ProcessDriver => Processes.FirstOrDefault(Has);
+
+    /// <summary>The system for which programs are built: Linux, unless no node has it.</summary>
+    public string Kernel => Nodes.Select(node => node.Kernel).Where(kernel => kernel.Length > 0).OrderBy(kernel => kernel != Linux).FirstOrDefault(Linux);
+
+    /// <summary>Only the Windows nodes. Images of .NET are built for Linux, so programs run there without containers.</summary>
+    public NodeSummary OnWindows() => this with
+    {
+        Nodes = [.. Nodes.Where(node => node.Kernel == Windows).Select(node => node with { Drivers = node.Drivers.Except(Engines).ToHashSet() })],
+    };
 
     /// <summary>Whether a driver is for container images.</summary>
     public static bool IsContainerDriver(string driver) => Engines.Contains(driver);

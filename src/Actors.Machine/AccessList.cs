@@ -34,7 +34,7 @@ public static partial class AccessList
     {
         lock (Changing)
         {
-            var entries = Read(directory) ?? Of(File.GetUnixFileMode(directory));
+            var entries = Read(directory) ?? Of(ThisMachine.Files.GetMode(directory));
             if (entries.Any(entry => entry.Tag == Tag.User && entry.Id == (uint)user)) return true;
             var mask = entries.FirstOrDefault(entry => entry.Tag == Tag.Mask).Permissions;
             entries = [.. entries.Where(entry => entry.Tag != Tag.Mask), new Entry(Tag.User, Execute, (uint)user), new Entry(Tag.Mask, (ushort)(mask | Execute), NoId)];

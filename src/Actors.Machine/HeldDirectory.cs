@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Actors.Machine;
@@ -9,17 +8,16 @@ namespace Actors.Machine;
 /// </summary>
 public sealed class HeldDirectory : IDisposable
 {
-    private const int NotFound = 2;
     private const int Attempts = 5;
 
-    private readonly SafeFileHandle _handle;
+    private readonly SafeFileHandle? _handle;
 
-    private HeldDirectory(SafeFileHandle handle) => _handle = handle;
+    internal HeldDirectory(string path, SafeFileHandle? handle) => (Path, _handle) = (path, handle);
 
     /// <summary>Leads to the directory until this object is disposed.</summary>
-    public string Path => $"/proc/self/fd/{_handle.DangerousGetHandle()}";
+    public string Path { get; }
 
-    public string At(string name) => $"{Path}/{name}";
+    public string At(string name) => $"{Path}{System.IO.Path.DirectorySeparatorChar}{name}";
 
     /// <summary>Opens a directory without following links beneath <paramref name="root"/>.</summary>
     /// <param name="root">A directory whose path no task can change.</param>
@@ -33,17 +31,17 @@ public sealed class HeldDirectory : IDisposable
         obstacle = "";
 
         // The last part of "/proc/self/fd/3" is a link as well.
-        var held = Libc.OpenDirectory(root + "/.", out _);
-        var parts = System.IO.Path.GetRelativePath(root, path).Split('/');
+        var held = ThisMachine.Files.OpenDirectory(root + "/.", out _);
+        var parts = HostPaths.PartsOf(path, root);
         for (var i = 0; i < parts.Length && held is not null; i++)
         {
             if (parts[i] is "." or "") continue;
-            using var parent = new HeldDirectory(held);
-            held = OpenPart(parent.At(parts[i]), create, out var error);
-            if (held is null && error != NotFound) obstacle = string.Join('/', parts[..(i + 1)]);
+            using var parent = held;
+            held = OpenPart(parent.At(parts[i]), create, out var isMissing);
+            if (held is null && !isMissing) obstacle = string.Join('/', parts[..(i + 1)]);
         }
 
-        return held is null ? null : new HeldDirectory(held);
+        return held;
     }
 
     /// <summary>Opens a directory that belongs to the agent, but that tasks may have removed, or replaced by something else: then it is made again.</summary>
@@ -52,19 +50,19 @@ public sealed class HeldDirectory : IDisposable
     {
         for (var attempt = 1; ; attempt++)
         {
-            if (OpenPart(path, create: true, out var error) is { } held) return new HeldDirectory(held);
-            if (attempt == Attempts) throw new IOException($"Cannot open {path}: {Marshal.GetPInvokeErrorMessage(error)}");
+            if (OpenPart(path, create: true, out _) is { } held) return held;
+            if (attempt == Attempts) throw new IOException($"Cannot open {path} as a directory");
             File.Delete(path);
         }
     }
 
-    public void Dispose() => _handle.Dispose();
+    public void Dispose() => _handle?.Dispose();
 
-    private static SafeFileHandle? OpenPart(string path, bool create, out int error)
+    private static HeldDirectory? OpenPart(string path, bool create, out bool isMissing)
     {
-        var held = Libc.OpenDirectory(path, out error);
-        if (held is not null || error != NotFound || !create) return held;
+        var held = ThisMachine.Files.OpenDirectory(path, out isMissing);
+        if (held is not null || !isMissing || !create) return held;
         Directory.CreateDirectory(path);
-        return Libc.OpenDirectory(path, out error);
+        return ThisMachine.Files.OpenDirectory(path, out isMissing);
     }
 }

@@ -69,7 +69,7 @@ public static partial class Inodes
             if (SetAttribute(path, name, value, value.Length, 0) != 0) throw Failure($"set the attribute {name} of", path);
         }
 
-        if (like.Type != Inode.Link) File.SetUnixFileMode(path, (UnixFileMode)(like.Mode & 0xFFF));
+        if (like.Type != Inode.Link) ThisMachine.Files.SetMode(path, (UnixFileMode)(like.Mode & 0xFFF));
         var (seconds, rest) = Math.DivRem(Math.Max(like.Modified, 0), Second);
         if (SetTimes(WorkingDirectory, path, [(nint)seconds, (nint)rest, (nint)seconds, (nint)rest], DontFollow) != 0) throw Failure("set the time of", path);
     }

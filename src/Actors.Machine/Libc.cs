@@ -126,7 +126,7 @@ public static partial class Libc
     {
         using var file = new SafeFileHandle(OpenCore(path, PathOnly | NoFollow | CloseOnExec, 0), ownsHandle: true);
         if (file.IsInvalid) throw new IOException($"Cannot open {path}: error {Marshal.GetLastPInvokeError()}");
-        File.SetUnixFileMode($"/proc/self/fd/{file.DangerousGetHandle()}", mode);
+        ThisMachine.Files.SetMode($"/proc/self/fd/{file.DangerousGetHandle()}", mode);
     }
 
     /// <summary>Makes what is open a user's and a group's; 0, or the error's number.</summary>

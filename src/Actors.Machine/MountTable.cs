@@ -8,7 +8,7 @@ public static partial class MountTable
     private const string Escaped = " \t\n\\";
 
     /// <summary>What is mounted on a path or beneath it, the deepest first.</summary>
-    public static IReadOnlyList<string> Beneath(string path) => Beneath(path, File.ReadLines("/proc/self/mountinfo"));
+    public static IReadOnlyList<string> Beneath(string path) => ThisMachine.HasNamespaces ? Beneath(path, File.ReadLines("/proc/self/mountinfo")) : [];
 
     /// <summary>The same, from lines of <c>/proc/self/mountinfo</c>.</summary>
     public static IReadOnlyList<string> Beneath(string path, IEnumerable<string> lines) =>

@@ -19,6 +19,7 @@ public static partial class Mounts
     /// <exception cref="IOException">It should be possible, and isn't.</exception>
     public static bool TryMountMemory(string path, int megabytes)
     {
+        if (!ThisMachine.HasNamespaces) return false;
         if (Mount("tmpfs", path, "tmpfs", NoSetUid | NoDevices | NoExecute, string.Create(CultureInfo.InvariantCulture, $"size={megabytes}m,mode=0777")) == 0) return true;
         var error = Marshal.GetLastPInvokeError();
         return error == NotAllowed ? false : throw new IOException($"could not mount a file system in memory on {path}: error {error}");
@@ -31,19 +32,20 @@ public static partial class Mounts
     /// <exception cref="IOException">It should be possible, and isn't.</exception>
     public static bool TryBind(string source, string target)
     {
+        if (!ThisMachine.HasNamespaces) return false;
         if (Mount(source, target, "", BindWithAllBeneath, "") == 0) return true;
         var error = Marshal.GetLastPInvokeError();
         return error == NotAllowed ? false : throw new IOException($"could not mount {source} on {target}: error {error}");
     }
 
     /// <summary>Whether something is mounted on the path itself.</summary>
-    public static bool IsMounted(string path) => Libc.IsMountRoot(path) ?? MountTable.Beneath(path).Contains(path);
+    public static bool IsMounted(string path) => ThisMachine.HasNamespaces && (Libc.IsMountRoot(path) ?? MountTable.Beneath(path).Contains(path));
 
     /// <summary>
     /// Checks whether a directory, or one beneath it, is a mount point. True if the kernel cannot tell. Mounted files are not found. With thousands of mounts, this is
     /// faster than reading the mount table, which takes milliseconds.
     /// </summary>
-    public static bool MayContainMountedDirectories(string path) => Libc.IsMountRoot(path) != false ||
+    public static bool MayContainMountedDirectories(string path) => !ThisMachine.HasNamespaces || Libc.IsMountRoot(path) != false ||
         Directory.EnumerateDirectories(path, "*", new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint }).Any(directory => Libc.IsMountRoot(directory) != false);
 
     /// <summary>Takes away what is mounted on a path; nothing when nothing is.</summary>

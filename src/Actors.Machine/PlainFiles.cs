@@ -1,4 +1,3 @@
-using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Actors.Machine;
@@ -9,19 +8,22 @@ namespace Actors.Machine;
 /// </summary>
 public static class PlainFiles
 {
-    private const UnixFileMode NewMode = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
-
     /// <summary>Whether it is a file with content, and neither a link nor a directory, a pipe, a socket or a device.</summary>
-    public static bool IsPlain(string path) => Libc.IsRegularFile(path);
+    public static bool IsPlain(string path) => ThisMachine.Files.IsPlain(path);
 
     /// <summary>Opens a file to read; null: there is none, or something else is there.</summary>
     /// <exception cref="IOException">It can't be read.</exception>
     public static SafeFileHandle? OpenToRead(string path)
     {
         if (!IsPlain(path)) return null;
-        var file = Libc.OpenPlain(path, FileAccess.Read, NewMode, out var error);
-        if (file is null && !IsPlain(path)) return null;
-        return Regular(file, path, error);
+        try
+        {
+            return ThisMachine.Files.OpenPlain(path, FileAccess.Read);
+        }
+        catch (IOException) when (!IsPlain(path))
+        {
+            return null;
+        }
     }
 
     /// <summary>Opens a file beneath a directory to read, without following any link on the way; null: there is none, or something else is there.</summary>
@@ -43,14 +45,6 @@ public static class PlainFiles
             if (!IsPlain(path)) File.Delete(path);
         }
 
-        return Regular(Libc.OpenPlain(path, access, NewMode, out var error), path, error);
-    }
-
-    private static SafeFileHandle Regular(SafeFileHandle? file, string path, int error)
-    {
-        if (file is null) throw new IOException($"could not open {path}: {Marshal.GetPInvokeErrorMessage(error)}");
-        if (Libc.IsRegularFile(file)) return file;
-        file.Dispose();
-        throw new IOException($"could not open {path}: it is not a file with content");
+        return ThisMachine.Files.OpenPlain(path, access);
     }
 }

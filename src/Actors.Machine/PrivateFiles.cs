@@ -9,28 +9,20 @@ public static class PrivateFiles
     public static FileStream Create(string path, FileMode mode = FileMode.Create, FileOptions options = FileOptions.None)
     {
         var stream = new FileStreamOptions { Mode = mode, Access = FileAccess.ReadWrite, Share = FileShare.None, Options = options };
-        if (OperatingSystem.IsWindows()) return new FileStream(path, stream);
-        stream.UnixCreateMode = OwnerOnly;
-        var file = new FileStream(path, stream);
+        var file = ThisMachine.Files.Open(path, stream, OwnerOnly);
 
         // An existing file keeps its mode when it is opened.
-        File.SetUnixFileMode(file.SafeFileHandle, OwnerOnly);
+        ThisMachine.Files.SetMode(file.SafeFileHandle, OwnerOnly);
         return file;
     }
 
     /// <summary>Creates a directory with its parents. An existing one keeps its mode.</summary>
     public static void CreateDirectory(string path)
     {
-        if (OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path);
-            return;
-        }
-
         // The mode of the runtime's method counts for the last part of the path only.
         var full = Path.GetFullPath(path);
         if (Directory.Exists(full)) return;
         CreateDirectory(Path.GetDirectoryName(full)!);
-        Directory.CreateDirectory(full, OwnerOnly | UnixFileMode.UserExecute);
+        ThisMachine.Files.CreateDirectory(full, OwnerOnly | UnixFileMode.UserExecute);
     }
 }

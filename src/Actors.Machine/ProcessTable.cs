@@ -79,9 +79,12 @@ public static class ProcessTable
     /// <summary>Whether the process that had this id and start time still runs.</summary>
     public static bool IsAlive(int pid, long startTicks) => Find(pid) is { IsZombie: false } stat && stat.StartTicks == startTicks;
 
-    public static IEnumerable<ProcessStat> All() => Directory.EnumerateDirectories("/proc")
-        .Select(path => int.TryParse(Path.GetFileName(path.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? Find(pid) : null)
-        .OfType<ProcessStat>();
+    /// <summary>Empty on a system without <c>/proc</c>.</summary>
+    public static IEnumerable<int> Ids() => (ThisMachine.HasNamespaces ? Directory.EnumerateDirectories("/proc") : [])
+        .Select(path => int.TryParse(Path.GetFileName(path.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? pid : 0)
+        .Where(pid => pid > 0);
+
+    public static IEnumerable<ProcessStat> All() => Ids().Select(Find).OfType<ProcessStat>();
 
     /// <summary>All processes as they were at most half a second ago: many tasks that are measured together look once.</summary>
     public static IReadOnlyList<ProcessStat> Recent()

@@ -8,7 +8,7 @@ namespace Actors.Proxy;
 /// <summary>Answers the agent, and the proxy that takes over from this one, on a socket in the proxy's directory.</summary>
 internal sealed class ControlSocket : IAsyncDisposable
 {
-    private readonly Socket _listener = new(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+    private readonly LocalChannel _listener;
     private readonly Func<ProxyRequest, Task<(ProxyReply Reply, IReadOnlyList<int> Files)>> _answer;
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
@@ -17,14 +17,7 @@ internal sealed class ControlSocket : IAsyncDisposable
     public ControlSocket(string path, Func<ProxyRequest, Task<(ProxyReply Reply, IReadOnlyList<int> Files)>> answer)
     {
         _answer = answer;
-
-        // A socket deletes the path that it was bound to when it is closed, though its successor has that path by then. So this one gets the path afterwards.
-        var own = Path.Combine(Path.GetDirectoryName(path)!, string.Create(CultureInfo.InvariantCulture, $"p{Environment.ProcessId}"));
-        File.Delete(own);
-        _listener.Bind(new UnixDomainSocketEndPoint(own));
-        File.SetUnixFileMode(own, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        _listener.Listen();
-        File.Move(own, path, overwrite: true);
+        _listener = new LocalChannel(path);
         _running = AcceptAsync();
     }
 
@@ -40,19 +33,16 @@ internal sealed class ControlSocket : IAsyncDisposable
     /// <exception cref="IOException">It does not answer as it should.</exception>
     public static async Task<(ProxyUpdate Known, IReadOnlyList<(ListenAddress Address, Socket Socket)> Sockets)?> TakeOverAsync(string path, CancellationToken cancellationToken)
     {
-        if (!File.Exists(path)) return null;
-        using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
+        using var stream = await LocalChannel.ConnectAsync(path, cancellationToken).ConfigureAwait(false);
+        if (stream is null) return null;
+        if (stream is not NetworkStream { Socket: var socket })
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellationToken).ConfigureAwait(false);
-        }
-        catch (SocketException)
-        {
-            // Left by a proxy that was killed.
+            // A pipe cannot pass sockets. The ports are free when the running proxy has ended, which closes the pipe.
+            await ProxyChannel.WriteAsync(stream, new ProxyRequest { Stop = true }, ProxyJson.Default.ProxyRequest, cancellationToken).ConfigureAwait(false);
+            await stream.CopyToAsync(Stream.Null, cancellationToken).ConfigureAwait(false);
             return null;
         }
 
-        using var stream = new NetworkStream(socket, ownsSocket: false);
         await ProxyChannel.WriteAsync(stream, new ProxyRequest { HandOver = true }, ProxyJson.Default.ProxyRequest, cancellationToken).ConfigureAwait(false);
         var reply = await ProxyChannel.ReadAsync(stream, ProxyJson.Default.ProxyReply, cancellationToken).ConfigureAwait(false);
         if (reply is not { Sockets: { } addresses, Known: { } known }) throw new IOException($"The running proxy does not hand over: {reply.Error}");
@@ -76,16 +66,16 @@ internal sealed class ControlSocket : IAsyncDisposable
             {
                 _ = AnswerAsync(await _listener.AcceptAsync(_stop.Token).ConfigureAwait(false));
             }
-            catch (Exception e) when (e is OperationCanceledException or SocketException)
+            catch (Exception e) when (e is OperationCanceledException or SocketException or IOException)
             {
                 await Task.Delay(10, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private async Task AnswerAsync(Socket socket)
+    private async Task AnswerAsync(Stream connection)
     {
-        using var stream = new NetworkStream(socket, ownsSocket: true);
+        using var stream = connection;
         try
         {
             while (true)
@@ -103,7 +93,7 @@ internal sealed class ControlSocket : IAsyncDisposable
                 }
 
                 await ProxyChannel.WriteAsync(stream, reply, ProxyJson.Default.ProxyReply, _stop.Token).ConfigureAwait(false);
-                foreach (var part in files.Chunk(FilePassing.MaxFiles)) FilePassing.Send(socket, part);
+                foreach (var part in files.Chunk(FilePassing.MaxFiles)) FilePassing.Send(((NetworkStream)stream).Socket, part);
             }
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)

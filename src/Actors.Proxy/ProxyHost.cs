@@ -134,8 +134,8 @@ public sealed class ProxyHost : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         _ended.TrySetResult();
-        if (_control is { } control) await control.DisposeAsync().ConfigureAwait(false);
         if (!_isLeaving) File.Delete(_socketPath);
+        if (_control is { } control) await control.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
         _changing.Dispose();

@@ -138,7 +138,7 @@ internal sealed class UdpPort : IOpenPort
                 if (turn.IsOver(length)) await Task.Yield();
 
                 // It is lost if the socket's buffer is full, as on the way.
-                _ = Libc.SendFrom(_socket.SafeHandle, flow.Caller.Own, caller, buffer.AsSpan(0, length));
+                _ = _socket.TrySendFrom(flow.Caller.Own, caller, buffer.AsSpan(0, length));
             }
             catch (SocketException)
             {

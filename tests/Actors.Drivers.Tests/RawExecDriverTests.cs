@@ -1,9 +1,10 @@
-using Actors.Machine;
 using System.Diagnostics;
 using Actors.Contracts.Collections;
 using Actors.Drivers.Processes;
 using Actors.Drivers.RawExec;
 using Actors.Drivers.Supervision;
+using Actors.Machine;
+using Actors.Machine.Linux;
 using Xunit;
 
 namespace Actors.Drivers.Tests;
@@ -42,7 +43,7 @@ public sealed class RawExecDriverTests : DriverSpecification
 
         await File.WriteAllTextAsync(go, "");
         await Until(() => !File.Exists(go));
-        await Until(() => Libc.DiskUseOf(Path.Combine(config.Paths.Control, "stdout")) < 3 * Mib);
+        await Until(() => ThisMachine.Files.DiskUseOf(Path.Combine(config.Paths.Control, "stdout")) < 3 * Mib);
 
         await Recover(config, task.Handle);
         await Until(() => Log(config, "stdout").EndsWith("line\nlast\n", StringComparison.Ordinal));
@@ -61,7 +62,7 @@ public sealed class RawExecDriverTests : DriverSpecification
     [Fact]
     public async Task What_an_agent_in_the_background_of_a_script_ignores_its_tasks_do_not()
     {
-        using var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "trap '' INT QUIT PIPE; exec \"$@\"", "sh", .. Executables.FreshSignals, "grep", "SigIgn", "/proc/self/status"])
+        using var shell = Process.Start(new ProcessStartInfo("/bin/sh", ["-c", "trap '' INT QUIT PIPE; exec \"$@\"", "sh", .. LinuxPrograms.FreshSignals, "grep", "SigIgn", "/proc/self/status"])
         {
             RedirectStandardOutput = true,
         })!;
@@ -112,9 +113,9 @@ public sealed class RawExecDriverTests : DriverSpecification
         var config = NewTask("") with { Env = Environment() };
         using var early = Process.Start("/bin/sleep", ["1000"]);
         var control = Directory.CreateDirectory(config.Paths.Control).FullName;
-        File.WriteAllText(Path.Combine(control, SupervisorScript.BootFile), ProcessTable.BootId);
-        File.WriteAllText(Path.Combine(control, SupervisorScript.SupervisorFile), File.ReadAllText("/proc/self/stat"));
-        File.WriteAllText(Path.Combine(control, SupervisorScript.PidFile), File.ReadAllText($"/proc/{early.Id}/stat"));
+        File.WriteAllText(Path.Combine(control, ControlFiles.BootFile), ThisMachine.Facts.BootId);
+        File.WriteAllText(Path.Combine(control, ControlFiles.SupervisorFile), File.ReadAllText("/proc/self/stat"));
+        File.WriteAllText(Path.Combine(control, ControlFiles.PidFile), File.ReadAllText($"/proc/{early.Id}/stat"));
 
         await RawExecTask.RemoveRemainsAsync(config, Soon);
 
@@ -158,7 +159,7 @@ public sealed class RawExecDriverTests : DriverSpecification
         var config = NewTask("id -un; echo again >>/dev/stdout; ls \"$CONTROL\" 2>/dev/null || echo closed");
         config = config with { User = "nobody", Env = Environment(("CONTROL", config.Paths.Control)) };
         // The test's own directory is closed to others; an agent's allocation directories are not.
-        File.SetUnixFileMode(Root, (UnixFileMode)0b111_101_101);
+        ThisMachine.Files.SetMode(Root, (UnixFileMode)0b111_101_101);
         await Exit(await Start(Driver(), config));
 
         Assert.Equal("nobody\nagain\nclosed\n", Log(config, "stdout"));

@@ -2,13 +2,13 @@ using System.Formats.Tar;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
+using Actors.Machine;
 
 namespace Actors.Cli.Quickstart;
 
 /// <summary>What the quickstart asks of a Docker engine: does it answer, has it an image, can one be made or pulled.</summary>
 internal sealed class DockerImages : IDisposable
 {
-    private const string DefaultSocket = "/var/run/docker.sock";
     private readonly HttpClient _http;
 
     private DockerImages(HttpClient http) => _http = http;
@@ -18,27 +18,10 @@ internal sealed class DockerImages : IDisposable
     /// <param name="cancellation">Nobody waits any more.</param>
     public static async Task<DockerImages?> FindAsync(string? host, CancellationToken cancellation)
     {
-        var socket = host is null or "" ? DefaultSocket : host.StartsWith("unix://", StringComparison.Ordinal) ? host["unix://".Length..] : null;
-        if (socket is null || !File.Exists(socket))
+        var endpoint = host is null or "" ? ThisMachine.Facts.DockerEndpoint : host;
+        if (!Uri.TryCreate(endpoint, UriKind.Absolute, out var address) || address.Scheme is not ("unix" or "npipe"))
             return null;
-        var handler = new SocketsHttpHandler
-        {
-            UseProxy = false,
-            ConnectCallback = async (_, token) =>
-            {
-                var connection = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                try
-                {
-                    await connection.ConnectAsync(new UnixDomainSocketEndPoint(socket), token).ConfigureAwait(false);
-                    return new NetworkStream(connection, ownsSocket: true);
-                }
-                catch
-                {
-                    connection.Dispose();
-                    throw;
-                }
-            },
-        };
+        var handler = new SocketsHttpHandler { UseProxy = false, ConnectCallback = (_, token) => new(LocalChannel.ConnectAsync(address, token)) };
         var http = new HttpClient(handler) { BaseAddress = new Uri("http://docker"), Timeout = Timeout.InfiniteTimeSpan };
         try
         {

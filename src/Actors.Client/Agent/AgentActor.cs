@@ -15,6 +15,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
+using Actors.Machine;
 using Akka.Actor;
 using Akka.Event;
 using Google.Protobuf;
@@ -395,7 +396,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     private void Collect()
     {
         Task.Run(_context.KeptLogs.Prune).PipeTo(Self, success: () => Done.Instance, failure: e => new Status.Failure(e));
-        var use = FileSystemUse.Of(_context.Directories.Root);
+        var use = ThisMachine.Facts.UseOf(_context.Directories.Root);
         var chosen = AllocationCollection.Choose(
             Ended(), _context.Options.CollectMaxAllocations, _context.Options.CollectMaxAge,
             isFull: use.Space >= _context.Options.CollectDiskUsage || use.Inodes >= _context.Options.CollectInodeUsage, _context.Time.GetUtcNow());

@@ -14,7 +14,7 @@ internal sealed record MachineInstance(string Id, bool IsUnconfirmed)
 
     public static MachineInstance Read(ClientStore store, string dataDir)
     {
-        var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{ProcessTable.BootId}\n{Path.GetFullPath(dataDir)}")), 0, 8);
+        var id = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{ThisMachine.Facts.BootId}\n{Path.GetFullPath(dataDir)}")), 0, 8);
         return new MachineInstance(id, store.ReadFact(Fact) is { } last && last != id);
     }
 

@@ -89,6 +89,6 @@ internal sealed class AllocationDirectory(string root)
         if (Directory.Exists(path)) return;
         Directory.CreateDirectory(path);
         // The agent's umask must not close what tasks of any user need.
-        File.SetUnixFileMode(path, mode);
+        ThisMachine.Files.SetMode(path, mode);
     }
 }

@@ -51,10 +51,10 @@ internal sealed class KeptLogs(string root, TimeSpan keepFor, long keepBytes, Ti
         {
             // Must be read before the new directory exists, or it would be counted twice.
             var kept = Read();
-            Directory.CreateDirectory(root, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            ThisMachine.Files.CreateDirectory(root, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             var path = PathOf(allocation);
             if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+            ThisMachine.Files.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
             try
             {
                 // One by one: the allocations may lie on a disk of their own.

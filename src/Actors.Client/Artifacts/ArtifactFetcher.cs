@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Machine;
 using Actors.ObjectStore;
 
 namespace Actors.Client.Artifacts;
@@ -37,7 +38,7 @@ internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws,
         {
             try
             {
-                Directory.CreateDirectory(request.Work, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+                ThisMachine.Files.CreateDirectory(request.Work, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
                 await OnceAsync(source, request, fetching, cancellationToken).ConfigureAwait(false);
                 return;
             }
@@ -118,7 +119,7 @@ internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws,
         var path = written.StartsWith('/') ? written : Uri.TryCreate(written, UriKind.Absolute, out var address) && address.IsFile && address.Host.Length == 0 ? address.LocalPath : null;
         if (path is null) throw new ArtifactException($"source: expected an absolute path, found \"{written}\"");
         path = Path.GetFullPath(path);
-        return limits.LocalDirectories.Any(allowed => path.StartsWith(allowed.TrimEnd('/') + "/", StringComparison.Ordinal))
+        return limits.LocalDirectories.Any(allowed => HostPaths.IsBeneath(path, allowed.TrimEnd(Path.DirectorySeparatorChar)))
             ? path
             : throw new ArtifactException($"source: jobs may not fetch \"{path}\" from this node's disk. Use https, git or s3, or add its folder to client.artifact.local-directories");
     }
@@ -169,7 +170,7 @@ internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws,
             return;
         }
 
-        if (source.FileName.Length == 0 || source.FileName is "." or ".." || source.FileName.Contains('/', StringComparison.Ordinal))
+        if (source.FileName.Length == 0 || source.FileName is "." or ".." || source.FileName != Path.GetFileName(source.FileName))
             throw new ArtifactException($"source: \"{source.Address}\" has no file name. Set options {{ filename = … }}, or mode = \"file\" and the name in destination");
         SafePaths.Move(fetched, request.Root, Path.Combine(request.Destination, source.FileName));
     }
@@ -198,10 +199,10 @@ internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws,
                 throw new ArtifactException($"it has more than {ByteText.Format(limits.MaxUnpackedBytes)}, the most that this node unpacks");
             if (entry.LinkTarget is not { } target) continue;
             var full = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(entry.FullName)!, target));
-            if (Path.IsPathRooted(target) || !full.StartsWith(directory + "/", StringComparison.Ordinal))
+            if (Path.IsPathRooted(target) || !HostPaths.IsBeneath(full, directory))
                 throw new ArtifactException($"\"{Path.GetRelativePath(directory, entry.FullName)}\" is a link to \"{target}\", outside of the artifact");
         }
     }
 
-    private static bool InsideGit(string directory, FileSystemInfo entry) => entry.FullName.StartsWith(directory + "/.git/", StringComparison.Ordinal);
+    private static bool InsideGit(string directory, FileSystemInfo entry) => HostPaths.IsBeneath(entry.FullName, Path.Combine(directory, ".git"));
 }

@@ -1,3 +1,5 @@
+using Actors.Machine;
+
 namespace Actors.Client.Artifacts;
 
 /// <summary>Copies a file or a directory of the machine. Copied, not linked: what the task does with it must not reach the original.</summary>
@@ -34,7 +36,7 @@ internal static class FileGetter
         {
             await using (var input = File.OpenRead(from))
                 await fetching.SaveAsync(input, to, input.Length, total, cancellationToken).ConfigureAwait(false);
-            File.SetUnixFileMode(to, File.GetUnixFileMode(from) & Permissions);
+            ThisMachine.Files.SetMode(to, ThisMachine.Files.GetMode(from) & Permissions);
             total += new FileInfo(to).Length;
         }
     }

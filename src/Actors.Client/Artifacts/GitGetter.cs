@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Text;
+using Actors.Machine;
 
 namespace Actors.Client.Artifacts;
 
@@ -59,7 +60,7 @@ internal static class GitGetter
         var path = Path.Combine(work, "sshkey");
         try
         {
-            await using var file = new FileStream(path, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite });
+            await using var file = ThisMachine.Files.Open(path, new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write }, UnixFileMode.UserRead | UnixFileMode.UserWrite);
             await file.WriteAsync(Convert.FromBase64String(option), cancellationToken).ConfigureAwait(false);
         }
         catch (FormatException)

@@ -10,7 +10,7 @@ internal static class SafePaths
     public static string Inside(string directory, string relative)
     {
         var full = Path.GetFullPath(Path.Combine(directory, relative.TrimStart('/')));
-        return !relative.Contains('\0', StringComparison.Ordinal) && (full == directory || full.StartsWith(directory + "/", StringComparison.Ordinal))
+        return !relative.Contains('\0', StringComparison.Ordinal) && (HostPaths.IsAtOrBeneath(full, directory))
             ? full
             : throw new ArtifactException($"\"{relative}\" leaves its directory");
     }
@@ -55,7 +55,7 @@ internal static class SafePaths
 
             using var inner = MakeDirectory(to.Path, to.At(entry.Name));
             Merge(entry.FullName, inner);
-            File.SetUnixFileMode(inner.Path, File.GetUnixFileMode(entry.FullName));
+            ThisMachine.Files.SetMode(inner.Path, ThisMachine.Files.GetMode(entry.FullName));
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
 using Actors.Client.Tasks.Hooks;
+using Actors.Machine;
 
 namespace Actors.Client.Artifacts;
 
@@ -102,7 +103,7 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
             if (Environment.IsPrivilegedProcess) TaskOwner.Give(path, entry.Uid, entry.Gid);
             if (entry.EntryType is TarEntryType.SymbolicLink) continue;
             var ofFolders = entry.EntryType is TarEntryType.Directory ? UnixFileMode.StickyBit | UnixFileMode.SetGroup : UnixFileMode.None;
-            File.SetUnixFileMode(path, entry.Mode & (Permissions | ofFolders));
+            ThisMachine.Files.SetMode(path, entry.Mode & (Permissions | ofFolders));
             File.SetLastWriteTimeUtc(path, entry.ModificationTime.UtcDateTime);
         }
     }
@@ -122,7 +123,7 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
             await file.WriteAsync(_buffer.AsMemory(0, read), cancellationToken).ConfigureAwait(false);
         }
 
-        File.SetUnixFileMode(path, mode | UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        ThisMachine.Files.SetMode(path, mode | UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 
     /// <summary>A symbolic link is kept when it stays inside what is unpacked, by name alone: it is never followed here.</summary>
@@ -139,7 +140,7 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
 
         if (Path.IsPathRooted(entry.LinkName)) throw Escapes(entry);
         var target = Path.GetFullPath(Path.Combine(Path.GetDirectoryName(path)!, entry.LinkName));
-        if (target != directory && !target.StartsWith(directory + "/", StringComparison.Ordinal)) throw Escapes(entry);
+        if (target != directory && !HostPaths.IsBeneath(target, directory)) throw Escapes(entry);
         SafePaths.MakeDirectory(directory, Path.GetDirectoryName(path)!).Dispose();
         if (new FileInfo(path) is { LinkTarget: not null } or { Exists: true }) File.Delete(path);
         // A target that goes through another link could lead anywhere: each part on its way must be none.
@@ -154,7 +155,7 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
         if (new FileInfo(target) is not { Exists: true, LinkTarget: null }) throw Escapes(entry);
         SafePaths.MakeDirectory(directory, Path.GetDirectoryName(target)!).Dispose();
         await using var content = File.OpenRead(target);
-        await WriteAsync(entry.Name, content, File.GetUnixFileMode(target), cancellationToken).ConfigureAwait(false);
+        await WriteAsync(entry.Name, content, ThisMachine.Files.GetMode(target), cancellationToken).ConfigureAwait(false);
     }
 
     private void MakeDirectory(string name)
@@ -162,7 +163,7 @@ internal sealed class Unpacker(string directory, ArtifactLimits limits, bool asW
         Count();
         var path = SafePaths.Inside(directory, name);
         SafePaths.MakeDirectory(directory, path).Dispose();
-        if (path != directory) File.SetUnixFileMode(path, File.GetUnixFileMode(path) | OwnDirectory);
+        if (path != directory) ThisMachine.Files.SetMode(path, ThisMachine.Files.GetMode(path) | OwnDirectory);
     }
 
     private void Count()

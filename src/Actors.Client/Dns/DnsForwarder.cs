@@ -1,17 +1,17 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Actors.Machine;
 
 namespace Actors.Client.Dns;
 
 /// <summary>Passes questions about other names on to the machine's own name servers.</summary>
-/// <param name="resolvers">The name servers; null: those of <c>/etc/resolv.conf</c>.</param>
+/// <param name="resolvers">The name servers; null: the machine's.</param>
 /// <param name="own">Where this server listens: it must not ask itself.</param>
 internal sealed class DnsForwarder(IReadOnlyList<IPEndPoint>? resolvers, IReadOnlyCollection<IPEndPoint> own)
 {
     private const int DnsPort = 53;
     private const int MostAtOnce = 1_000;
-    private const string ResolverFile = "/etc/resolv.conf";
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
 
     private int _underWay;
@@ -66,21 +66,7 @@ internal sealed class DnsForwarder(IReadOnlyList<IPEndPoint>? resolvers, IReadOn
     }
 
     /// <summary>The machine's name servers. They are read each time, because they change with the machine's network.</summary>
-    public static IReadOnlyList<IPEndPoint> OfMachine()
-    {
-        try
-        {
-            return [.. File.ReadLines(ResolverFile)
-                .Select(line => line.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries))
-                .Where(words => words is ["nameserver", _, ..])
-                .Select(words => IPAddress.TryParse(words[1], out var ip) ? new IPEndPoint(ip, DnsPort) : null)
-                .OfType<IPEndPoint>()];
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
+    public static IReadOnlyList<IPEndPoint> OfMachine() => [.. ThisMachine.Facts.ReadNameServers().Select(address => new IPEndPoint(address, DnsPort))];
 
     private static async Task<byte[]?> TryAskAsync(IPEndPoint server, ReadOnlyMemory<byte> request, bool isStream, CancellationToken cancellationToken)
     {

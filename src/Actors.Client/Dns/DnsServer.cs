@@ -74,11 +74,10 @@ internal sealed partial class DnsServer : IAsyncDisposable
 
     private static Socket NewSocket(IPEndPoint address, SocketType type, ProtocolType protocol)
     {
-        const int IpLevel = 0, FreeBind = 15;
         var socket = new Socket(address.AddressFamily, type, protocol);
 
         // The bridge has its address only once an allocation uses it.
-        if (OperatingSystem.IsLinux() && address.AddressFamily == AddressFamily.InterNetwork) socket.SetRawSocketOption(IpLevel, FreeBind, BitConverter.GetBytes(1));
+        socket.AllowAbsentAddress();
         if (type == SocketType.Stream) socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
         return socket;
     }
@@ -128,7 +127,7 @@ internal sealed partial class DnsServer : IAsyncDisposable
     // Resolvers ignore answers from another address than the one they asked.
     private void Send(Socket socket, IPAddress own, SocketAddress caller, ReadOnlySpan<byte> answer)
     {
-        if (Libc.SendFrom(socket.SafeHandle, own, caller, answer) is not 0 and var error) LogNotAnswered(Marshal.GetPInvokeErrorMessage(error));
+        if (socket.TrySendFrom(own, caller, answer) is { } problem) LogNotAnswered(problem);
     }
 
     private async Task AnswerLaterAsync(Socket socket, Task<byte[]> answer, IPAddress own, SocketAddress caller)

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Machine;
 
 namespace Actors.Client.Fingerprints;
 
@@ -13,29 +14,25 @@ internal readonly record struct CoreUse(string Name, double User, double System,
 internal sealed class CoreStatistics
 {
     private readonly Lock _gate = new();
-    private Dictionary<string, long[]> _before = Read();
+    private Dictionary<string, CoreTimes> _before = Read();
 
     public IReadOnlyList<CoreUse> Measure()
     {
         lock (_gate)
         {
             var now = Read();
-            var cores = now.Select(core => Use(core.Key, core.Value, _before.GetValueOrDefault(core.Key) ?? new long[core.Value.Length])).ToList();
+            var cores = now.Values.Select(core => Use(core, _before.GetValueOrDefault(core.Name))).ToList();
             _before = now;
             return cores;
         }
     }
 
-    private static CoreUse Use(string name, long[] ticks, long[] before)
+    private static CoreUse Use(CoreTimes now, CoreTimes before)
     {
-        var spent = ticks.Zip(before, (a, b) => (double)Math.Max(0, a - b)).ToArray();
-        var total = Math.Max(1, spent.Sum());
-        return new CoreUse(name, 100 * (spent[0] + spent[1]) / total, 100 * spent[2] / total, 100 * (spent[3] + spent[4]) / total);
+        return new CoreUse(now.Name, Percent(now.User - before.User), Percent(now.System - before.System), Percent(now.Idle - before.Idle));
+
+        double Percent(long spent) => Math.Clamp(100d * spent / Math.Max(1, now.Total - before.Total), 0, 100);
     }
 
-    /// <summary>Ticks by core: user, nice, system, idle, iowait …</summary>
-    private static Dictionary<string, long[]> Read() => File.ReadLines("/proc/stat")
-        .Where(line => line.StartsWith("cpu", StringComparison.Ordinal) && line.Length > 3 && char.IsAsciiDigit(line[3]))
-        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-        .ToDictionary(parts => parts[0], parts => parts.Skip(1).Take(8).Select(p => long.Parse(p, CultureInfo.InvariantCulture)).ToArray());
+    private static Dictionary<string, CoreTimes> Read() => ThisMachine.Facts.ReadCores().ToDictionary(core => core.Name);
 }

@@ -33,7 +33,6 @@ internal static class HostFingerprint
         Kernel(attributes);
         CertificateFingerprint.Take(attributes, options);
         if (Machine.DiskFill.Of(options.DataDir) is { } percent) attributes[Machine.DiskFill.Attribute] = Text(percent);
-        OperatingSystemRelease(attributes);
         var disk = Storage(attributes, options.DataDir, free => footprints.Written(live, free));
         IReadOnlyList<NodeNetwork> networks = [.. Networks(attributes, options), .. await own.TakeAsync(attributes, cancellationToken).ConfigureAwait(false)];
         if (AllocationFootprints.LostAddresses(live, networks) is { Count: > 0 } lost) attributes[NodeAttributes.LostAddresses] = string.Join(',', lost);
@@ -44,7 +43,7 @@ internal static class HostFingerprint
         attributes["nomad.service_discovery"] = "true";
         // The one plugin of host volumes, with the version that Nomad gives its own.
         attributes[HostVolume.MkdirAttribute] = "0.0.1";
-        attributes[VolumeData.NodeAttribute] = "1";
+        if (ThisMachine.HasNamespaces) attributes[VolumeData.NodeAttribute] = "1";
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }
 
@@ -58,7 +57,7 @@ internal static class HostFingerprint
     private static (int Mhz, int Cores) Cpu(SortedDictionary<string, string> attributes, ClientOptions options)
     {
         var cores = Environment.ProcessorCount;
-        var mhz = MaxFrequency() ?? ReportedFrequency() ?? AssumedMhz;
+        var mhz = ThisMachine.Facts.ReadCpuMhz() ?? AssumedMhz;
         var total = options.CpuTotalComputeMhz > 0 ? options.CpuTotalComputeMhz : (int)(mhz * cores);
         attributes["cpu.arch"] = Architecture;
         attributes["cpu.numcores"] = Text(cores);
@@ -66,45 +65,18 @@ internal static class HostFingerprint
         attributes["cpu.frequency"] = Text((long)mhz);
         attributes["cpu.totalcompute"] = Text(total);
         attributes["cpu.usablecompute"] = Text(Math.Max(0, total - options.ReservedCpuMhz));
-        Numa(attributes, cores);
-        if (CpuInfo("model name") is { Length: > 0 } model) attributes["cpu.modelname"] = model;
         return (total, cores);
     }
 
-    /// <summary>Which cores are near to which memory, as the kernel lists them; where it does not say, all are.</summary>
-    private static void Numa(SortedDictionary<string, string> attributes, int cores)
-    {
-        var nodes = ReadFile("/sys/devices/system/node/online") is { } online ? NumberRanges.Of(online.Trim()).SelectMany(r => Enumerable.Range(r.From, r.To - r.From + 1)).ToList() : [];
-        foreach (var node in nodes)
-        {
-            if (ReadFile($"/sys/devices/system/node/node{node}/cpulist")?.Trim() is { Length: > 0 } near) attributes[$"numa.node{node}.cores"] = near;
-        }
-
-        if (nodes.Count == 0) attributes["numa.node0.cores"] = cores > 1 ? $"0-{cores - 1}" : "0";
-        attributes["numa.node.count"] = Text(Math.Max(1, nodes.Count));
-    }
-
-    private static double? MaxFrequency() =>
-        ReadFile("/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq") is { } text && long.TryParse(text, CultureInfo.InvariantCulture, out var khz) ? khz / 1000d : null;
-
-    private static double? ReportedFrequency() =>
-        CpuInfo("cpu MHz") is { } text && double.TryParse(text, CultureInfo.InvariantCulture, out var mhz) && mhz > 0 ? mhz : null;
-
-    private static string? CpuInfo(string key) => ReadFile("/proc/cpuinfo")?.Split('\n')
-        .Where(line => line.StartsWith(key, StringComparison.Ordinal) && line.Contains(':', StringComparison.Ordinal))
-        .Select(line => line[(line.IndexOf(':', StringComparison.Ordinal) + 1)..].Trim())
-        .FirstOrDefault();
-
     private static int Memory(SortedDictionary<string, string> attributes, ClientOptions options)
     {
-        var bytes = options.MemoryTotalMb > 0 ? options.MemoryTotalMb * 1024L * 1024 : MemoryInfo.Read().Total;
+        var bytes = options.MemoryTotalMb > 0 ? options.MemoryTotalMb * 1024L * 1024 : ThisMachine.Facts.ReadMemory().Total;
         attributes["memory.totalbytes"] = Text(bytes);
         return (int)(bytes / 1024 / 1024);
     }
 
     private static void Kernel(SortedDictionary<string, string> attributes)
     {
-        attributes["kernel.name"] = "linux";
         attributes["kernel.arch"] = RuntimeInformation.OSArchitecture switch
         {
             System.Runtime.InteropServices.Architecture.X64 => "x86_64",
@@ -112,11 +84,8 @@ internal static class HostFingerprint
             var other => other.ToString().ToLowerInvariant(),
         };
         attributes["arch"] = Architecture;
-        attributes["kernel.version"] = ReadFile("/proc/sys/kernel/osrelease")?.Trim() ?? "";
-        // Not named where the kernel has none, as Nomad does.
-        if (Libc.LandlockVersion() is > 0 and var landlock) attributes["kernel.landlock"] = $"v{landlock}";
-        attributes["os.signals"] = string.Join(',', Signals.Names);
-        attributes["os.cgroups.version"] = File.Exists("/sys/fs/cgroup/cgroup.controllers") ? "2" : "1";
+        attributes["os.signals"] = string.Join(',', Signals.Names.Where(name => ThisMachine.Supervision.Knows(Signals.Number(name))));
+        ThisMachine.Facts.Describe(attributes);
     }
 
     private static string Architecture => RuntimeInformation.OSArchitecture switch
@@ -127,22 +96,12 @@ internal static class HostFingerprint
         var other => other.ToString().ToLowerInvariant(),
     };
 
-    private static void OperatingSystemRelease(SortedDictionary<string, string> attributes)
-    {
-        foreach (var line in (ReadFile("/etc/os-release") ?? "").Split('\n'))
-        {
-            var value = line[(line.IndexOf('=', StringComparison.Ordinal) + 1)..].Trim('"');
-            if (line.StartsWith("ID=", StringComparison.Ordinal)) attributes["os.name"] = value;
-            if (line.StartsWith("VERSION_ID=", StringComparison.Ordinal)) attributes["os.version"] = value;
-        }
-    }
-
     /// <param name="written">What allocations have written, for the free space.</param>
     private static int Storage(SortedDictionary<string, string> attributes, string dataDir, Func<long, long> written)
     {
         Directory.CreateDirectory(dataDir);
         var drive = new DriveInfo(Path.GetFullPath(dataDir));
-        attributes["unique.storage.volume"] = MountTable.Of(drive.Name).Device;
+        attributes["unique.storage.volume"] = ThisMachine.Facts.FileSystemOf(drive.Name).Device;
         attributes["unique.storage.bytestotal"] = Text(drive.TotalSize);
         // Rounded, so that the node is not registered again for every file that is written.
         var free = drive.AvailableFreeSpace;
@@ -155,7 +114,7 @@ internal static class HostFingerprint
     private static IReadOnlyList<NodeNetwork> Networks(SortedDictionary<string, string> attributes, ClientOptions options)
     {
         var interfaces = HostInterfaces.List();
-        var name = options.NetworkInterface.Length > 0 ? options.NetworkInterface : DefaultRouteInterface();
+        var name = options.NetworkInterface.Length > 0 ? options.NetworkInterface : ThisMachine.Facts.FindDefaultInterface();
         var chosen = interfaces.FirstOrDefault(i => i.Name == name)
             ?? (options.NetworkInterface.Length > 0
                 ? throw new InvalidOperationException($"network_interface: this machine has no interface \"{name}\"; it has {string.Join(", ", interfaces.Select(i => i.Name))}")
@@ -186,24 +145,6 @@ internal static class HostFingerprint
 
     /// <summary>Where others reach this agent. A network without a way out has no default route.</summary>
     private static IPAddress? OwnAddress(ClientOptions options) => IPEndPoint.TryParse(options.HttpAddress, out var own) ? own.Address : null;
-
-    /// <summary>The interface of the route to everywhere, or null. Columns of /proc/net/route: interface, destination, …</summary>
-    private static string? DefaultRouteInterface() => (ReadFile("/proc/net/route") ?? "").Split('\n').Skip(1)
-        .Select(line => line.Split('\t'))
-        .FirstOrDefault(columns => columns.Length > 7 && columns[1] == "00000000" && columns[7] == "00000000")?[0];
-
-    private static string? ReadFile(string path)
-    {
-        try
-        {
-            return File.ReadAllText(path);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // Not every kernel and container shows every file.
-            return null;
-        }
-    }
 
     private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

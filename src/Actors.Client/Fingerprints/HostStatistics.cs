@@ -28,8 +28,7 @@ internal sealed class HostStatistics(string dataDir)
             WriteDisks(json);
             json.WriteStartArray("DeviceStats");
             json.WriteEndArray();
-            var uptime = File.ReadAllText("/proc/uptime").Split(' ', '.')[0];
-            json.WriteNumber("Uptime", long.Parse(uptime, CultureInfo.InvariantCulture));
+            json.WriteNumber("Uptime", Environment.TickCount64 / 1000);
             json.WriteNumber("Timestamp", (now - DateTimeOffset.UnixEpoch).Ticks * 100);
             json.WriteEndObject();
         }
@@ -60,7 +59,7 @@ internal sealed class HostStatistics(string dataDir)
 
     private static void WriteMemory(Utf8JsonWriter json)
     {
-        var memory = MemoryInfo.Read();
+        var memory = ThisMachine.Facts.ReadMemory();
         json.WriteStartObject("Memory");
         json.WriteNumber("Total", memory.Total);
         json.WriteNumber("Available", memory.Available);
@@ -72,7 +71,7 @@ internal sealed class HostStatistics(string dataDir)
     private void WriteDisks(Utf8JsonWriter json)
     {
         var drive = new DriveInfo(Path.GetFullPath(dataDir));
-        _mounted ??= MountTable.Of(drive.Name);
+        _mounted ??= ThisMachine.Facts.FileSystemOf(drive.Name);
         json.WriteStartArray("DiskStats");
         WriteDisk(json, drive, _mounted);
         json.WriteEndArray();
@@ -82,7 +81,7 @@ internal sealed class HostStatistics(string dataDir)
 
     private static void WriteDisk(Utf8JsonWriter json, DriveInfo drive, MountedFileSystem mounted)
     {
-        var use = FileSystemUse.Of(drive.Name);
+        var use = ThisMachine.Facts.UseOf(drive.Name);
         json.WriteStartObject();
         json.WriteString("Device", mounted.Device);
         json.WriteString("Mountpoint", mounted.Point);

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Text.Json.Nodes;
 using Actors.Client.Networks;
 using Actors.Contracts.Nodes;
+using Actors.Machine;
 
 namespace Actors.Client.Fingerprints;
 
@@ -18,7 +19,7 @@ internal sealed class NetworkFingerprint(NetworkOptions options)
     public async Task<IReadOnlyList<NodeNetwork>> TakeAsync(SortedDictionary<string, string> attributes, CancellationToken cancellationToken)
     {
         var networks = new List<NodeNetwork>();
-        if (!Environment.IsPrivilegedProcess || !OperatingSystem.IsLinux()) return networks;
+        if (!Environment.IsPrivilegedProcess || !ThisMachine.HasNamespaces) return networks;
         var plugins = Plugins();
         foreach (var (name, path) in plugins) attributes[$"plugins.cni.version.{name}"] = await VersionAsync(path, cancellationToken).ConfigureAwait(false);
         if (plugins.Count == 0 || !Array.TrueForAll(Programs, IsInPath)) return networks;

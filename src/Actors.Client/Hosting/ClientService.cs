@@ -10,16 +10,17 @@ using Actors.Client.Ingress;
 using Actors.Client.Networks;
 using Actors.Client.Services;
 using Actors.Client.State;
-using Actors.Client.Variables;
-using Actors.Client.Vault;
 using Actors.Client.Streams;
 using Actors.Client.TaskApi;
-using Actors.Client.Telemetry;
 using Actors.Client.Tasks;
+using Actors.Client.Telemetry;
+using Actors.Client.Variables;
+using Actors.Client.Vault;
 using Actors.Client.Volumes;
 using Actors.Contracts;
 using Actors.Drivers;
 using Actors.Drivers.Plugins;
+using Actors.Machine;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.Hosting;
@@ -56,7 +57,8 @@ internal sealed class ClientService(
         _store = ClientStore.Open(Path.Combine(data, "client", "state.db"));
         var remembered = _store.ReadAllocations();
         var peers = new PeerAddresses(_store);
-        var firewallMode = await FirewallMode.LoadAsync(_store, options.Networks.Firewall, isNewNode: _store.ReadFact(NodeFact) is null).ConfigureAwait(false);
+        var firewall = ThisMachine.HasNamespaces ? options.Networks.Firewall : false;
+        var firewallMode = await FirewallMode.LoadAsync(_store, firewall, isNewNode: _store.ReadFact(NodeFact) is null).ConfigureAwait(false);
         status.NodeId = NodeId.From(Guid.Parse(await RememberAsync(_store, NodeFact, options.FirstNodeId).ConfigureAwait(false)));
         var secret = await RememberAsync(_store, SecretFact).ConfigureAwait(false);
 
@@ -98,7 +100,7 @@ internal sealed class ClientService(
             Variables = _variables = new VariableReader(status, options, secret),
             Identities = new IdentityReader(_variables),
             Images = new ImageSource(options, status.NodeId.Value, secret, time),
-            TaskSockets = sockets,
+            TaskSockets = ThisMachine.HasNamespaces ? sockets : null,
             Vault = _vault = options.Vault.Address is null ? null : new VaultClient(options.Vault),
             Volumes = volumes,
             Freezer = freezer,

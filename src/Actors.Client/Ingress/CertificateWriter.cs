@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Actors.Contracts.Link;
 using Actors.Ingress;
+using Actors.Machine;
 using Actors.Tls;
 using Microsoft.Extensions.Logging;
 
@@ -39,8 +40,8 @@ internal sealed partial class CertificateWriter(string proxyDirectory, TimeProvi
         {
             try
             {
-                Directory.CreateDirectory(proxyDirectory, Closed);
-                Directory.CreateDirectory(_files.Directory, Closed);
+                ThisMachine.Files.CreateDirectory(proxyDirectory, Closed);
+                ThisMachine.Files.CreateDirectory(_files.Directory, Closed);
                 if (!_isPruned) DeleteExpired();
                 foreach (var next in _unwritten)
                 {

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Ingress;
+using Actors.Machine;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Client.Ingress;
@@ -51,8 +52,7 @@ internal sealed partial class ClaimStore(string file, ILogger log)
         try
         {
             // It has the hashes of passwords.
-            var options = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write, UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite };
-            using (var beside = new FileStream(file + ".new", options)) beside.Write(packed);
+            using (var beside = PrivateFiles.Create(file + ".new")) beside.Write(packed);
             File.Move(file + ".new", file, overwrite: true);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net.Sockets;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Ingress;
 
@@ -10,45 +11,22 @@ internal sealed class ProxyClient : IDisposable
     // A proxy that takes so long hangs.
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
-    private readonly NetworkStream _stream;
+    private readonly Stream _stream;
 
-    private ProxyClient(Socket socket) => _stream = new NetworkStream(socket, ownsSocket: true);
+    private ProxyClient(Stream stream) => _stream = stream;
 
     /// <summary>Connects to the proxy of a directory; null: there is none.</summary>
-    public static async Task<ProxyClient?> ConnectAsync(string directory, CancellationToken cancellationToken)
-    {
-        var path = Path.Combine(directory, ProxyChannel.SocketName);
-        if (!File.Exists(path)) return null;
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), cancellationToken).ConfigureAwait(false);
-            return new ProxyClient(socket);
-        }
-        catch (SocketException)
-        {
-            // The proxy was killed, or has just ended.
-            socket.Dispose();
-            return null;
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
+    public static async Task<ProxyClient?> ConnectAsync(string directory, CancellationToken cancellationToken) =>
+        await LocalChannel.ConnectAsync(Path.Combine(directory, ProxyChannel.SocketName), cancellationToken).ConfigureAwait(false) is { } stream
+            ? new ProxyClient(stream)
+            : null;
 
-    /// <summary>Starts a proxy that outlives this process.</summary>
-    /// <exception cref="IOException">There is no shell.</exception>
+    /// <summary>Starts a proxy that outlives this process. Its log is short: only what goes wrong.</summary>
     public static Process Start(IReadOnlyList<string> command, string directory)
     {
-        var start = new ProcessStartInfo("/bin/sh") { WorkingDirectory = "/", UseShellExecute = false };
-        // Its log is short: only what goes wrong.
-        foreach (var word in (string[])["-c", "exec setsid \"$@\" </dev/null >>\"$0\" 2>&1", Path.Combine(directory, "proxy.log"), .. command, "-dir", directory]) start.ArgumentList.Add(word);
-
         // Unlike the agent, it does the same few things all the time: optimizing them pays.
-        start.Environment["DOTNET_TieredPGO"] = "1";
-        return Process.Start(start) ?? throw new IOException("The operating system started no process.");
+        var runtime = new Dictionary<string, string> { ["DOTNET_TieredPGO"] = "1" };
+        return ThisMachine.Processes.StartDetached([.. command, "-dir", directory], Path.Combine(directory, "proxy.log"), runtime);
     }
 
     /// <exception cref="IOException">The proxy has ended, or does not answer.</exception>

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Client.Services;
 using Actors.Contracts.Link;
 using Actors.Ingress;
+using Actors.Machine;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Client.Ingress;
@@ -150,7 +151,7 @@ internal sealed partial class ProxySupervisor(
     /// <param name="hasSuccessor">Another one has taken over from the last one: it may not answer yet.</param>
     private async Task<ProxyClient> ReachAsync(bool hasSuccessor)
     {
-        Directory.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        ThisMachine.Files.CreateDirectory(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var (replaced, begun) = (0, time.GetTimestamp());
         do
         {

@@ -52,6 +52,13 @@ internal sealed class LeftoverCollector(ClientContext context, NodeId node, stri
 
     private async Task KillAsync(AllocationId allocation, CancellationToken cancellationToken)
     {
+        // Without /proc, processes are found only through their supervisors.
+        var control = Path.Combine(context.Directories.PathOf(allocation), Allocations.AllocationDirectory.ControlName);
+        foreach (var task in Directory.Exists(control) ? Directory.GetDirectories(control) : [])
+        {
+            if (SupervisedProcess.Read(task) is { SupervisorAlive: true } process) ThisMachine.Supervision.KillAll(process, [$"NOMAD_ALLOC_ID={allocation}"]);
+        }
+
         var processes = new Processes(root);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(KillWithin);

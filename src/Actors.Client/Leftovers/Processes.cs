@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Actors.Contracts;
+using Actors.Machine;
 
 namespace Actors.Client.Leftovers;
 
@@ -17,9 +18,8 @@ internal sealed class Processes(string root)
     public ILookup<AllocationId, int> Find()
     {
         var own = Environment.ProcessId;
-        return Directory.EnumerateDirectories("/proc")
-            .Select(path => int.TryParse(Path.GetFileName(path.AsSpan()), NumberStyles.None, CultureInfo.InvariantCulture, out var pid) ? pid : 0)
-            .Where(pid => pid > 0 && pid != own)
+        return ProcessTable.Ids()
+            .Where(pid => pid != own)
             .SelectMany(pid => Of(pid).Select(allocation => (Allocation: allocation, Pid: pid)))
             .ToLookup(found => found.Allocation, found => found.Pid);
     }

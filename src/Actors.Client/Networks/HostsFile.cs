@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Networks;
 
@@ -40,7 +41,7 @@ internal static class HostsFile
     {
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.WriteAllText(path, text, Encoding.Latin1);
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
+        ThisMachine.Files.SetMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.OtherRead);
     }
 
     /// <summary>Changes the names in place: a running task has this very file mounted, and must never find it empty.</summary>

@@ -1,15 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using Actors.Contracts.Link;
+using Actors.Machine;
 
 namespace Actors.Client.Reachability;
 
 /// <summary>Finds out whether packets reach a TCP port, without giving the program behind it a connection.</summary>
 internal static class PortProbe
 {
-    private const int TcpLevel = 6;
-    private const int QuickAckOption = 12;
-
     public static TimeSpan DefaultTimeout { get; } = TimeSpan.FromSeconds(2);
 
     /// <param name="peers">The nodes' addresses, and whether they may be probed. Other addresses are skipped.</param>
@@ -28,7 +26,7 @@ internal static class PortProbe
             // Linux then holds back the last packet of the handshake, and closing sends a reset in its place.
             // Otherwise services would log every probe, and MySQL would block the node after 100 of them.
             using var socket = new Socket(target.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { LingerState = new LingerOption(true, 0) };
-            if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(TcpLevel, QuickAckOption, BitConverter.GetBytes(0));
+            socket.DelayAcknowledgements();
             await socket.ConnectAsync(target, deadline.Token).ConfigureAwait(false);
             return ProbeResult.Open;
         }

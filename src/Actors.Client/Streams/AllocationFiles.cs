@@ -1,4 +1,5 @@
 using Actors.Client.Allocations;
+using Actors.Machine;
 
 namespace Actors.Client.Streams;
 
@@ -17,9 +18,10 @@ internal static class AllocationFiles
         if (!IsInside(root, full)) throw new StreamException(400, $"path: \"{path}\" leaves the allocation's directory");
 
         var real = Follow(root, full, path);
-        var parts = Path.GetRelativePath(root, real).Split('/');
-        if (parts[0] == AllocationDirectory.ControlName) throw new StreamException(404, $"path: there is no \"{path}\"");
-        if (parts.Length > 1 && parts[1] is "secrets" or "private" && parts[0] != "alloc") throw new StreamException(403, $"path: reading {parts[1]} is not allowed (\"{path}\")");
+        var parts = HostPaths.PartsOf(real, root);
+        if (HostPaths.Names(parts[0], AllocationDirectory.ControlName)) throw new StreamException(404, $"path: there is no \"{path}\"");
+        if (parts is [not "alloc", var folder, ..] && (HostPaths.Names(folder, "secrets") || HostPaths.Names(folder, "private")))
+            throw new StreamException(403, $"path: reading {parts[1]} is not allowed (\"{path}\")");
         return File.Exists(real) || Directory.Exists(real) ? real : throw new StreamException(404, $"path: there is no \"{path}\"");
     }
 
@@ -28,7 +30,7 @@ internal static class AllocationFiles
     {
         var steps = 0;
         var done = root;
-        var rest = new Stack<string>(Path.GetRelativePath(root, full).Split('/').Reverse().Where(p => p is not ("." or "")));
+        var rest = new Stack<string>(HostPaths.PartsOf(full, root).Reverse().Where(p => p is not ("." or "")));
         while (rest.TryPop(out var part))
         {
             if (++steps > 100) throw new StreamException(400, $"path: \"{asked}\" has too many parts or links");
@@ -42,12 +44,12 @@ internal static class AllocationFiles
 
             var pointed = Path.GetFullPath(target, done);
             if (!IsInside(root, pointed)) throw new StreamException(400, $"path: \"{asked}\" leaves the allocation's directory by a link");
-            foreach (var linked in Path.GetRelativePath(root, pointed).Split('/').Reverse().Where(p => p is not ("." or ""))) rest.Push(linked);
+            foreach (var linked in HostPaths.PartsOf(pointed, root).Reverse().Where(p => p is not ("." or ""))) rest.Push(linked);
             done = root;
         }
 
         return done;
     }
 
-    private static bool IsInside(string root, string path) => path == root || path.StartsWith(root + "/", StringComparison.Ordinal);
+    private static bool IsInside(string root, string path) => HostPaths.IsAtOrBeneath(path, root);
 }

@@ -30,7 +30,7 @@ internal sealed class TaskSocket : IDisposable
             File.Delete(place);
 
             // The file gets the mode that the socket has before: changing it later could follow a link of the task.
-            using (var socket = new SafeFileHandle(_socket.Handle, ownsHandle: false)) File.SetUnixFileMode(socket, OwnerOnly);
+            using (var socket = new SafeFileHandle(_socket.Handle, ownsHandle: false)) ThisMachine.Files.SetMode(socket, OwnerOnly);
             _socket.Bind(new UnixDomainSocketEndPoint(place));
             if (start.Driver.Capabilities.Isolation == FileSystemIsolation.Image) Libc.SetMode(place, AnyUser);
             else TaskOwner.GiveFile(start, place);

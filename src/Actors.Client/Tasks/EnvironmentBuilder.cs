@@ -7,6 +7,7 @@ using Actors.Contracts.Nodes;
 using Actors.Drivers;
 using Actors.Drivers.Isolation;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Tasks;
 
@@ -53,7 +54,7 @@ internal sealed record EnvironmentInput
 internal static class EnvironmentBuilder
 {
     /// <summary>Variables of the agent that tasks inherit. All others may be secrets, such as the agent's join token.</summary>
-    private static readonly HashSet<string> Inherited = new(StringComparer.OrdinalIgnoreCase)
+    private static readonly HashSet<string> Inherited = new(ThisMachine.Processes.SystemVariables, StringComparer.OrdinalIgnoreCase)
     {
         "PATH", "HOME", "USER", "LOGNAME", "SHELL", "LANG", "LANGUAGE", "TZ", "TERM", "HOSTNAME",
         "HTTP_PROXY", "HTTPS_PROXY", "ALL_PROXY", "NO_PROXY", "SSL_CERT_FILE", "SSL_CERT_DIR", "JAVA_HOME", "LD_LIBRARY_PATH",
@@ -90,7 +91,7 @@ internal static class EnvironmentBuilder
         env["NOMAD_ALLOC_DIR"] = isolated ? "/alloc" : input.Paths.Shared;
         env["NOMAD_TASK_DIR"] = isolated ? "/local" : input.Paths.Local;
         env["NOMAD_SECRETS_DIR"] = isolated ? "/secrets" : input.Paths.Secrets;
-        if (!isolated) env["TMPDIR"] = input.Paths.Temp;
+        foreach (var name in isolated ? [] : ThisMachine.Processes.TempVariables) env[name] = input.Paths.Temp;
         if (!input.Allocation.Resources.Tasks.TryGetValue(input.Task.Name, out var resources)) return;
         env["NOMAD_MEMORY_LIMIT"] = Text(resources.MemoryMb);
         if (resources.MemoryMaxMb > 0) env["NOMAD_MEMORY_MAX_LIMIT"] = Text(resources.MemoryMaxMb);

@@ -55,10 +55,10 @@ internal sealed class ClientMetrics : IDisposable
         Node("nomad.client.unallocated.memory", () => (_status.Node?.Resources.MemoryMb - _status.Node?.Reserved.MemoryMb ?? 0) - Allocated(resources => resources.TotalMemoryMb));
         Node("nomad.client.unallocated.disk", () => (_status.Node?.Resources.DiskMb - _status.Node?.Reserved.DiskMb ?? 0) - Allocated(resources => resources.DiskMb));
 
-        Node("nomad.client.host.memory.total", () => MemoryInfo.Read().Total);
-        Node("nomad.client.host.memory.free", () => MemoryInfo.Read().Free);
-        Node("nomad.client.host.memory.available", () => MemoryInfo.Read().Available);
-        Node("nomad.client.host.memory.used", () => MemoryInfo.Read() is var memory ? memory.Total - memory.Available : 0);
+        Node("nomad.client.host.memory.total", () => ThisMachine.Facts.ReadMemory().Total);
+        Node("nomad.client.host.memory.free", () => ThisMachine.Facts.ReadMemory().Free);
+        Node("nomad.client.host.memory.available", () => ThisMachine.Facts.ReadMemory().Available);
+        Node("nomad.client.host.memory.used", () => ThisMachine.Facts.ReadMemory() is var memory ? memory.Total - memory.Available : 0);
         Core("user", core => core.User);
         Core("system", core => core.System);
         Core("idle", core => core.Idle);
@@ -69,8 +69,8 @@ internal sealed class ClientMetrics : IDisposable
         Volume("size", () => Disk.TotalSize);
         Volume("used", () => Disk.TotalSize - Disk.TotalFreeSpace);
         Volume("available", () => Disk.AvailableFreeSpace);
-        Volume("used_percent", () => 100 * FileSystemUse.Of(context.Directories.Root).Space);
-        Volume("inodes_percent", () => 100 * FileSystemUse.Of(context.Directories.Root).Inodes);
+        Volume("used_percent", () => 100 * ThisMachine.Facts.UseOf(context.Directories.Root).Space);
+        Volume("inodes_percent", () => 100 * ThisMachine.Facts.UseOf(context.Directories.Root).Inodes);
 
         Task("nomad.client.allocs.cpu.total_percent", usage => usage.CpuPercent);
         Task("nomad.client.allocs.cpu.user", usage => usage.CpuUserPercent);
@@ -97,7 +97,7 @@ internal sealed class ClientMetrics : IDisposable
 
     private void Volume(string name, Func<double> read)
     {
-        var device = new Lazy<string>(() => MountTable.Of(Disk.Name).Device);
+        var device = new Lazy<string>(() => ThisMachine.Facts.FileSystemOf(Disk.Name).Device);
         _meter.CreateObservableGauge($"nomad.client.host.disk.{name}", () => new Measurement<double>(read(), [.. NodeLabels(), new("disk", device.Value)]));
     }
 

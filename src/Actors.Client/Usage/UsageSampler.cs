@@ -5,6 +5,7 @@ using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Drivers;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Usage;
 
@@ -24,11 +25,11 @@ internal sealed class UsageSampler(ClientContext context, ClientStatus status)
     {
         var traffic = await MeasureTrafficAsync(cancellationToken).ConfigureAwait(false);
         var report = UsageFrames.ReportOf(await MeasureTasksAsync(cancellationToken).ConfigureAwait(false));
-        var memory = MemoryInfo.Read();
+        var memory = ThisMachine.Facts.ReadMemory();
         var volumes = status.Node?.HostVolumes.Values.Select(volume => volume.Path) ?? [];
-        report.CpuPercent = (float)_cores.Measure().Average(core => core.Busy);
+        report.CpuPercent = (float)(_cores.Measure().Average(core => (double?)core.Busy) ?? double.NaN);
         report.MemoryMb = (float)((memory.Total - memory.Available) / Mebibyte);
-        report.DiskPercent = (float)(100 * volumes.Append(context.Directories.Root).Max(path => FileSystemUse.Of(path).Space));
+        report.DiskPercent = (float)(100 * volumes.Append(context.Directories.Root).Max(path => ThisMachine.Facts.UseOf(path).Space));
         report.Restarted.Add(context.Counters.TakeRestarts().Select(id => id.ToString()));
         report.Services.Add(traffic?.Select(UsageFrames.ReportOf) ?? []);
         report.IsProxySilent = traffic is null;

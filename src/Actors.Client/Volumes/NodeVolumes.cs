@@ -184,9 +184,9 @@ internal sealed class NodeVolumes(ClientOptions options, VolumeDirectories direc
         if (!MkdirParameters.TryRead(volume.Parameters, out var parameters, out var problem)) throw new StreamException(400, problem);
         directories.CreateRoot();
         Directory.CreateDirectory(path);
-        if ((parameters.Uid ?? parameters.Gid) is not null && Libc.Chown(path, parameters.Uid ?? -1, parameters.Gid ?? -1) is var error and not 0)
-            throw new StreamException(400, $"parameters: the volume can't be given to user {parameters.Uid} and group {parameters.Gid}: {Marshal.GetPInvokeErrorMessage(error)}");
-        File.SetUnixFileMode(path, parameters.Mode);
+        if ((parameters.Uid ?? parameters.Gid) is not null && ThisMachine.Files.TrySetOwner(path, parameters.Uid ?? -1, parameters.Gid ?? -1) is { } refusal)
+            throw new StreamException(400, $"parameters: the volume can't be given to user {parameters.Uid} and group {parameters.Gid}: {refusal}");
+        ThisMachine.Files.SetMode(path, parameters.Mode);
     }
 
     private static async Task OnDiskAsync(Action change, CancellationToken cancellationToken)

@@ -33,7 +33,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         Directory.CreateDirectory(root);
 
         // Tasks of other users pass through it to volumes of theirs, whatever the agent's umask is.
-        File.SetUnixFileMode(root, Passable);
+        ThisMachine.Files.SetMode(root, Passable);
     }
 
     /// <summary>Creates an empty directory that only the agent can enter.</summary>
@@ -50,7 +50,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     {
         var (path, stage) = (PathOf(volume), StageOf(volume, volume.Generation));
         if (!Directory.Exists(path)) Directory.Move(Path.Combine(stage, Content), path);
-        Inodes.FlushDirectory(root);
+        ThisMachine.Files.FlushDirectory(root);
         Remove(stage);
     }
 

@@ -78,7 +78,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
 
     private async Task<BuiltApp> BuildDotnetAsync(string path, string root, string prefix, CancellationToken cancellation)
     {
-        var build = new DotnetBuild(root, folder);
+        var build = new DotnetBuild(root, folder) { Kernel = nodes.Kernel };
         var engine = driver ?? nodes.ContainerDriver;
         string? note = null;
         DotnetBuildResult? result = null;
@@ -94,7 +94,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         else if (engine is null)
         {
             engine = nodes.ProcessDriver;
-            note = "No node has a container engine.";
+            note = nodes.Kernel == NodeSummary.Windows ? "The build is for Windows." : "No node has a container engine.";
         }
 
         if (engine is null)
@@ -119,7 +119,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
                     // The SDK exposes a port for every program, because the base images set one for ASP.NET.
                     var port = !project.IsWeb ? (int?)null : image.ExposedPorts is [var first, ..] ? first : AspNetPort;
                     var name = ShortName(project.Name, prefix, services);
-                    return new LocalService(name, Relative(root, project.Path), image, isProgram ? project.Assembly : null, port, project.IsWeb)
+                    return new LocalService(name, Relative(root, project.Path), image, isProgram ? build.ProgramOf(project) : null, port, project.IsWeb)
                     {
                         CompiledAssembly = project.CompiledAssembly,
                     };

@@ -17,6 +17,21 @@ public sealed partial class DotnetBuild(string root, string folder)
 
     private readonly Dictionary<string, Selection> _selections = new(StringComparer.Ordinal);
 
+    /// <summary>The system for which programs are built. Images are always for Linux.</summary>
+    public string Kernel { get; init; } = NodeSummary.Linux;
+
+    public string ProgramOf(DotnetProject project) => Kernel == NodeSummary.Windows ? project.Assembly + ".exe" : project.Assembly;
+
+    /// <summary>Whether a service of a solution or project is made for Windows.</summary>
+    public async Task<bool> TargetsWindowsAsync(string path, CancellationToken cancellation)
+    {
+        var solution = Solution.IsSolution(path) ? path : Path.Combine(folder, "project.sln");
+        if (solution != path)
+            Solution.Write(solution, [path]);
+        var projects = await DescribeAsync(path, Solution.Read(solution), cancellation).ConfigureAwait(false);
+        return projects.Exists(project => project is { Kind: ProjectKind.Service, TargetsWindows: true });
+    }
+
     /// <summary>Builds container images, without a container engine.</summary>
     /// <param name="path">A solution, a solution filter or a project.</param>
     /// <param name="architecture">That of the nodes, such as <c>amd64</c>.</param>
@@ -28,7 +43,7 @@ public sealed partial class DotnetBuild(string root, string folder)
         var output = Directory.CreateDirectory(Path.Combine(folder, "images")).FullName;
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var probe = new RegistryProbe(output).RunAsync(end.Token);
-        var (code, log) = await PublishAsync(selection, output, $"-p:PbmContainer={RuntimeOf(architecture)}", cancellation).ConfigureAwait(false);
+        var (code, log) = await PublishAsync(selection, output, $"-p:PbmContainer={RuntimeOf(NodeSummary.Linux, architecture)}", cancellation).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
         var problem = await probe.ConfigureAwait(false);
         if (code != 0)
@@ -60,7 +75,7 @@ public sealed partial class DotnetBuild(string root, string folder)
     {
         var selection = await SelectAsync(path, cancellation).ConfigureAwait(false);
         var output = Directory.CreateDirectory(Path.Combine(folder, "programs")).FullName;
-        var (code, log) = await PublishAsync(selection, output, $"-p:PbmRuntime={RuntimeOf(architecture)}", cancellation).ConfigureAwait(false);
+        var (code, log) = await PublishAsync(selection, output, $"-p:PbmRuntime={RuntimeOf(Kernel, architecture)}", cancellation).ConfigureAwait(false);
         if (code != 0)
             throw Failed(path, ErrorsIn(log), log);
         var projects = Projects(output, selection);
@@ -68,9 +83,9 @@ public sealed partial class DotnetBuild(string root, string folder)
         foreach (var service in projects.Where(project => project.Kind == ProjectKind.Service))
         {
             var published = Path.Combine(output, service.Name);
-            if (!File.Exists(Path.Combine(published, service.Assembly)))
+            if (!File.Exists(Path.Combine(published, ProgramOf(service))))
                 throw new DeployException($"The .NET SDK published {service.Name} to another folder than it was told. Remove PublishDir from the project.");
-            images[service.Name] = await ProgramImage.CreateAsync(published, service.Assembly, architecture, folder, cancellation).ConfigureAwait(false);
+            images[service.Name] = await ProgramImage.CreateAsync(published, service.Assembly, Kernel, architecture, folder, cancellation).ConfigureAwait(false);
         }
 
         return new DotnetBuildResult(projects, images, null);
@@ -160,7 +175,10 @@ public sealed partial class DotnetBuild(string root, string folder)
         return path;
     }
 
-    private static string RuntimeOf(string architecture) => "linux-" + architecture switch
+    private static string RuntimeOf(string kernel, string architecture) =>
+        $"{kernel switch { NodeSummary.Windows => "win", NodeSummary.MacOS => "osx", _ => kernel }}-{ProcessorOf(architecture)}";
+
+    private static string ProcessorOf(string architecture) => architecture switch
     {
         "amd64" or "x86_64" => "x64",
         "aarch64" => "arm64",

@@ -32,6 +32,9 @@ public sealed record DotnetProject(string Name, string Path, ProjectKind Kind, s
     /// <summary>It asks for <c>PublishAot</c>, which this machine cannot do for the nodes.</summary>
     public bool LacksAot { get; init; }
 
+    /// <summary>Its framework is one such as <c>net10.0-windows</c>, or its runtime one such as <c>win-x64</c>.</summary>
+    public bool TargetsWindows { get; init; }
+
     /// <summary>Why it is no service, for users; null: it is one, or a library.</summary>
     public string? WhyLeftOut => Kind switch
     {
@@ -53,6 +56,7 @@ public sealed record DotnetProject(string Name, string Path, ProjectKind Kind, s
             values["web"] == "true")
         {
             CompiledAssembly = values["compiled"],
+            TargetsWindows = values["platform"].StartsWith("win", StringComparison.OrdinalIgnoreCase),
             LacksAot = values["without-aot"] == "true",
         };
     }

@@ -23,31 +23,31 @@ internal static class ProgramImage
     /// <param name="architecture">For which machines it is.</param>
     /// <param name="folder">Where the layers are written.</param>
     /// <param name="cancellation">Nobody waits any more.</param>
-    public static async Task<LocalImage> CreateAsync(string published, string program, string architecture, string folder, CancellationToken cancellation)
+    public static async Task<LocalImage> CreateAsync(string published, string program, string kernel, string architecture, string folder, CancellationToken cancellation)
     {
         var shared = SharedFiles(Path.Combine(published, program + ".deps.json"));
         var files = FilesOf(published).ToLookup(file => shared.Contains(file.Name));
         var layers = new List<LocalLayer>();
         foreach (var part in new[] { files[true], files[false] }.Where(part => part.Any()))
             layers.Add(await PackAsync(part, folder, cancellation).ConfigureAwait(false));
-        return ImageOf(layers, architecture, new JsonObject { ["Entrypoint"] = new JsonArray("/" + program) });
+        return ImageOf(layers, kernel, architecture, new JsonObject { ["Entrypoint"] = new JsonArray("/" + program) });
     }
 
     /// <summary>Packs a file, or the files of a folder, into an image of one layer.</summary>
     public static async Task<LocalImage> OfFilesAsync(string path, string folder, CancellationToken cancellation) =>
         OfFiles(await PackAsync(File.Exists(path) ? [(path, Path.GetFileName(path))] : FilesOf(path), folder, cancellation).ConfigureAwait(false));
 
-    public static LocalImage OfFiles(LocalLayer layer) => ImageOf([layer], "unknown", []);
+    public static LocalImage OfFiles(LocalLayer layer) => ImageOf([layer], NodeSummary.Linux, "unknown", []);
 
     private static IEnumerable<(string Path, string Name)> FilesOf(string root) => Directory.EnumerateFiles(root, "*", SearchOption.AllDirectories)
         .Select(path => (Path: path, Name: Path.GetRelativePath(root, path).Replace('\\', '/')))
         .OrderBy(file => file.Name, StringComparer.Ordinal);
 
-    private static LocalImage ImageOf(List<LocalLayer> layers, string architecture, JsonObject config) => new(
+    private static LocalImage ImageOf(List<LocalLayer> layers, string kernel, string architecture, JsonObject config) => new(
         new JsonObject
         {
             ["architecture"] = architecture,
-            ["os"] = "linux",
+            ["os"] = kernel,
             ["config"] = config,
             ["rootfs"] = new JsonObject { ["type"] = "layers", ["diff_ids"] = new JsonArray([.. layers.Select(layer => JsonValue.Create(layer.DiffId))]) },
         },
@@ -95,7 +95,8 @@ internal static class ProgramImage
         var start = new byte[4];
         var count = await content.ReadAtLeastAsync(start, start.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
         content.Position = 0;
-        return count == start.Length && (start.AsSpan().SequenceEqual("\u007fELF"u8) && !name.EndsWith(".so", StringComparison.Ordinal) || start.AsSpan().StartsWith("#!"u8)) ? Executable : Readable;
+        var isForMacOS = start is [0xCF, 0xFA, 0xED, 0xFE];
+        return count == start.Length && (isForMacOS || start.AsSpan().SequenceEqual("\u007fELF"u8) && !name.EndsWith(".so", StringComparison.Ordinal) || start.AsSpan().StartsWith("#!"u8)) ? Executable : Readable;
     }
 
     // The same file has the same time on every machine. Another content has another time, because browsers and ASP.NET compare times of static files.

@@ -17,6 +17,10 @@ public static class ServiceJob
     /// <summary>Where a task has a program that is no container image.</summary>
     internal const string ProgramFolder = "${NOMAD_TASK_DIR}/app";
 
+    internal static Constraint OnWindows { get; } = new() { LeftTarget = "${attr.kernel.name}", Operand = Operands.Equal, RightTarget = NodeSummary.Windows };
+
+    internal static bool IsForWindows(string? program) => program?.EndsWith(".exe", StringComparison.Ordinal) == true;
+
     /// <summary>Keeps what was built for one architecture away from nodes with another one.</summary>
     public static Constraint OnArchitecture(string architecture) => new() { LeftTarget = "${attr.cpu.arch}", Operand = Operands.Equal, RightTarget = architecture };
 
@@ -32,6 +36,7 @@ public static class ServiceJob
             Config = task.Config.ContainsKey("command")
                 ? task.Config
                 : task.Config.SetItem("command", ConfigValue.Of($"{ProgramFolder}/{program}")).SetItem("work_dir", ConfigValue.Of(ProgramFolder)),
+            Constraints = IsForWindows(program) ? [.. task.Constraints.Append(OnWindows).Distinct()] : task.Constraints,
             Artifacts =
             [
                 .. image.Layers.Select(layer => new TaskArtifact { Source = StoreAddress.OfLayer(image.Repository, layer), Destination = "local/app" }),

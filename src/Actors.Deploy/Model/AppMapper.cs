@@ -44,6 +44,14 @@ public static class AppMapper
         };
     }
 
+    /// <summary>A helper that waits until it is stopped. Windows has no program for that but ping.</summary>
+    public static JobTask Sleeper(JobTask main, string suffix)
+    {
+        var sleeper = Helper(main, suffix, "sleep", $"{int.MaxValue}");
+        var ping = EquatableMap.Of(("command", ConfigValue.Of("cmd.exe")), ("args", ListOf(["/c", $"ping -n {int.MaxValue} 127.0.0.1 >nul"])));
+        return main.Constraints.Contains(ServiceJob.OnWindows) ? sleeper with { Config = ping } : sleeper;
+    }
+
     public static ConfigValue ListOf(IEnumerable<string> texts) => ConfigValue.Of(texts.Select(ConfigValue.Of));
 
     private static TaskGroup Group(AppModel app, AppService service, AppReport report) => new ClusterRules(app, service, report).Apply(new TaskGroup
@@ -135,7 +143,7 @@ public static class AppMapper
             return [task];
 
         // A group of a service job cannot complete. This one is healthy as soon as its work has succeeded, which the start order can wait for.
-        var done = Helper(task, "done", "sleep", $"{int.MaxValue}") with { KillSignal = "SIGKILL" };
+        var done = Sleeper(task, "done") with { KillSignal = "SIGKILL" };
         return [task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } }, done];
     }
 }

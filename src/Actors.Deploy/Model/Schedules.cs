@@ -18,7 +18,7 @@ internal static class Schedules
             task = (schedule.Command.Count > 0 ? schedule : schedule with { Command = [.. OwnCommand(service, name)] }).AddTo(task, name);
         if (schedules.Values.All(schedule => schedule.Command.Count > 0))
             return task;
-        var waiting = AppMapper.Helper(task, "", "sleep", $"{int.MaxValue}").Config;
+        var waiting = AppMapper.Sleeper(task, "").Config;
         return task with { Config = waiting.Aggregate(task.Config, (config, entry) => config.SetItem(entry.Key, entry.Value)), KillSignal = "SIGKILL" };
     }
 

@@ -73,6 +73,8 @@ internal static class SourceVolume
     private static AppService WithFill(AppService service, string mount, IEnumerable<string> sources)
     {
         var main = service.Main;
+        if (ServiceJob.IsForWindows(main.Executable))
+            throw new DeployException($"{service.Name} publishes files into its volume, which Windows nodes cannot copy there. Use a folder without files.");
         var withImage = ServiceJob.WithImage(main.Task, main.Build!, main.Executable);
         var task = AppMapper.Helper(withImage, "fill", "sh", ["-c", FillScript, "sh", mount, .. sources]) with
         {

@@ -1,7 +1,7 @@
-using Actors.Machine;
 using System.Net;
 using System.Threading.Channels;
-using Actors.Drivers.Processes;
+using Actors.Machine;
+using Actors.Machine.Linux;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 

@@ -1,3 +1,5 @@
+using Actors.Machine;
+
 // Docker.DotNet's models are annotated as if everything were given; to leave a property null is how one leaves it to the engine.
 #pragma warning disable CS8601
 using System.Globalization;
@@ -195,7 +197,7 @@ internal static class ContainerSpec
         binds.AddRange(task.Mounts.Select(BindOf));
         foreach (var volume in config.TextList("volumes") ?? [])
         {
-            var parts = volume.Split(':');
+            var parts = WindowsContainers.SplitBind(volume);
             if (parts.Length is < 2 or > 3) throw Refused("volumes", $"expected \"host-path:container-path[:mode]\", found \"{volume}\"");
             if (parts[0] == EngineSocket)
             {
@@ -268,7 +270,7 @@ internal static class ContainerSpec
             return options.VolumesEnabled ? path : throw Refused(key, "volumes are not allowed on this node (docker.volumes.enabled)");
 
         var full = Path.GetFullPath(path, task.Paths.Task);
-        var inside = full == task.Paths.Allocation || full.StartsWith(task.Paths.Allocation + "/", StringComparison.Ordinal);
+        var inside = HostPaths.IsAtOrBeneath(full, task.Paths.Allocation);
         if (options.VolumesEnabled) return full;
         try
         {

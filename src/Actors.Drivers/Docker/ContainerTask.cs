@@ -25,7 +25,7 @@ internal sealed class ContainerTask : IDriverTask
         string driver, DockerClient engine, EngineWatch watch, string containerId, ContainerSight sight, ContainerLogs? logs, IProgress<DriverEvent> events, TimeProvider time)
     {
         (_engine, _watch, ContainerId, _sight, _logs, _events, _time) = (engine, watch, containerId, sight, logs, events, time);
-        Handle = new TaskHandle(driver, 1, $$"""{"container_id":"{{containerId}}","boot":"{{ProcessTable.BootId}}"}""");
+        Handle = new TaskHandle(driver, 1, $$"""{"container_id":"{{containerId}}","boot":"{{ThisMachine.Facts.BootId}}"}""");
         watch.Add(this);
     }
 
@@ -98,14 +98,18 @@ internal sealed class ContainerTask : IDriverTask
         ContainerStatsResponse? stats = null;
         await _engine.Containers.GetContainerStatsAsync(
             ContainerId, new ContainerStatsParameters { Stream = false, OneShot = true }, new Inline(s => stats = s), cancellationToken).ConfigureAwait(false);
-        if (stats?.CPUStats?.CPUUsage is not { } cpu || stats.MemoryStats?.Usage is null) throw new DriverException("the task has ended", recoverable: false);
+        if (stats?.CPUStats?.CPUUsage is not { } cpu || stats.MemoryStats is null or { Usage: null, PrivateWorkingSet: null })
+            throw new DriverException("the task has ended", recoverable: false);
+
+        // An engine for Windows containers counts in units of 100 ns.
+        var unit = stats.MemoryStats.Usage is null ? 100 : 1;
         var now = _time.GetTimestamp();
         double total = 0, user = 0, system = 0;
-        if (_measured is { } before && _time.GetElapsedTime(before.Ticks, now).TotalNanoseconds is > 0 and var nanoseconds)
+        if (_measured is { } before && _time.GetElapsedTime(before.Ticks, now).TotalNanoseconds / unit is > 0 and var elapsed)
         {
-            total = 100d * (cpu.TotalUsage - before.Total) / nanoseconds;
-            user = 100d * (cpu.UsageInUsermode - before.User) / nanoseconds;
-            system = 100d * (cpu.UsageInKernelmode - before.System) / nanoseconds;
+            total = 100d * (cpu.TotalUsage - before.Total) / elapsed;
+            user = 100d * (cpu.UsageInUsermode - before.User) / elapsed;
+            system = 100d * (cpu.UsageInKernelmode - before.System) / elapsed;
         }
 
         _measured = (now, cpu.TotalUsage, cpu.UsageInUsermode, cpu.UsageInKernelmode);
@@ -119,7 +123,7 @@ internal sealed class ContainerTask : IDriverTask
             // cgroup v1 says rss and cache, v2 anon and file.
             MemoryRss = (long)(Stat(memory, "rss") ?? Stat(memory, "anon") ?? 0),
             MemoryCache = (long)(Stat(memory, "cache") ?? Stat(memory, "file") ?? 0),
-            MemoryUsage = (long)(memory.Usage ?? 0),
+            MemoryUsage = (long)(memory.Usage ?? memory.PrivateWorkingSet ?? 0),
             Processes = (int)(stats.PidsStats?.Current ?? 0),
         };
     });

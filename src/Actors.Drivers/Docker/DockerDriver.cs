@@ -24,6 +24,7 @@ public sealed partial class DockerDriver : ITaskDriver
     private readonly TimeProvider _time;
     private readonly DockerClient _engine;
     private readonly EngineLogStream _logStream;
+    private volatile bool _runsWindows;
     private readonly EngineWatch _watch;
     private readonly ImageCoordinator _images;
     private readonly ImageCollector _collector;
@@ -41,7 +42,9 @@ public sealed partial class DockerDriver : ITaskDriver
     internal DockerDriver(string name, DockerOptions options, TimeProvider time)
     {
         (Name, _options, _time) = (name, options, time);
-        var endpoint = new Uri(_options.Endpoint);
+
+        // Docker and Nomad write two more slashes than the library reads.
+        var endpoint = new Uri(_options.Endpoint.Replace("npipe:////", "npipe://", StringComparison.Ordinal));
         _engine = new DockerClientBuilder().WithEndpoint(endpoint).WithTimeout(Timeout.InfiniteTimeSpan).Build();
         _logStream = new EngineLogStream(endpoint);
         _watch = new EngineWatch(_engine, options.FiltersEvents, time);
@@ -76,6 +79,7 @@ public sealed partial class DockerDriver : ITaskDriver
     {
         var config = new ConfigReader(Schema.Canonical(task.Config));
         var container = ContainerSpec.Build(task, config, _options);
+        if (_runsWindows) WindowsContainers.Adapt(container.HostConfig!);
         Adjust?.Invoke(container, task);
         var image = await _images.EnsureAsync(task, config, events, cancellationToken).ConfigureAwait(false);
         if (image != ImageReference.Parse(container.Image!)) container.Image = image.ToString();
@@ -125,7 +129,7 @@ public sealed partial class DockerDriver : ITaskDriver
 
     /// <summary>A handle of an earlier release does not say during which boot the container was started.</summary>
     private static ContainerSight SightOf(TaskHandle? handle) =>
-        handle is not null && JsonDocument.Parse(handle.State).RootElement.TryGetProperty("boot", out var boot) && boot.GetString() != ProcessTable.BootId
+        handle is not null && JsonDocument.Parse(handle.State).RootElement.TryGetProperty("boot", out var boot) && boot.GetString() != ThisMachine.Facts.BootId
             ? ContainerSight.EngineAway
             : ContainerSight.AgentAway;
 
@@ -203,6 +207,7 @@ public sealed partial class DockerDriver : ITaskDriver
         {
             var version = await _engine.System.GetVersionAsync(deadline.Token).ConfigureAwait(false);
             var info = await _engine.System.GetSystemInfoAsync(deadline.Token).ConfigureAwait(false);
+            _runsWindows = info.OSType == "windows";
             var capabilities = Isolation.Capabilities.All.Append("ALL").Where(name => Isolation.Capabilities.Holds(_options.AllowCapabilities, name));
             return new DriverFingerprint(true, true, "Healthy", EquatableMap.Of(
                 ($"driver.{Name}", "1"),

@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Actors.Contracts.Images;
 using Actors.Drivers.Config;
 using Actors.Drivers.Isolation;
+using Actors.Machine;
 using Docker.DotNet.Models;
 
 namespace Actors.Drivers.Docker;
@@ -9,9 +10,9 @@ namespace Actors.Drivers.Docker;
 /// <summary>The plugin's keys: what an operator allows and sets for all Docker tasks of a node. Defaults are Nomad's.</summary>
 public sealed record DockerOptions
 {
-    /// <summary>The engine's address; default <c>DOCKER_HOST</c>, else <c>unix:///var/run/docker.sock</c>.</summary>
+    /// <summary>The engine's address; default <c>DOCKER_HOST</c>, else the system's usual socket or pipe.</summary>
     public string Endpoint { get; init; } =
-        Environment.GetEnvironmentVariable("DOCKER_HOST") is { Length: > 0 } host ? host : "unix:///var/run/docker.sock";
+        Environment.GetEnvironmentVariable("DOCKER_HOST") is { Length: > 0 } host ? host : ThisMachine.Facts.DockerEndpoint;
 
     /// <summary>Tasks may be privileged and share the host's pid, ipc, uts and user namespaces; default false.</summary>
     public bool AllowPrivileged { get; init; }

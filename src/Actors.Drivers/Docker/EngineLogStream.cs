@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Actors.Machine;
 
 namespace Actors.Drivers.Docker;
 
@@ -21,31 +21,15 @@ internal sealed class EngineLogStream : IDisposable
     private readonly HttpClient _http;
 
     /// <summary>Prepares for an engine.</summary>
-    /// <param name="endpoint">Its address: <c>unix://</c>, <c>tcp://</c> or <c>http://</c>.</param>
+    /// <param name="endpoint">Its address: <c>unix://</c>, <c>npipe://</c>, <c>tcp://</c> or <c>http://</c>.</param>
     public EngineLogStream(Uri endpoint)
     {
         var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), MaxConnectionsPerServer = int.MaxValue, UseProxy = false };
-        if (endpoint.Scheme == "unix")
-        {
-            handler.ConnectCallback = async (_, cancellationToken) =>
-            {
-                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                try
-                {
-                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(endpoint.AbsolutePath), cancellationToken).ConfigureAwait(false);
-                    return new NetworkStream(socket, ownsSocket: true);
-                }
-                catch
-                {
-                    socket.Dispose();
-                    throw;
-                }
-            };
-        }
-
+        var isLocal = endpoint.Scheme is "unix" or "npipe";
+        if (isLocal) handler.ConnectCallback = (_, cancellationToken) => new(LocalChannel.ConnectAsync(endpoint, cancellationToken));
         _http = new HttpClient(handler)
         {
-            BaseAddress = endpoint.Scheme == "unix" ? new Uri("http://docker") : new UriBuilder(endpoint) { Scheme = "http" }.Uri,
+            BaseAddress = isLocal ? new Uri("http://docker") : new UriBuilder(endpoint) { Scheme = "http" }.Uri,
             Timeout = Timeout.InfiniteTimeSpan,
         };
     }

@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using Actors.Drivers.Processes;
+using Actors.Machine.Linux;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 

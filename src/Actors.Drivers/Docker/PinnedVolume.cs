@@ -27,8 +27,12 @@ internal static class PinnedVolume
     }
 
     /// <summary>The directory for what containers of an allocation mount. Tasks cannot reach it.</summary>
-    public static string MakeFolder(TaskConfig task) =>
-        Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(task.Paths.Control)!, FolderName), Passable).FullName;
+    public static string MakeFolder(TaskConfig task)
+    {
+        var folder = Path.Combine(Path.GetDirectoryName(task.Paths.Control)!, FolderName);
+        ThisMachine.Files.CreateDirectory(folder, Passable);
+        return folder;
+    }
 
     /// <summary>Pins a path beneath another directory, such as a host volume.</summary>
     /// <exception cref="IOException">A link is in the way.</exception>
@@ -38,6 +42,7 @@ internal static class PinnedVolume
         using var parent = HeldDirectory.Open(root, Path.GetDirectoryName(path)!, out var obstacle, create: true) ?? throw IsLink(obstacle);
         var place = parent.At(Path.GetFileName(path));
         if (!Path.Exists(place) && new FileInfo(place).LinkTarget is null) Directory.CreateDirectory(place);
+        if (!ThisMachine.HasNamespaces) return new FileInfo(place).LinkTarget is null ? path : throw IsLink(relative);
         using var source = Libc.OpenAny(place) ?? throw IsLink(relative);
 
         var held = $"/proc/self/fd/{source.DangerousGetHandle()}";

@@ -1,7 +1,6 @@
 using Actors.Machine;
 using System.Collections.Concurrent;
 using Actors.Contracts.Collections;
-using Actors.Drivers.RawExec;
 
 namespace Actors.Drivers.Isolation;
 
@@ -18,8 +17,9 @@ internal static class IsolationFingerprint
 
     /// <summary>Why tasks can't be isolated here, or null.</summary>
     public static string? Missing(IsolationOptions options) =>
-        RawLauncher.Missing()
-        ?? (!Environment.IsPrivilegedProcess ? "the agent must run as root to isolate tasks"
+        ThisMachine.Supervision.Missing
+        ?? (!ThisMachine.HasNamespaces ? "needs Linux"
+        : !Environment.IsPrivilegedProcess ? "the agent must run as root to isolate tasks"
         : !ControlGroup.Available ? "control groups are not mounted at /sys/fs/cgroup"
         : Find(options) is null ? $"there is no {options.Runtime ?? "runc or crun"} on this node"
         : null);

@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text;
 using Actors.Drivers.Supervision;
+using Actors.Machine;
+using Actors.Machine.Linux;
 
 namespace Actors.Drivers.Isolation;
 
@@ -23,7 +25,7 @@ internal sealed class OciLauncher(string driver, OciRuntime runtime, IsolationOp
         {
             await container.RemoveAsync(cancellationToken).ConfigureAwait(false);
             Prepare(task, container, launch);
-            using var supervisor = Supervisor.Spawn(task.Paths.Control, SupervisorEnvironment);
+            using var supervisor = SupervisorScript.Spawn(task.Paths.Control, SupervisorEnvironment);
             // A matter of milliseconds, and not given up: what is half started could not be found and removed.
             var started = await Supervisor.WaitAsync(supervisor, container.Find, () => Failure(container), time).ConfigureAwait(false);
             if (cancellationToken.IsCancellationRequested)
@@ -34,6 +36,10 @@ internal sealed class OciLauncher(string driver, OciRuntime runtime, IsolationOp
             }
 
             return new OciTask(driver, task, container, started, watch, time);
+        }
+        catch (MachineException e)
+        {
+            throw new DriverException(e.Message, recoverable: false, e);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or System.ComponentModel.Win32Exception)
         {
@@ -72,13 +78,13 @@ internal sealed class OciLauncher(string driver, OciRuntime runtime, IsolationOp
         }
 
         Directory.CreateDirectory(container.Bundle);
-        Supervisor.Prepare(task, SupervisorScript.Write(task, Body(container)));
+        SupervisorScript.Write(task.Paths.Control, Supervisor.OutputOf(task), Body(container));
         if (task.Network is { DnsServers.Count: > 0 } network) File.WriteAllText(OciSpec.ResolverFile(task), OciSpec.Resolver(network));
         foreach (var stale in (string[])[container.PidFile, container.LogFile, container.OutOfMemoryFile]) File.Delete(stale);
         var path = Path.Combine(container.Bundle, "config.json");
         File.WriteAllText(path, specification.ToJsonString());
         // The environment may hold secrets.
-        File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        ThisMachine.Files.SetMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
     }
 
     private string Body(OciContainer container)

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Actors.Drivers.Processes;
+using Actors.Machine;
 
 namespace Actors.Drivers.Isolation;
 
@@ -27,7 +27,7 @@ internal sealed record OciRuntime(string Name, string Path, string Version, bool
 
     private static string? Locate(string name) => System.IO.Path.IsPathRooted(name)
         ? File.Exists(name) ? name : null
-        : Executables.Find(name, (Environment.GetEnvironmentVariable("PATH") ?? "") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
+        : HostPrograms.Find(name, (Environment.GetEnvironmentVariable("PATH") ?? "") + ":/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin");
 
     /// <summary>The last word of the first line: <c>runc version 1.1.5</c>.</summary>
     private static string VersionOf(string text) => text.Split('\n')[0].Split(' ')[^1];

@@ -1,6 +1,6 @@
-using Actors.Machine;
 using System.Text.Json.Nodes;
-using Actors.Drivers.Processes;
+using Actors.Machine;
+using Actors.Machine.Linux;
 
 namespace Actors.Drivers.Isolation;
 
@@ -94,7 +94,7 @@ internal static class OciSpec
     /// <exception cref="DriverException">There is no such user, or the operator denies it.</exception>
     public static UserIds User(TaskConfig task, IsolationOptions options)
     {
-        var user = Executables.FindUser(task.User.Length > 0 ? task.User : "nobody");
+        var user = LinuxPrograms.FindUser(task.User.Length > 0 ? task.User : "nobody");
         if (options.DeniedUsers.Any(r => user.Id >= r.From && user.Id <= r.To))
             throw new DriverException($"user: the user id {user.Id} is not allowed on this node ({options.Driver}.denied_host_uids)", recoverable: false);
         foreach (var group in user.Groups.Prepend(user.Group))

@@ -39,8 +39,8 @@ internal sealed class OciTask : SupervisedTask
         if (request.Tty) command.Add("--tty");
         command.Add(_container.Id);
         command.AddRange(request.Command);
-        var surroundings = new HostExecSurroundings("/", new Dictionary<string, string> { ["PATH"] = OciSpec.DefaultPath }, "");
-        return new ContainedExec(HostExec.Start(command, surroundings, request), pidFile, Task.AllocationId.ToString());
+        var program = new ProgramStart(command, "/", new Dictionary<string, string> { ["PATH"] = OciSpec.DefaultPath });
+        return new ContainedExec(HostExec.Start(program, request), pidFile, Task.AllocationId.ToString());
     }
 
     /// <summary>A command inside: when it is disposed of, its process is ended too, not only the runtime that speaks for it.</summary>

@@ -68,7 +68,7 @@ internal static class TaskLayer
     {
         if (Directory.Exists(path)) return;
         Directory.CreateDirectory(path);
-        File.SetUnixFileMode(path, Directory.Exists(host) ? File.GetUnixFileMode(host) : (UnixFileMode)0b111_101_101);
+        ThisMachine.Files.SetMode(path, Directory.Exists(host) ? ThisMachine.Files.GetMode(host) : (UnixFileMode)0b111_101_101);
     }
 
     private static string Escape(string path) => path.Replace(@"\", @"\\", StringComparison.Ordinal).Replace(":", @"\:", StringComparison.Ordinal).Replace(",", @"\,", StringComparison.Ordinal);

@@ -5,6 +5,7 @@ using Actors.Drivers.Config;
 using Actors.Drivers.Isolation;
 using Actors.Drivers.RawExec;
 using Actors.Drivers.Supervision;
+using Actors.Machine;
 
 namespace Actors.Drivers.Java;
 
@@ -72,7 +73,10 @@ public sealed class JavaDriver : ITaskDriver, ILeftovers
         if (!_isolated)
         {
             var workDirectory = RawExecDriver.WorkDirectory(task, config.Text("work_dir"));
-            return Raw().StartAsync(task, new RawLaunch { Command = command[0], Args = [.. command.Skip(1)], WorkDirectory = workDirectory, Environment = task.Env }, cancellationToken);
+            var raw = new RawLaunch { Command = command[0], Args = [.. command.Skip(1)], WorkDirectory = workDirectory, Environment = task.Env };
+
+            // At Ctrl+Break, Java prints its threads and goes on.
+            return Raw().StartAsync(task, raw with { EndsWithCtrlC = true }, cancellationToken);
         }
 
         var launch = IsolationSchema.Launch(config, command);
@@ -105,7 +109,7 @@ public sealed class JavaDriver : ITaskDriver, ILeftovers
 
     private DriverFingerprint Look()
     {
-        if (RawLauncher.Missing() is { } why) return new DriverFingerprint(false, false, why, EquatableMap<string>.Empty);
+        if (ThisMachine.Supervision.Missing is { } why) return new DriverFingerprint(false, false, why, EquatableMap<string>.Empty);
         return JavaRuntime.Find() is { } java
             ? new DriverFingerprint(true, true, _isolated ? "Healthy" : $"Healthy; tasks are not isolated: {IsolationFingerprint.Missing(_options)}", EquatableMap.Of(
                 ("driver.java", "1"),

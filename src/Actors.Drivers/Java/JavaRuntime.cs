@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using Actors.Drivers.Processes;
+using Actors.Machine;
 
 namespace Actors.Drivers.Java;
 
@@ -21,8 +21,9 @@ internal sealed record JavaRuntime(string Path, string Version, string Runtime, 
     public static JavaRuntime? Find()
     {
         var home = Environment.GetEnvironmentVariable("JAVA_HOME");
-        var path = (home is { Length: > 0 } ? home + "/bin:" : "") + (Environment.GetEnvironmentVariable("PATH") ?? "") + ":/usr/local/bin:/usr/bin:/bin";
-        if (Executables.Find("java", path) is not { } link) return null;
+        var path = string.Join(
+            System.IO.Path.PathSeparator, home is { Length: > 0 } ? home + "/bin" : "", Environment.GetEnvironmentVariable("PATH"), ThisMachine.Processes.UsualPath);
+        if (HostPrograms.Find("java", path) is not { } link) return null;
         var program = new FileInfo(link).ResolveLinkTarget(returnFinalTarget: true)?.FullName ?? link;
         var changed = File.GetLastWriteTimeUtc(program);
         lock (Gate)

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Actors.Drivers.Config;
 using Actors.Drivers.Plugins.Protocol;
+using Actors.Machine;
 using Google.Protobuf;
 using Grpc.Core;
 
@@ -72,7 +73,7 @@ public sealed class PluginDriver : ITaskDriver
         string directory, PluginSettings settings, string stateDirectory, TimeProvider time, CancellationToken cancellationToken)
     {
         IReadOnlyList<string> programs = Directory.Exists(directory)
-            ? [.. Directory.EnumerateFiles(directory).Where(f => (File.GetUnixFileMode(f) & UnixFileMode.UserExecute) != 0).Order(StringComparer.Ordinal)]
+            ? [.. Directory.EnumerateFiles(directory).Where(f => (ThisMachine.Files.GetMode(f) & UnixFileMode.UserExecute) != 0).Order(StringComparer.Ordinal)]
             : [];
         var wanted = programs.Select(p => PluginPlace.Of(stateDirectory, p).File).ToHashSet();
         var left = Directory.Exists(stateDirectory) ? Directory.GetFiles(stateDirectory, "*" + PluginPlace.FileEnding) : [];

@@ -30,11 +30,11 @@ internal sealed record PluginFile(int Pid, long StartTicks, string Boot, string 
     private const int Sigkill = 9;
 
     /// <summary>It runs.</summary>
-    public bool IsAlive => Boot == ProcessTable.BootId && ProcessTable.IsAlive(Pid, StartTicks);
+    public bool IsAlive => Boot == ThisMachine.Facts.BootId && ProcessTable.IsAlive(Pid, StartTicks);
 
     /// <summary>That of a process that was just started.</summary>
     public static PluginFile Of(int pid, string path, string configuration, string sockets) =>
-        new(pid, ProcessTable.Find(pid)?.StartTicks ?? 0, ProcessTable.BootId, VersionOf(path), configuration, sockets);
+        new(pid, ProcessTable.Find(pid)?.StartTicks ?? 0, ThisMachine.Facts.BootId, VersionOf(path), configuration, sockets);
 
     /// <summary>Tells a program from the one that was under its path before.</summary>
     public static string VersionOf(string path) =>

@@ -1,8 +1,8 @@
-using Actors.Machine;
 using System.Diagnostics;
 using System.Text.Json;
-using Actors.Drivers.Processes;
 using Actors.Drivers.Supervision;
+using Actors.Machine;
+using Actors.Machine.Linux;
 
 namespace Actors.Drivers.Plugins;
 
@@ -41,7 +41,7 @@ internal sealed class PluginOutput : IAsyncDisposable
     /// <exception cref="DriverException">They can't be made.</exception>
     public static async Task<PluginOutput> StartAsync(TaskConfig task, CancellationToken cancellationToken)
     {
-        Directory.CreateDirectory(task.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        ThisMachine.Files.CreateDirectory(task.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         Copiers.Write(task, [.. Streams.Select(s => Copier(task, s))]);
         var began = Stopwatch.GetTimestamp();
         while (Streams.Any(s => !File.Exists(PipeOf(task, s))))
@@ -99,7 +99,7 @@ internal sealed class PluginOutput : IAsyncDisposable
         // Opened to read and to write, a pipe has no end: its writers may come and go.
         const string script = "[ -p \"$0\" ] || mkfifo -m 600 \"$0\"; exec cat <>\"$0\" >>\"$1\" 2>/dev/null";
         using var process = Process.Start(new ProcessStartInfo(
-            Executables.Setsid ?? throw new DriverException("the program setsid (util-linux) is not in PATH", recoverable: false),
+            LinuxPrograms.Setsid ?? throw new DriverException("the program setsid (util-linux) is not in PATH", recoverable: false),
             ["/bin/sh", "-c", script, PipeOf(task, stream), SpoolOf(task, stream)])
         {
             // There it is found as the allocation's when nobody remembers it any more.
@@ -123,14 +123,14 @@ internal sealed class PluginOutput : IAsyncDisposable
     private sealed record Copiers(string Boot, IReadOnlyList<Copiers.Entry> Processes)
     {
         public static void Write(TaskConfig task, IReadOnlyList<ProcessStat?> processes) => File.WriteAllText(
-            PathOf(task), JsonSerializer.Serialize(new Copiers(ProcessTable.BootId, [.. processes.OfType<ProcessStat>().Select(p => new Entry(p.Pid, p.StartTicks))])));
+            PathOf(task), JsonSerializer.Serialize(new Copiers(ThisMachine.Facts.BootId, [.. processes.OfType<ProcessStat>().Select(p => new Entry(p.Pid, p.StartTicks))])));
 
         public static Copiers? Read(TaskConfig task) => File.Exists(PathOf(task)) ? JsonSerializer.Deserialize<Copiers>(File.ReadAllText(PathOf(task))) : null;
 
         public static void Delete(TaskConfig task) => File.Delete(PathOf(task));
 
         /// <summary>Those that run.</summary>
-        public IEnumerable<ProcessStat> Alive() => Boot == ProcessTable.BootId
+        public IEnumerable<ProcessStat> Alive() => Boot == ThisMachine.Facts.BootId
             ? Processes.Where(p => ProcessTable.IsAlive(p.Pid, p.StartTicks)).Select(p => ProcessTable.Find(p.Pid)).OfType<ProcessStat>()
             : [];
 

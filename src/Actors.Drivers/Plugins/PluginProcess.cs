@@ -1,7 +1,7 @@
-using Actors.Machine;
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Drivers.Processes;
+using Actors.Machine;
+using Actors.Machine.Linux;
 
 namespace Actors.Drivers.Plugins;
 
@@ -110,7 +110,7 @@ internal sealed class PluginProcess : IAsyncDisposable
     private static Process Spawn(IReadOnlyList<string> command, string sockets, string log)
     {
         // In a session of its own: what is typed at the agent's terminal is not for it. Its stderr is a file, for it may go on when this agent has ended.
-        var setsid = Executables.Setsid ?? throw new IOException("the program setsid (util-linux) is not in PATH");
+        var setsid = LinuxPrograms.Setsid ?? throw new IOException("the program setsid (util-linux) is not in PATH");
         var start = new ProcessStartInfo("/bin/sh", ["-c", "log=$1; shift; exec \"$0\" \"$@\" 2>>\"$log\"", setsid, log, .. command])
         {
             RedirectStandardInput = true,

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Machine;
 
 namespace Actors.Drivers.Plugins;
 
@@ -19,7 +20,7 @@ internal sealed record PluginTaskFile(string Id, int Version = 0, string? State 
 
     public static void Write(TaskConfig task, PluginTaskFile file)
     {
-        Directory.CreateDirectory(task.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        ThisMachine.Files.CreateDirectory(task.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var path = PathOf(task);
         File.WriteAllText(path + ".new", file.ToJson());
         File.Move(path + ".new", path, overwrite: true);

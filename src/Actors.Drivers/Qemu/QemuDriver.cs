@@ -4,9 +4,9 @@ using System.Globalization;
 using System.Text.Json.Nodes;
 using Actors.Contracts.Collections;
 using Actors.Drivers.Config;
-using Actors.Drivers.Processes;
 using Actors.Drivers.RawExec;
 using Actors.Drivers.Supervision;
+using Actors.Machine;
 
 namespace Actors.Drivers.Qemu;
 
@@ -68,7 +68,7 @@ public sealed class QemuDriver : ITaskDriver
 
     public Task<IDriverTask> StartAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
     {
-        if (RawLauncher.Missing() is { } why) throw new DriverException(why, recoverable: false);
+        if (ThisMachine.Supervision.Missing is { } why) throw new DriverException(why, recoverable: false);
         var config = new ConfigReader(Schema.Canonical(task.Config));
         var emulator = Emulator(config);
         return _launcher.StartAsync(
@@ -153,7 +153,7 @@ public sealed class QemuDriver : ITaskDriver
             throw new DriverException($"config.emulator: \"{name}\" is not allowed on this node (qemu.emulators_allowlist)", recoverable: false);
         if (!Path.GetFileName(name).StartsWith("qemu-system-", StringComparison.Ordinal))
             throw new DriverException($"config.emulator: expected a program named qemu-system-…, found \"{name}\"", recoverable: false);
-        return (Path.IsPathRooted(name) ? File.Exists(name) ? name : null : Executables.Find(name, SearchPath))
+        return (Path.IsPathRooted(name) ? File.Exists(name) ? name : null : HostPrograms.Find(name, SearchPath))
             ?? throw new DriverException($"config.emulator: there is no \"{name}\" on this node", recoverable: false);
     }
 
@@ -171,8 +171,8 @@ public sealed class QemuDriver : ITaskDriver
 
     private DriverFingerprint Look()
     {
-        if (RawLauncher.Missing() is { } why) return Missing(why);
-        if (Executables.Find(DefaultEmulator, SearchPath) is not { } emulator) return Missing($"there is no {DefaultEmulator} in PATH");
+        if (ThisMachine.Supervision.Missing is { } why) return Missing(why);
+        if (HostPrograms.Find(DefaultEmulator, SearchPath) is not { } emulator) return Missing($"there is no {DefaultEmulator} in PATH");
         var changed = File.GetLastWriteTimeUtc(emulator);
         if (!_versions.TryGetValue(emulator, out var known) || known.Changed != changed) _versions[emulator] = known = (changed, Version(emulator));
         return known.Version.Length > 0

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Actors.Drivers.RawExec;
 using Actors.Drivers.Supervision;
+using Actors.Machine;
 
 namespace Actors.Drivers.Qemu;
 

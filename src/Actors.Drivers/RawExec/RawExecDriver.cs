@@ -8,10 +8,7 @@ using Actors.Drivers.Supervision;
 
 namespace Actors.Drivers.RawExec;
 
-/// <summary>
-/// Runs commands of the host as they are, without isolation. Needs <c>/bin/sh</c> and <c>setsid</c> (util-linux), which
-/// every Linux distribution has.
-/// </summary>
+/// <summary>Runs commands of the host as they are, without isolation.</summary>
 public sealed class RawExecDriver : ITaskDriver
 {
     /// <summary>The driver's name.</summary>
@@ -68,7 +65,7 @@ public sealed class RawExecDriver : ITaskDriver
             task,
             new RawLaunch
             {
-                Command = Executables.Resolve(config.Text("command") ?? "", task.Paths, workDirectory, environment.GetValueOrDefault("PATH")),
+                Command = Executables.Resolve(config.Text("command") ?? "", task.Paths, workDirectory, environment),
                 Args = config.TextList("args") ?? [],
                 WorkDirectory = workDirectory,
                 Environment = environment,
@@ -97,7 +94,7 @@ public sealed class RawExecDriver : ITaskDriver
     }
 
     private DriverFingerprint Fingerprint() =>
-        (RawLauncher.Missing() ?? (_enabled ? null : "disabled by the agent's configuration")) is { } why
+        (ThisMachine.Supervision.Missing ?? (_enabled ? null : "disabled by the agent's configuration")) is { } why
             ? new DriverFingerprint(false, false, why, EquatableMap<string>.Empty)
             : new DriverFingerprint(true, true, "Healthy", EquatableMap.Of(("driver.raw_exec", "1")));
 

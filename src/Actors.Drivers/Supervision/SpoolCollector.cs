@@ -128,7 +128,7 @@ internal sealed class SpoolCollector : IDisposable
         {
             var upTo = _position / ReleaseStep * ReleaseStep;
             // Where the file system can't punch holes the spool just stays until the task's directory goes.
-            if (upTo > _released && Libc.Release(_file, _released, upTo - _released)) _released = upTo;
+            if (upTo > _released && ThisMachine.Files.Release(_file, _released, upTo - _released)) _released = upTo;
         }
     }
 }

@@ -4,7 +4,7 @@ using Actors.Drivers.Processes;
 
 namespace Actors.Drivers.Supervision;
 
-/// <summary>A task under a supervising shell, started by this agent or an earlier one.</summary>
+/// <summary>A task under a supervisor, started by this agent or an earlier one.</summary>
 internal abstract class SupervisedTask : IDriverTask
 {
     private readonly SupervisionWatch _watch;
@@ -90,10 +90,9 @@ internal abstract class SupervisedTask : IDriverTask
     {
         var number = Signals.Number(signal);
         if (!Running) throw Ended();
-        var error = Libc.Kill(Process.Pid, number);
-        return error == 0
+        return ThisMachine.Supervision.TrySignal(Process, number) is not { } problem
             ? System.Threading.Tasks.Task.CompletedTask
-            : throw new DriverException($"could not send {signal} to process {Process.Pid}: error {error}", recoverable: true);
+            : throw new DriverException($"could not send {signal} to process {Process.Pid}: {problem}", recoverable: true);
     }
 
     public Task<IDriverExec> ExecAsync(ExecRequest request, CancellationToken cancellationToken) =>
@@ -115,7 +114,7 @@ internal abstract class SupervisedTask : IDriverTask
 
         // What came between the last copy and the end.
         if (_output?.Collect() == true) return true;
-        _watch.Guard.Remove(Task);
+        _watch.Guard?.Remove(Task.Paths.Control);
         if (Process.ReadExit() is { } code) _exited.TrySetResult(Exit(code) with { Interrupted = Process.WasTerminated });
         else _ = LoseAsync();
         return false;
@@ -140,7 +139,7 @@ internal abstract class SupervisedTask : IDriverTask
     /// <summary>Begins to watch: last in the constructor of what derives from this.</summary>
     protected void Watch()
     {
-        if (_output is not null) _watch.Guard.Add(Task, Process.Supervisor);
+        if (_output is not null) _watch.Guard?.Add(Task.Paths.Control, Task.Logs.MaxFiles * Task.Logs.MaxFileBytes, Process.Supervisor);
         _watch.Add(this, Process.Supervisor);
     }
 
@@ -150,7 +149,7 @@ internal abstract class SupervisedTask : IDriverTask
     /// <summary>Tells the task to end.</summary>
     protected virtual Task AskToEndAsync(int signal, CancellationToken cancellationToken)
     {
-        Libc.Kill(Process.Pid, signal);
+        ThisMachine.Supervision.TrySignal(Process, signal);
         return System.Threading.Tasks.Task.CompletedTask;
     }
 

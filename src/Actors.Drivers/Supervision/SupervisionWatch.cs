@@ -31,7 +31,7 @@ internal sealed class SupervisionWatch : IDisposable
     }
 
     /// <summary>Takes over the output of tasks when this watch ends.</summary>
-    public SpoolGuard Guard { get; } = new();
+    public ISpoolGuard? Guard { get; } = ThisMachine.Supervision.CreateSpoolGuard();
 
     public void Add(SupervisedTask task, int supervisor)
     {
@@ -51,7 +51,7 @@ internal sealed class SupervisionWatch : IDisposable
         if (Thread.CurrentThread != _thread) _thread.Join();
         foreach (var task in _tasks.Keys) Remove(task);
         _wake.Dispose();
-        Guard.Dispose();
+        Guard?.Dispose();
     }
 
     private void Watch()

@@ -47,7 +47,7 @@ internal static class ImplicitConstraints
         "${attr.consul.version" => "remove native and gateway from the connect blocks, or add a node with Consul",
         $"${{{Images}" => "upgrade the agents of the nodes: earlier releases cannot fetch images that the region stores",
         "${attr.nomad.service_discovery" or "${attr.nomad.version" => "add a node that registers services, as every agent of this version does",
-        _ => null,
+        _ => SystemNeeds.Remedy(needed),
     };
 
     private static IEnumerable<string> SignalsOf(JobTask task)

@@ -30,7 +30,7 @@ internal static class StaticChecks
 
         foreach (var constraint in job.Constraints.Concat(ImplicitConstraints.Of(group))) Add(constraint, true);
         foreach (var driver in requirements.Drivers) checks.Add(Driver(driver));
-        foreach (var constraint in group.Constraints) Add(constraint, false);
+        foreach (var constraint in group.Constraints.Concat(SystemNeeds.Of(job, group))) Add(constraint, false);
         foreach (var task in group.Tasks)
         {
             foreach (var constraint in task.Constraints) Add(constraint, false);

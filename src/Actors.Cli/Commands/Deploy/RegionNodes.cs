@@ -38,7 +38,10 @@ internal sealed record RegionNodes(NodeSummary Summary, IReadOnlyList<ApiNode> A
         var summary = new NodeSummary([.. ready.Select(node => new ReadyNode(
             node.Name,
             architectures.GetValueOrDefault(node.Id, ""),
-            node.Drivers.Where(driver => driver.Value.Healthy).Select(driver => driver.Name).ToHashSet(StringComparer.Ordinal)))]);
+            node.Drivers.Where(driver => driver.Value.Healthy).Select(driver => driver.Name).ToHashSet(StringComparer.Ordinal))
+        {
+            Kernel = details.Find(known => known.Id == node.Id)?.Attributes["kernel.name"] ?? "",
+        })]);
         return new RegionNodes(summary with { Architecture = wanted }, all, details);
     }
 

@@ -47,6 +47,8 @@ internal sealed class UpSource(Invocation invocation, ApiClient api, App app, Up
     private async Task<BuiltApp> BuildAsync(NodeSummary nodes)
     {
         var current = await CurrentJob.ReadAsync(api, _id, _place, invocation.Cancellation).ConfigureAwait(false);
+        if (await IsForWindowsAsync(nodes).ConfigureAwait(false))
+            nodes = nodes.OnWindows();
         var driver = invocation.Flags.Text("driver") ?? nodes.KeptDriver(current.Drivers);
         var builder = new AppBuilder(nodes, driver, folder) { Settings = settings.Values.Build };
         var built = await UpSteps.BuildAsync(invocation, app, nodes, () => builder.BuildAsync(app, invocation.Cancellation)).ConfigureAwait(false);
@@ -54,6 +56,11 @@ internal sealed class UpSource(Invocation invocation, ApiClient api, App app, Up
         settings.CheckServices(built.Services.Select(service => service.Name).Concat(images));
         return await UpSteps.InspectAsync(invocation, built).ConfigureAwait(false);
     }
+
+    private async Task<bool> IsForWindowsAsync(NodeSummary nodes) => app.Kind == AppKind.Dotnet
+        && invocation.Flags.Text("driver") is null or "raw_exec"
+        && nodes.OnWindows().Nodes.Count > 0
+        && (nodes.Kernel == NodeSummary.Windows || await new DotnetBuild(app.Folder, folder).TargetsWindowsAsync(app.Path, invocation.Cancellation).ConfigureAwait(false));
 
     private SourceTarget TargetOf(BuiltApp built, RegionNodes nodes) => new(_id, _place, built.Driver, settings.Values)
     {

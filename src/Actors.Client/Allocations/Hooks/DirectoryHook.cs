@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Machine;
 
 namespace Actors.Client.Allocations.Hooks;
 
@@ -7,9 +8,6 @@ internal sealed class DirectoryHook : IAllocationHook
 {
     private const string BeganFile = "began";
     private const string BootFile = "boot";
-    private const string BootIdFile = "/proc/sys/kernel/random/boot_id";
-
-    private static readonly string BootId = File.Exists(BootIdFile) ? File.ReadAllText(BootIdFile).Trim() : "";
 
     public string Name => "directory";
 
@@ -29,8 +27,8 @@ internal sealed class DirectoryHook : IAllocationHook
     private static bool Rebooted(string file)
     {
         var last = File.Exists(file) ? File.ReadAllText(file) : null;
-        if (last != BootId) File.WriteAllText(file, BootId);
-        return last is not null && last != BootId;
+        if (last != ThisMachine.Facts.BootId) File.WriteAllText(file, ThisMachine.Facts.BootId);
+        return last is not null && last != ThisMachine.Facts.BootId;
     }
 
     /// <summary>A time that is yet to come was written by a clock that was ahead: <c>max_run_duration</c> would end years later.</summary>

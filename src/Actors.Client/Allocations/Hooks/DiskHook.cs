@@ -46,7 +46,7 @@ internal sealed class DiskHook : IAllocationHook
         };
         foreach (var file in files)
         {
-            bytes += Libc.DiskUseOf(file);
+            bytes += ThisMachine.Files.DiskUseOf(file);
             if (bytes >= enough) break;
         }
 

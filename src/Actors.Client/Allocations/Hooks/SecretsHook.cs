@@ -38,7 +38,7 @@ internal sealed class SecretsHook : IAllocationHook
         if (scope.Facts.Existed && Mounts.IsMounted(path)) return;
         if (scope.Client.Options.SecretsInMemory && Mounts.TryMountMemory(path, Math.Max(1, task.Resources?.SecretsMb ?? 1))) return;
         // A container's user is not known on the host: the allocation's own directory, which can't be listed, is what closes it then.
-        if (task.User.Length == 0 && scope.Client.Drivers.TryGetValue(task.Driver, out var driver) && driver.Capabilities.Isolation == Drivers.FileSystemIsolation.None) File.SetUnixFileMode(path, OwnerOnly);
+        if (task.User.Length == 0 && scope.Client.Drivers.TryGetValue(task.Driver, out var driver) && driver.Capabilities.Isolation == Drivers.FileSystemIsolation.None) ThisMachine.Files.SetMode(path, OwnerOnly);
     }
 
     private static void Remove(AllocationScope scope)

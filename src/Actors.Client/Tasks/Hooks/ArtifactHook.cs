@@ -5,6 +5,7 @@ using Actors.Client.Fingerprints;
 using Actors.Client.Volumes.Seeding;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Machine;
 using Actors.ObjectStore;
 
 namespace Actors.Client.Tasks.Hooks;
@@ -27,7 +28,7 @@ internal sealed class ArtifactHook : ITaskHook
         if (missing.Count == 0) return;
 
         start.Control.Tell(TaskEventTypes.DownloadingArtifacts, "Client is downloading artifacts");
-        Directory.CreateDirectory(start.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        ThisMachine.Files.CreateDirectory(start.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         var aws = new AwsCredentials(start.Client.HostEnvironment.GetValueOrDefault, start.Origin.Node.Attributes.ContainsKey("platform.aws") ? start.Client.Options.CloudMetadata : "", CloudFingerprint.Soon);
         var fetcher = new ArtifactFetcher(start.Client.Options.Artifacts, aws, start.Client.Time);
         foreach (var (artifact, request) in missing)
@@ -53,7 +54,7 @@ internal sealed class ArtifactHook : ITaskHook
         artifact.Mode,
         artifact.Insecure ?? false,
         start.Paths.Allocation,
-        TaskPlaces.OnHost(start, artifact.Destination.Length > 0 ? start.Replace(artifact.Destination) : "local/", "artifact.destination").TrimEnd('/'),
+        TaskPlaces.OnHost(start, artifact.Destination.Length > 0 ? start.Replace(artifact.Destination) : "local/", "artifact.destination").TrimEnd(Path.DirectorySeparatorChar),
         Path.Combine(start.Paths.Control, $"artifact-{index}"));
 
     private static Action<long, long> Progress(TaskStart start, ArtifactRequest request)

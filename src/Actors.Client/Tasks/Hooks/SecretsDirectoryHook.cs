@@ -18,7 +18,7 @@ internal sealed class SecretsDirectoryHook : ITaskHook
         TaskOwner.Close(start.Paths.Secrets, owner);
 
         // The allocation's directory is closed. Where only its mode can open it, it is open to all who know its name.
-        if (owner is var (user, _) && !AccessList.AllowPassage(start.Paths.Allocation, user)) File.SetUnixFileMode(start.Paths.Allocation, Passable);
+        if (owner is var (user, _) && !AccessList.AllowPassage(start.Paths.Allocation, user)) ThisMachine.Files.SetMode(start.Paths.Allocation, Passable);
         return Task.CompletedTask;
     }
 }

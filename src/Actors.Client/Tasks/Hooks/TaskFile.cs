@@ -1,6 +1,7 @@
 using Actors.Client.Artifacts;
 using Actors.Contracts.Allocations;
 using Actors.Drivers;
+using Actors.Machine;
 
 namespace Actors.Client.Tasks.Hooks;
 
@@ -22,13 +23,13 @@ internal static class TaskFile
         var name = Path.GetFileName(path);
         var prepared = folder.At(name + ".rendering");
         File.Delete(prepared);
-        using (var file = new FileStream(prepared, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
+        using (var file = ThisMachine.Files.Open(prepared, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write }, OwnerOnly))
         {
             file.Write(content);
             file.Flush();
             if (user is not null || group is not null) TaskOwner.Give(prepared, user, group);
             else TaskOwner.GiveFile(start, prepared);
-            File.SetUnixFileMode(file.SafeFileHandle, mode);
+            ThisMachine.Files.SetMode(file.SafeFileHandle, mode);
         }
 
         SafePaths.Move(prepared, folder, name);
@@ -55,10 +56,10 @@ internal static class TaskFile
     /// <exception cref="IOException">It cannot be written.</exception>
     public static void Remember(TaskStart start, string name, ReadOnlySpan<byte> content)
     {
-        Directory.CreateDirectory(start.Paths.Control, OwnerOnly | UnixFileMode.UserExecute);
+        ThisMachine.Files.CreateDirectory(start.Paths.Control, OwnerOnly | UnixFileMode.UserExecute);
         var path = Path.Combine(start.Paths.Control, name);
         var prepared = $"{path}-{Guid.NewGuid():N}";
-        using (var file = new FileStream(prepared, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, UnixCreateMode = OwnerOnly }))
+        using (var file = ThisMachine.Files.Open(prepared, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write }, OwnerOnly))
             file.Write(content);
         File.Move(prepared, path, overwrite: true);
     }

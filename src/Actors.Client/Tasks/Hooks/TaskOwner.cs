@@ -8,7 +8,7 @@ using Actors.Machine;
 namespace Actors.Client.Tasks.Hooks;
 
 /// <summary>Gives files to a task's user.</summary>
-internal static partial class TaskOwner
+internal static class TaskOwner
 {
     /// <summary>Stands for the user or group that a file has.</summary>
     public const int Unchanged = -1;
@@ -43,8 +43,8 @@ internal static partial class TaskOwner
     /// <exception cref="TaskHookException">The agent may not do it.</exception>
     public static void Give(string path, int? user, int? group)
     {
-        if (Chown(path, user ?? Unchanged, group ?? Unchanged) != 0)
-            throw new TaskHookException(TaskEventTypes.SetupFailure, $"could not give \"{path}\" to {user}:{group}: error {Marshal.GetLastPInvokeError()} (does the agent run as root?)", recoverable: false);
+        if (ThisMachine.Files.TrySetOwner(path, user ?? Unchanged, group ?? Unchanged) is { } problem)
+            throw new TaskHookException(TaskEventTypes.SetupFailure, $"could not give \"{path}\" to {user}:{group}: {problem} (does the agent run as root?)", recoverable: false);
     }
 
     /// <summary>The user of a task; null: it names none, or one that only its image knows.</summary>
@@ -61,10 +61,10 @@ internal static partial class TaskOwner
     /// <exception cref="TaskHookException">The agent may not do it, or it is no directory.</exception>
     public static void Close(string directory, (int User, int Group)? owner)
     {
-        using var open = Libc.OpenDirectory(directory, out var error);
-        if (open is not null && owner is var (user, group)) error = Libc.Chown(open, user, group);
-        if (open is null || error != 0) throw new TaskHookException(TaskEventTypes.SetupFailure, $"could not close \"{directory}\" to other users: error {error} (does the agent run as root?)", recoverable: false);
-        File.SetUnixFileMode(open, OwnerOnly);
+        using var open = ThisMachine.Files.OpenDirectory(directory, out _);
+        var problem = open is null ? "it is no directory" : owner is var (user, group) ? ThisMachine.Files.TrySetOwner(open.At("."), user, group) : null;
+        if (problem is not null) throw new TaskHookException(TaskEventTypes.SetupFailure, $"could not close \"{directory}\" to other users: {problem} (does the agent run as root?)", recoverable: false);
+        ThisMachine.Files.SetMode(open!.Path, OwnerOnly);
     }
 
     private static void GiveTree(HeldDirectory parent, string name, int user, int group, int depth)
@@ -84,17 +84,5 @@ internal static partial class TaskOwner
         static int? NumberOf(string? text) => int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : null;
     }
 
-    private static (int User, int Group)? Find(string name)
-    {
-        foreach (var fields in File.ReadLines("/etc/passwd").Select(l => l.Split(':')).Where(f => f.Length > 3))
-        {
-            if ((fields[0] == name || fields[2] == name) && int.TryParse(fields[2], CultureInfo.InvariantCulture, out var user) && int.TryParse(fields[3], CultureInfo.InvariantCulture, out var group))
-                return (user, group);
-        }
-
-        return null;
-    }
-
-    [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Chown(string path, int user, int group);
+    private static (int User, int Group)? Find(string name) => ThisMachine.Facts.FindUser(name) is { } user ? (user.Id, user.Group) : null;
 }

@@ -1,4 +1,5 @@
 using Actors.Drivers;
+using Actors.Machine;
 
 namespace Actors.Client.Tasks.Hooks;
 
@@ -14,7 +15,7 @@ internal static class TaskPlaces
         var paths = start.Paths;
         foreach (var (seen, real) in Seen(start))
         {
-            if (path == seen || path.StartsWith(seen + "/", StringComparison.Ordinal))
+            if (HostPaths.IsAtOrBeneath(path, seen))
                 return Inside(paths, Path.GetFullPath(real + path[seen.Length..]), path, setting);
         }
 
@@ -33,7 +34,7 @@ internal static class TaskPlaces
     private static string Inside(TaskPaths paths, string full, string path, string setting)
     {
         var control = Path.GetDirectoryName(paths.Control)!;
-        return full.StartsWith(paths.Allocation + "/", StringComparison.Ordinal) && full != control && !full.StartsWith(control + "/", StringComparison.Ordinal)
+        return HostPaths.IsBeneath(full, paths.Allocation) && !HostPaths.Names(HostPaths.PartsOf(full, paths.Allocation)[0], Path.GetFileName(control))
             ? full
             : throw new InvalidTaskException($"{setting}: \"{path}\" leaves the allocation's directory");
     }

@@ -1,6 +1,7 @@
 using Actors.Client.Artifacts;
 using Actors.Contracts.Allocations;
 using Actors.Drivers;
+using Actors.Machine;
 
 namespace Actors.Client.Tasks.Hooks;
 
@@ -49,15 +50,15 @@ internal sealed class VolumeHook : ITaskHook
     /// </summary>
     private static void Link(TaskStart start, TaskMount mount)
     {
-        var path = TaskPlaces.OnHost(start, mount.TaskPath, "volume_mount.destination").TrimEnd('/');
+        var path = TaskPlaces.OnHost(start, mount.TaskPath, "volume_mount.destination").TrimEnd(Path.DirectorySeparatorChar);
         try
         {
             using var parent = SafePaths.MakeDirectory(start.Paths.Allocation, Path.GetDirectoryName(path)!);
             var there = new FileInfo(parent.At(Path.GetFileName(path)));
             if (there.LinkTarget == mount.HostPath) return;
-            if (there.LinkTarget is not null) there.Delete();
+            if (there.LinkTarget is not null) (Directory.Exists(there.FullName) ? new DirectoryInfo(there.FullName) : (FileSystemInfo)there).Delete();
             else if (start.Origin.Task.Artifacts.Count > 0 && Directory.Exists(there.FullName)) Directory.Move(there.FullName, there.FullName + ".hidden");
-            File.CreateSymbolicLink(there.FullName, mount.HostPath);
+            ThisMachine.Files.CreateDirectoryLink(there.FullName, mount.HostPath);
         }
         catch (Exception e) when (e is ArtifactException or IOException)
         {

@@ -107,10 +107,10 @@ internal sealed class ContainerVolumes(TaskStart start)
             if (archive is null || await UnpackAsync(archive, work, cancellationToken).ConfigureAwait(false) is not { } content) return null;
 
             // An empty folder of root says nothing, and another task of the volume may have another user.
-            if (Libc.OwnerOf(content) == 0 && VolumeSeed.IsEmpty(content) && isShared) return null;
+            if (ThisMachine.Files.OwnersOf(content)?.User == 0 && VolumeSeed.IsEmpty(content) && isShared) return null;
 
             // With Docker, the container could not write to such a volume.
-            if (user is not null && Libc.OwnerOf(content) == 0) TaskOwner.Give(content, user.Value.User, null);
+            if (user is not null && ThisMachine.Files.OwnersOf(content)?.User == 0) TaskOwner.Give(content, user.Value.User, null);
             return content;
         }
     }
@@ -135,7 +135,7 @@ internal sealed class ContainerVolumes(TaskStart start)
         {
             if (mount.ReadOnly && !MayChange(index)) throw new IOException($"the volume for {mount.TaskPath} has no \"{subpath}\"");
             using var made = SafePaths.MakeDirectory(root, path);
-            if (MayChange(index)) File.SetUnixFileMode(made.Path, ForAll);
+            if (MayChange(index)) ThisMachine.Files.SetMode(made.Path, ForAll);
         }
 
         return mount with { HostPath = PinnedVolume.Pin(task, root, path) };
@@ -145,7 +145,7 @@ internal sealed class ContainerVolumes(TaskStart start)
     {
         var name = $"{task.Task}-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(inside)))[..16]}";
         var mount = new TaskMount(Path.Combine(PinnedVolume.MakeFolder(task), name), inside, ReadOnly: false);
-        if (!Directory.Exists(mount.HostPath)) Directory.CreateDirectory(mount.HostPath).UnixFileMode = ForAll;
+        if (!Directory.Exists(mount.HostPath)) ThisMachine.Files.SetMode(Directory.CreateDirectory(mount.HostPath).FullName, ForAll);
         await FillFromImageAsync(mount, isShared: false, image, cancellationToken).ConfigureAwait(false);
         return mount;
     }

@@ -72,8 +72,8 @@ internal static class VolumeSeed
         {
             foreach (var entry in ready.GetFileSystemInfos().Where(entry => !Path.Exists(Path.Combine(volume, entry.Name))))
                 Directory.Move(entry.FullName, Path.Combine(volume, entry.Name));
-            if (Libc.OwnersOf(ready.FullName) is var (user, group)) TaskOwner.Give(volume, user, group);
-            File.SetUnixFileMode(volume, ready.UnixFileMode);
+            if (ThisMachine.Files.OwnersOf(ready.FullName) is var (user, group)) TaskOwner.Give(volume, user, group);
+            ThisMachine.Files.SetMode(volume, ThisMachine.Files.GetMode(ready.FullName));
         }
 
         if (Directory.Exists(work)) Directory.Delete(work, recursive: true);

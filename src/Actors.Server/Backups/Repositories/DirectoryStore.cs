@@ -38,7 +38,7 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
             var path = Path.Combine(root, name);
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
             File.Move(file.Name, path, overwrite: true);
-            Inodes.FlushDirectory(Path.GetDirectoryName(path)!);
+            ThisMachine.Files.FlushDirectory(Path.GetDirectoryName(path)!);
         }
     }
 
@@ -47,7 +47,7 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
         var path = Path.Combine(root, name);
         if (!File.Exists(path)) return Task.CompletedTask;
         File.Delete(path);
-        Inodes.FlushDirectory(Path.GetDirectoryName(path)!);
+        ThisMachine.Files.FlushDirectory(Path.GetDirectoryName(path)!);
         return Task.CompletedTask;
     }
 

@@ -1,20 +1,19 @@
-using Actors.Machine;
 using Microsoft.Win32.SafeHandles;
 
-namespace Actors.Drivers.Processes;
+namespace Actors.Machine.Linux;
 
 /// <summary>A pseudo terminal: its master side is read and written here, a command has the other side as its terminal.</summary>
-internal sealed class Pty : IDisposable
+public sealed class Pty : IDisposable
 {
     private readonly SafeFileHandle _master;
     private readonly SafeFileHandle _other;
 
     /// <summary>Opens one.</summary>
-    /// <exception cref="DriverException">The system has none left.</exception>
+    /// <exception cref="IOException">The system has none left.</exception>
     public Pty()
     {
         _master = new SafeFileHandle(Libc.OpenMaster(), ownsHandle: true);
-        if (_master.IsInvalid || Libc.Unlock(_master) is not { } path) throw new DriverException("this node has no pseudo terminal to give", recoverable: true);
+        if (_master.IsInvalid || Libc.Unlock(_master) is not { } path) throw new IOException("this node has no pseudo terminal to give");
         Path = path;
         // Held open, so that the master doesn't see an end before the command has opened it.
         _other = new SafeFileHandle(Libc.OpenTerminal(path), ownsHandle: true);
@@ -29,12 +28,11 @@ internal sealed class Pty : IDisposable
     /// <summary>Sets the size; the command is told by signal.</summary>
     public void Resize(int columns, int rows) => Libc.SetSize(_master, columns, rows);
 
-    /// <summary>Waits a while for output; null: there was none, empty: the command's side is closed.</summary>
-    public byte[]? Read(byte[] buffer, TimeSpan timeout)
+    /// <summary>Waits for output; 0: the command's side is closed.</summary>
+    public int Read(byte[] buffer, CancellationToken cancellationToken)
     {
-        if (!Libc.Poll([(int)_master.DangerousGetHandle()], timeout)[0]) return null;
-        var read = Libc.Read(_master, buffer);
-        return read <= 0 ? [] : buffer[..read];
+        while (!Libc.Poll([(int)_master.DangerousGetHandle()], TimeSpan.FromMilliseconds(200))[0]) cancellationToken.ThrowIfCancellationRequested();
+        return Math.Max(0, Libc.Read(_master, buffer));
     }
 
     /// <summary>Types.</summary>

@@ -1,14 +1,13 @@
 using System.Diagnostics;
 using System.Globalization;
-using Actors.Drivers.Processes;
 
-namespace Actors.Drivers.Supervision;
+namespace Actors.Machine.Linux;
 
 /// <summary>
 /// Limits the output of tasks while there is no agent. One shell for all tasks waits until its input ends, which is when the agent does.
 /// From then on it gives back to the disk what no longer fits into a task's logs, until the task ends or the next agent has taken it over.
 /// </summary>
-internal sealed class SpoolGuard : IDisposable
+internal sealed class SpoolGuard : ISpoolGuard
 {
     private const string OrderFile = "guard";
 
@@ -23,7 +22,7 @@ internal sealed class SpoolGuard : IDisposable
             for spool in "$control/stdout" "$control/stderr"; do
               size=$(stat -c %s "$spool") && [ "$size" -gt "$keep" ] && fallocate --punch-hole --length $((size - keep)) "$spool"
             done
-            [ -d "/proc/$supervisor" ] && [ ! -e "$control/{{SupervisorScript.ExitFile}}" ] && printf '%s\n' "$control"
+            [ -d "/proc/$supervisor" ] && [ ! -e "$control/{{ControlFiles.ExitFile}}" ] && printf '%s\n' "$control"
           done)
           [ -z "$tasks" ] || sleep 2
         done
@@ -34,28 +33,27 @@ internal sealed class SpoolGuard : IDisposable
     private readonly Lock _gate = new();
     private Process? _shell;
 
-    public void Add(TaskConfig task, int supervisor)
+    public void Add(string control, long keptBytes, int supervisor)
     {
-        var keep = task.Logs.MaxFiles * task.Logs.MaxFileBytes;
         lock (_gate)
         {
-            _controls.Add(task.Paths.Control);
+            _controls.Add(control);
             Try(() =>
             {
-                File.WriteAllText(Path.Combine(task.Paths.Control, OrderFile), string.Create(CultureInfo.InvariantCulture, $"{_id} {keep} {supervisor}\n"));
-                if (_shell is { HasExited: false }) _shell.StandardInput.WriteLine($"+{task.Paths.Control}");
+                File.WriteAllText(Path.Combine(control, OrderFile), string.Create(CultureInfo.InvariantCulture, $"{_id} {keptBytes} {supervisor}\n"));
+                if (_shell is { HasExited: false }) _shell.StandardInput.WriteLine($"+{control}");
                 else Start();
             });
         }
     }
 
     /// <summary>A task has ended. The shell ends with the last one.</summary>
-    public void Remove(TaskConfig task)
+    public void Remove(string control)
     {
         lock (_gate)
         {
-            if (!_controls.Remove(task.Paths.Control)) return;
-            Try(() => _shell?.StandardInput.WriteLine($"-{task.Paths.Control}"));
+            if (!_controls.Remove(control)) return;
+            Try(() => _shell?.StandardInput.WriteLine($"-{control}"));
             if (_controls.Count == 0) Release();
         }
     }
@@ -68,7 +66,7 @@ internal sealed class SpoolGuard : IDisposable
     private void Start()
     {
         Release();
-        var start = new ProcessStartInfo(Executables.Setsid!, ["/bin/sh", "-c", Script, "actors-spool-guard", _id])
+        var start = new ProcessStartInfo(LinuxPrograms.Setsid!, ["/bin/sh", "-c", Script, "actors-spool-guard", _id])
         {
             WorkingDirectory = "/",
             RedirectStandardInput = true,

@@ -1,0 +1,18 @@
+namespace Actors.Machine;
+
+/// <summary>Compares full paths of this machine.</summary>
+public static class HostPaths
+{
+    public static bool IsBeneath(string path, string directory) =>
+        path.Length > directory.Length && path.StartsWith(directory, StringComparison.Ordinal)
+        && (path[directory.Length] == Path.DirectorySeparatorChar || path[directory.Length] == Path.AltDirectorySeparatorChar);
+
+    public static bool IsAtOrBeneath(string path, string directory) => path == directory || IsBeneath(path, directory);
+
+    /// <summary>The names on the way from a directory to a path.</summary>
+    public static string[] PartsOf(string path, string directory) => Path.GetRelativePath(directory, path).Split(Path.DirectorySeparatorChar);
+
+    /// <summary>Whether a part of a path leads to the entry with a name. Windows and macOS ignore the case, and Windows also what follows a colon.</summary>
+    public static bool Names(string part, string name) =>
+        OperatingSystem.IsLinux() ? part == name : part.Split(':')[0].TrimEnd('.', ' ').Equals(name, StringComparison.OrdinalIgnoreCase);
+}
