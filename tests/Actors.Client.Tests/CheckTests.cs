@@ -253,7 +253,7 @@ public sealed class CheckTests
 
     [Theory]
     [InlineData(0, 2000, 100)]
-    [InlineData(2500, 1500, 500)]
+    [InlineData(10_000, 1500, 500)]
     [InlineData(60_000, 2000, 2000)]
     [InlineData(0, 20, 20)]
     public void A_starting_program_is_asked_often_at_first_and_later_once_per_interval(int waitedMs, int restMs, int pauseMs) =>

@@ -120,9 +120,9 @@ internal sealed class CheckMonitor : IDisposable
         _stop.Dispose();
     }
 
-    /// <summary>Deployments wait for the first success of a check, so the pause starts short and grows with the time waited.</summary>
+    /// <summary>Deployments and held requests wait for the first success of a check, so the pause starts short and grows with the time waited.</summary>
     internal static TimeSpan PauseWhileStarting(TimeSpan waited, TimeSpan restOfInterval) =>
-        TimeSpan.FromTicks(Math.Min(restOfInterval.Ticks, Math.Max(ShortestPause.Ticks, waited.Ticks / 5)));
+        TimeSpan.FromTicks(Math.Min(restOfInterval.Ticks, Math.Max(ShortestPause.Ticks, waited.Ticks / 20)));
 
     private static string Problem(ServiceCheck check, ProbeAnswer answer)
     {

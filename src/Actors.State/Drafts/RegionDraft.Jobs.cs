@@ -123,7 +123,7 @@ internal sealed partial class RegionDraft
 
     private void Settle(JobDraft draft, JobState state)
     {
-        var status = StatusOf(state.Job, draft);
+        var status = StatusOf(state, draft);
         if (status != state.Job.Status) SetStatus(draft, state, status);
         if (state.Purged && draft.Counts is { OnClients: 0, PendingEvaluations: 0 }) Forget(draft);
     }
@@ -160,16 +160,18 @@ internal sealed partial class RegionDraft
 
     /// <summary>
     /// Nomad's rule. System, periodic and parameterized jobs run until they are stopped; others run while an allocation does. A job of several regions waits here
-    /// for its turn.
+    /// for its turn. A job that has scaled to zero is not dead: it starts again by itself, so it must not be collected.
     /// </summary>
-    private string StatusOf(Job job, JobDraft draft)
+    private string StatusOf(JobState state, JobDraft draft)
     {
+        var job = state.Job;
         var stopped = job.Stop == true;
         if (job.Type == JobTypes.System || !JobDecisions.IsEvaluated(job)) return stopped ? JobStatuses.Dead : JobStatuses.Running;
         if (draft.Counts.Live > 0) return JobStatuses.Running;
         if (draft.Counts.OpenEvaluations > 0) return JobStatuses.Pending;
         if (!stopped && job.Multiregion is not null && draft.Deployments.Any(id => deployments.TryGet(id, out var deployment) && deployment.Status == DeploymentStatus.Pending)) return JobStatuses.Pending;
         if (!stopped && GroupOrder.IsUsed(job) && draft.Deployments.Any(id => deployments.TryGet(id, out var deployment) && deployment.Active)) return JobStatuses.Pending;
+        if (!stopped && job.TaskGroups.Any(group => group.Count == 0 && !ScaledCounts.IsInherited(state, group.Name))) return JobStatuses.Running;
         return stopped || draft.Counts.Evaluated || draft.Allocations.Count > 0 ? JobStatuses.Dead : JobStatuses.Pending;
     }
 }

@@ -15,6 +15,10 @@ public sealed record Origin(IReadOnlyList<string> Images, string Commit, string 
 
     internal static Origin Of(JobState job, Job version)
     {
+        // A changed count is a version without a submission.
+        version = job.Versions.SkipWhile(later => later.Version > version.Version)
+            .TakeWhile(same => JobDecisions.DiffersInCountsOnly(version, same))
+            .FirstOrDefault(same => job.FindSubmission(same.Version) is not null, version);
         var submission = job.FindSubmission(version.Version);
         return new Origin(ImageUse.ShownImagesOf(version), submission?.Commit ?? "", submission?.SubmittedBy ?? "", JobTransitions.SubmittedAt(version));
     }

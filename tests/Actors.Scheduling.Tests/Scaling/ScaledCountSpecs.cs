@@ -27,6 +27,18 @@ public class ScaledCountSpecs
     }
 
     [Fact]
+    public void A_job_that_has_scaled_to_zero_is_not_dead()
+    {
+        _region.Add(Any.Node(1));
+        _region.Submit(JobWith(ByRequests, min: 0));
+        _region.Settle();
+        _region.ScaleAutomatically(0);
+        _region.Settle();
+
+        Assert.Equal((0, JobStatuses.Running), (_region.Live(_region.Job().Job).Count, _region.Job().Job.Status));
+    }
+
+    [Fact]
     public void It_outlasts_an_edit_of_the_registered_job_a_revert_and_a_snapshot()
     {
         _region.Submit(JobWith(ByRequests));
