@@ -25,6 +25,7 @@ jobs:
           src/packaging/build deb artifacts amd64
           src/packaging/build deb artifacts arm64
           src/packaging/build image
+          src/packaging/build zip
           src/packaging/build nuget
           for runtime in win-x64 osx-arm64 linux-x64 linux-arm64; do
             dotnet publish src/Actors.Cli -c Release -r "$runtime" --self-contained true -o "artifacts/pbm-$runtime"

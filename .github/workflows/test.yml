@@ -31,3 +31,22 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - run: tests/run
+
+  drivers:
+    strategy:
+      fail-fast: false
+      matrix:
+        include:
+          - system: windows-latest
+            absent: ""
+          # There, tasks have neither terminals nor limits.
+          - system: macos-latest
+            absent: A_command_with_a_terminal_sees_its_size_and_every_change_of_it A_task_gets_no_more_memory_than_it_has_reserved
+    runs-on: ${{ matrix.system }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+      - uses: actions/setup-dotnet@v5
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet run --project tests/Actors.DriverRun -c Release -- ${{ matrix.absent }}

@@ -125,7 +125,8 @@ public sealed class RotatedLog : IDisposable
 
     /// <summary>The indexes of a log's files, ascending.</summary>
     public static IReadOnlyList<int> Indexes(string directory, string name) => Directory.Exists(directory)
-        ? [.. Directory.EnumerateFiles(directory, name + ".*")
+        ? [.. Directory.EnumerateFiles(directory)
+            .Where(path => Path.GetFileName(path).StartsWith(name + ".", StringComparison.Ordinal))
             .Select(path => Path.GetFileName(path)[(name.Length + 1)..])
             .Select(suffix => int.TryParse(suffix, NumberStyles.None, CultureInfo.InvariantCulture, out var index) ? index : -1)
             .Where(index => index >= 0)

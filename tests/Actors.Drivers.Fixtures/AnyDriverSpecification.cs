@@ -37,6 +37,9 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
 
     protected virtual string NearestKey => "command";
 
+    /// <summary>Variables without which the tasks' programs do not start.</summary>
+    protected virtual IEnumerable<KeyValuePair<string, string>> SystemEnvironment => [];
+
     /// <summary>Puts into a new task's directories what the driver's scripts need.</summary>
     protected virtual void Furnish(TaskConfig config)
     {
@@ -178,8 +181,8 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
             HostIp = "127.0.0.1",
         };
         foreach (var path in (string[])[config.Paths.Logs, config.Paths.Local, config.Paths.Secrets, config.Paths.Temp])
-            File.SetUnixFileMode(Directory.CreateDirectory(path).FullName, Open);
-        foreach (var path in (string[])[config.Paths.Shared, config.Paths.Task]) File.SetUnixFileMode(path, Open);
+            ThisMachine.Files.SetMode(Directory.CreateDirectory(path).FullName, Open);
+        foreach (var path in (string[])[config.Paths.Shared, config.Paths.Task]) ThisMachine.Files.SetMode(path, Open);
         Furnish(config);
         return config with { Env = new Dictionary<string, string> { ["PATH"] = "/usr/local/bin:/usr/bin:/bin", ["NOMAD_ALLOC_ID"] = allocation.ToString(), ["NOMAD_TASK_NAME"] = "main" } };
     }
@@ -188,7 +191,7 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
     {
         if (!config.Env.ContainsKey("NOMAD_ALLOC_ID"))
             config = config with { Env = new Dictionary<string, string>(config.Env) { ["PATH"] = "/usr/local/bin:/usr/bin:/bin", ["NOMAD_ALLOC_ID"] = config.AllocationId.ToString(), ["NOMAD_TASK_NAME"] = config.Task } };
-        var task = await driver.StartAsync(config, new Progress<DriverEvent>(), Soon);
+        var task = await driver.StartAsync(config with { Env = config.Env.Concat(SystemEnvironment).ToDictionary() }, new Progress<DriverEvent>(), Soon);
         _started.Add((driver, task));
         return task;
     }
@@ -229,7 +232,8 @@ public abstract class AnyDriverSpecification : IAsyncLifetime
     {
         try
         {
-            return File.ReadAllText(path);
+            using var reader = new StreamReader(new FileStream(path, FileMode.Open, FileAccess.Read, FileShare.ReadWrite | FileShare.Delete));
+            return reader.ReadToEnd();
         }
         catch (FileNotFoundException)
         {

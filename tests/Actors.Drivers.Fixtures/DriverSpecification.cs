@@ -10,14 +10,21 @@ public abstract class DriverSpecification : AnyDriverSpecification
     /// <summary>The driver's configuration for a script of the shell.</summary>
     protected abstract EquatableMap<ConfigValue> Script(string script);
 
+    protected virtual string ReloadSignal => "SIGHUP";
+
+    /// <summary>The command that runs a script beside a task.</summary>
+    protected virtual IReadOnlyList<string> Command(string script) => ["sh", "-c", script];
+
+    protected virtual bool HasEnded(int pid) => ProcessTable.Find(pid) is null or { IsZombie: true };
+
     protected override EquatableMap<ConfigValue> Ending(int code, string output = "") => Script(output.Length == 0 ? $"exit {code}" : $"printf '%s' '{output}'; exit {code}");
 
-    protected override EquatableMap<ConfigValue> Endless() => Script("sleep 1000");
+    protected override EquatableMap<ConfigValue> Endless() => Script(Scripts.Sleep);
 
     [Fact]
     public async Task What_a_task_writes_is_in_its_log_files_when_its_end_is_told()
     {
-        var config = NewTask("echo to out; echo to err >&2; printf 'no newline'");
+        var config = NewTask(Scripts.WriteBoth);
         await Exit(await Start(Driver(), config));
 
         Assert.Equal("to out\nno newline", Log(config, "stdout"));
@@ -27,7 +34,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_task_has_its_environment_whatever_the_names_and_values()
     {
-        var config = NewTask("printf '%s|' \"$PLAIN\" \"$QUOTED\"; tr '\\0' '\\n' </proc/$$/environ | grep '^dotted.name='") with
+        var config = NewTask(Scripts.PrintEnvironment) with
         {
             Env = Environment(("PLAIN", "a b"), ("QUOTED", "it's \"$HOME\" `x`"), ("dotted.name", "d")),
         };
@@ -39,7 +46,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_task_that_is_stopped_gets_the_signal_and_ends_in_its_own_way()
     {
-        var config = NewTask("trap 'echo bye; exit 7' TERM; echo ready; while :; do sleep 0.05; done");
+        var config = NewTask(Scripts.EndOnSignal);
         var task = await Start(Driver(), config);
         await Until(() => Log(config, "stdout").Contains("ready"));
 
@@ -52,7 +59,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_task_that_does_not_heed_the_signal_is_killed_when_its_time_is_up()
     {
-        var config = NewTask("trap '' TERM INT; echo ready; while :; do sleep 0.05; done");
+        var config = NewTask(Scripts.IgnoreSignals);
         var task = await Start(Driver(), config);
         await Until(() => Log(config, "stdout").Contains("ready"));
 
@@ -65,11 +72,11 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_task_can_be_sent_signals()
     {
-        var config = NewTask("trap 'echo reloaded' HUP; echo ready; while :; do sleep 0.05; done");
+        var config = NewTask(Scripts.Reload);
         var task = await Start(Driver(), config);
         await Until(() => Log(config, "stdout").Contains("ready"));
 
-        await task.SignalAsync("SIGHUP", Soon);
+        await task.SignalAsync(ReloadSignal, Soon);
 
         await Until(() => Log(config, "stdout").Contains("reloaded"));
         Assert.True((await task.InspectAsync(Soon)).Running);
@@ -78,7 +85,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_running_task_tells_what_it_uses()
     {
-        var task = await Start(Driver(), NewTask("while :; do :; done"));
+        var task = await Start(Driver(), NewTask(Scripts.Spin));
         await task.StatsAsync(Soon);
         var usage = new TaskUsage { At = default };
         await Until(async () => (usage = await task.StatsAsync(Soon)).CpuPercent > 5);
@@ -102,12 +109,12 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_command_runs_inside_a_task_with_its_own_streams_and_exit_code()
     {
-        var config = NewTask("echo $$ >\"$MARK\"; sleep 1000");
+        var config = NewTask(Scripts.MarkAndSleep);
         config = config with { Env = Environment(("MARK", Visible(config, "mark")), ("GREETING", "hello")) };
         var task = await Start(Driver(), config);
         await Until(() => File.Exists(Path.Combine(config.Paths.Shared, "mark")));
 
-        await using var exec = await task.ExecAsync(new ExecRequest(["sh", "-c", "read line; echo \"$GREETING $line\"; echo wrong >&2; cat; [ -e \"$MARK\" ] && exit 6"]), Soon);
+        await using var exec = await task.ExecAsync(new ExecRequest(Command(Scripts.Converse)), Soon);
         await exec.WriteAsync("world\n"u8.ToArray(), Soon);
         await exec.WriteAsync("the rest"u8.ToArray(), Soon);
         await exec.CloseInputAsync(Soon);
@@ -121,10 +128,10 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_command_with_a_terminal_sees_its_size_and_every_change_of_it()
     {
-        var task = await Start(Driver(), NewTask("sleep 1000"));
+        var task = await Start(Driver(), NewTask(Scripts.Sleep));
 
         await using var exec = await task.ExecAsync(
-            new ExecRequest(["sh", "-c", "[ -t 0 ] && echo a terminal; while [ \"$(stty size)\" != '22 77' ]; do stty size; sleep 0.05; done; exit 3"], Tty: true) { Columns = 100, Rows = 30 }, Soon);
+            new ExecRequest(Command(Scripts.WatchTerminal), Tty: true) { Columns = 100, Rows = 30 }, Soon);
         var seen = "";
         await foreach (var piece in exec.ReadAsync(Soon))
         {
@@ -141,11 +148,11 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_command_that_nobody_wants_any_more_is_killed_and_its_task_goes_on()
     {
-        var config = NewTask("sleep 1000");
+        var config = NewTask(Scripts.Sleep);
         config = config with { Env = Environment(("MARK", Visible(config, "mark"))) };
         var task = await Start(Driver(), config);
         var mark = Path.Combine(config.Paths.Shared, "mark");
-        var exec = await task.ExecAsync(new ExecRequest(["sh", "-c", "while :; do echo x >>\"$MARK\"; sleep 0.02; done"]), Soon);
+        var exec = await task.ExecAsync(new ExecRequest(Command(Scripts.KeepMarking)), Soon);
         await Until(() => File.Exists(mark));
 
         await exec.DisposeAsync();
@@ -157,13 +164,13 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_command_that_is_given_up_as_it_starts_does_not_run_on()
     {
-        var config = NewTask("sleep 1000");
+        var config = NewTask(Scripts.Sleep);
         config = config with { Env = Environment(("MARK", Visible(config, "mark"))) };
         var task = await Start(Driver(), config);
         var mark = Path.Combine(config.Paths.Shared, "mark");
         for (var i = 0; i < 5; i++)
         {
-            var exec = await task.ExecAsync(new ExecRequest(["sh", "-c", "while :; do echo x >>\"$MARK\"; sleep 0.02; done"]), Soon);
+            var exec = await task.ExecAsync(new ExecRequest(Command(Scripts.KeepMarking)), Soon);
             await exec.DisposeAsync();
         }
 
@@ -183,7 +190,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_command_that_there_is_not_is_refused_or_ends_with_the_shells_code_for_that()
     {
-        var task = await Start(Driver(), NewTask("sleep 1000"));
+        var task = await Start(Driver(), NewTask(Scripts.Sleep));
         try
         {
             await using var exec = await task.ExecAsync(new ExecRequest(["no-such-command"]), Soon);
@@ -200,9 +207,9 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task Much_output_of_a_command_arrives_whole()
     {
-        var task = await Start(Driver(), NewTask("sleep 1000"));
+        var task = await Start(Driver(), NewTask(Scripts.Sleep));
 
-        await using var exec = await task.ExecAsync(new ExecRequest(["sh", "-c", "head -c 3000000 /dev/zero | tr '\\0' 'x'"]), Soon);
+        await using var exec = await task.ExecAsync(new ExecRequest(Command(Scripts.WriteMuch)), Soon);
 
         Assert.Equal(3_000_000, (await ReadAll(exec)).Output.Length);
         Assert.Equal(0, await exec.Exited.WaitAsync(Soon));
@@ -211,20 +218,20 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task Destroying_a_running_task_leaves_nothing_and_can_be_repeated()
     {
-        var task = await Start(Driver(), NewTask("sleep 1000 & sleep 1000"));
+        var task = await Start(Driver(), NewTask(Scripts.SleepTwice));
         var pid = (await task.InspectAsync(Soon)).Pid;
 
         await task.DestroyAsync(Soon);
         await task.DestroyAsync(Soon);
 
-        await Until(() => ProcessTable.Find(pid) is null or { IsZombie: true });
+        await Until(() => HasEnded(pid));
         Assert.True(task.Exited.IsCompleted);
     }
 
     [Fact]
     public async Task A_later_agent_finds_a_running_task_by_its_handle_and_learns_its_exit_code()
     {
-        var config = NewTask("echo ready; while [ ! -e \"$GO\" ]; do sleep 0.05; done; exit 5");
+        var config = NewTask(Scripts.EndOnGo);
         config = config with { Env = Environment(("GO", Visible(config, "go"))) };
         var task = await Start(Driver(), config);
         var before = await task.InspectAsync(Soon);
@@ -242,7 +249,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_later_agent_finds_a_running_task_even_when_its_handle_was_never_kept()
     {
-        var config = NewTask("sleep 1000");
+        var config = NewTask(Scripts.Sleep);
         var task = await Start(Driver(), config);
         var before = await task.InspectAsync(Soon);
         await LetGo(task);
@@ -257,13 +264,13 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task A_later_agent_learns_how_a_task_ended_while_there_was_none()
     {
-        var config = NewTask("while [ ! -e \"$GO\" ]; do sleep 0.02; done; echo last words; exit 9");
+        var config = NewTask(Scripts.LastWordsOnGo);
         config = config with { Env = Environment(("GO", Visible(config, "go"))) };
         var task = await Start(Driver(), config);
         var pid = (await task.InspectAsync(Soon)).Pid;
         await LetGo(task);
         File.WriteAllText(Path.Combine(config.Paths.Shared, "go"), "");
-        await Until(() => ProcessTable.Find(pid) is null or { IsZombie: true });
+        await Until(() => HasEnded(pid));
 
         var found = await Recover(config, task.Handle);
 
@@ -275,7 +282,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task What_a_task_writes_while_there_is_no_agent_is_neither_lost_nor_doubled()
     {
-        var config = NewTask("i=0; while [ $i -lt 400 ]; do i=$((i+1)); echo line $i; [ $((i%20)) = 0 ] && sleep 0.02; done");
+        var config = NewTask(Scripts.CountSlowly);
         var task = await Start(Driver(), config);
         for (var restarts = 0; restarts < 3 && !task.Exited.IsCompleted; restarts++)
         {
@@ -292,7 +299,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
     [Fact]
     public async Task Log_files_rotate_by_size_and_the_oldest_go()
     {
-        var config = NewTask("i=0; while [ $i -lt 500 ]; do i=$((i+1)); echo \"line number $i\"; done") with { Logs = new LogLimits(3, 1000) };
+        var config = NewTask(Scripts.Count) with { Logs = new LogLimits(3, 1000) };
         await Exit(await Start(Driver(), config));
 
         var indexes = RotatedLog.Indexes(config.Paths.Logs, $"{config.Task}.stdout");

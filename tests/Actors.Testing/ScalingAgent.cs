@@ -36,6 +36,8 @@ public sealed class ScalingAgent : IAsyncDisposable
 
     public HttpClient Visitor { get; }
 
+    public string RpcAddress => $"127.0.0.1:{_ports[1]}";
+
     public string Output => _process.Output;
 
     /// <summary>A job that answers at <c>name.test</c>.</summary>

@@ -180,7 +180,7 @@ internal static class QuickstartCommand
         else if (port is { } found)
             next.Insert(0, ($"curl http://{found.HostIp}:{found.Value}", "a request to the job"));
         if (own != Pbm)
-            next.Insert(0, ($"alias pbm='{own}'", "makes pbm available in this shell"));
+            next.Insert(0, (OperatingSystem.IsWindows() ? $"Set-Alias pbm '{Environment.ProcessPath}'" : $"alias pbm='{own}'", "makes pbm available in this shell"));
         var width = next.Max(entry => entry.Command.Length);
         foreach (var (command, what) in next)
             await cli.Out.WriteLineAsync($"    {cli.Paint(Paint.Cyan, command.PadRight(width))}  # {what}").ConfigureAwait(false);

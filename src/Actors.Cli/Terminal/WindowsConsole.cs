@@ -30,11 +30,17 @@ internal sealed partial class WindowsConsole : IDisposable
     /// <summary>Writes UTF-8, to the console and to files. The console's own encoding returns when the process ends.</summary>
     public static void UseUtf8()
     {
-        // A service has no console.
-        if (GetOutputCodePage() == 0)
-            return;
         var before = Console.OutputEncoding;
-        Console.OutputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        try
+        {
+            Console.OutputEncoding = new UTF8Encoding(encoderShouldEmitUTF8Identifier: false);
+        }
+        catch (IOException)
+        {
+            // A service has no console.
+            return;
+        }
+
         AppDomain.CurrentDomain.ProcessExit += (_, _) => Console.OutputEncoding = before;
     }
 
@@ -47,9 +53,6 @@ internal sealed partial class WindowsConsole : IDisposable
     }
 
     public void Dispose() => SetMode(GetHandle(Input), _before);
-
-    [LibraryImport("kernel32", EntryPoint = "GetConsoleOutputCP")]
-    private static partial uint GetOutputCodePage();
 
     [LibraryImport("kernel32", EntryPoint = "GetStdHandle")]
     private static partial nint GetHandle(int which);

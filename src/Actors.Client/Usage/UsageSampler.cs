@@ -29,7 +29,7 @@ internal sealed class UsageSampler(ClientContext context, ClientStatus status)
         var volumes = status.Node?.HostVolumes.Values.Select(volume => volume.Path) ?? [];
         report.CpuPercent = (float)(_cores.Measure().Average(core => (double?)core.Busy) ?? double.NaN);
         report.MemoryMb = (float)((memory.Total - memory.Available) / Mebibyte);
-        report.DiskPercent = (float)(100 * volumes.Append(context.Directories.Root).Max(path => ThisMachine.Facts.UseOf(path).Space));
+        report.DiskPercent = (float)(100 * volumes.Append(context.Options.DataDir).Max(path => ThisMachine.Facts.UseOf(path).Space));
         report.Restarted.Add(context.Counters.TakeRestarts().Select(id => id.ToString()));
         report.Services.Add(traffic?.Select(UsageFrames.ReportOf) ?? []);
         report.IsProxySilent = traffic is null;

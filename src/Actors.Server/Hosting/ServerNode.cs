@@ -121,6 +121,10 @@ internal sealed class ServerNode(
         if (_latest is { Ended.IsCancellationRequested: false } system)
             await system.System.Terminate().ConfigureAwait(false);
         _stopping.Dispose();
+
+        // Windows cannot delete or replace a database while the pool has it open.
+        if (OperatingSystem.IsWindows())
+            Microsoft.Data.Sqlite.SqliteConnection.ClearAllPools();
     }
 
     private ServerSystem NewSystem(ServerOptions with)

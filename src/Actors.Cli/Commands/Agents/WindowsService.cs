@@ -39,8 +39,9 @@ internal sealed class WindowsService(string[] arguments) : ServiceBase
         try
         {
             var log = TextWriter.Synchronized(new LogWriter());
-            var cli = CliContext.OfProcess() with { Out = log, Screen = log, Error = log };
-            code = await Pbm.RunAsync(arguments, cli, _stop.Token).ConfigureAwait(false);
+            Console.SetOut(log);
+            Console.SetError(log);
+            code = await Pbm.RunAsync(arguments, CliContext.OfProcess(), _stop.Token).ConfigureAwait(false);
         }
         finally
         {
