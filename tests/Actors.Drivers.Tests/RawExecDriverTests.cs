@@ -1,8 +1,6 @@
 using System.Diagnostics;
 using Actors.Contracts.Collections;
-using Actors.Drivers.Processes;
 using Actors.Drivers.RawExec;
-using Actors.Drivers.Supervision;
 using Actors.Machine;
 using Actors.Machine.Linux;
 using Xunit;

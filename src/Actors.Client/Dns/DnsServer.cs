@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.InteropServices;
 using Actors.Client.Services;
 using Actors.Machine;
 using Microsoft.Extensions.Logging;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Machine;
 
 namespace Actors.Client.Fingerprints;

@@ -8,7 +8,6 @@ using System.Runtime.InteropServices;
 using Actors.Client.Hosting;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
-using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
 using Actors.Drivers.Processes;
 

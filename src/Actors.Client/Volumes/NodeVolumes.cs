@@ -1,6 +1,5 @@
 using Actors.Machine;
 using System.Collections.Immutable;
-using System.Runtime.InteropServices;
 using Actors.Client.Allocations;
 using Actors.Client.Hosting;
 using Actors.Client.State;

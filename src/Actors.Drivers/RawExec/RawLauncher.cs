@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.RegularExpressions;
 using Actors.Drivers.Processes;
 using Actors.Drivers.Supervision;
 using Actors.Machine;

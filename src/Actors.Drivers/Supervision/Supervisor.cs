@@ -1,6 +1,5 @@
 using Actors.Machine;
 using System.Diagnostics;
-using Actors.Drivers.Processes;
 
 namespace Actors.Drivers.Supervision;
 

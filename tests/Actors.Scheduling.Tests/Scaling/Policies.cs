@@ -1,7 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
-using Actors.JobSpec.Canonical;
 using Actors.Scheduling.Scaling;
 using Actors.Scheduling.Tests.Support;
 using Actors.State.Jobs;

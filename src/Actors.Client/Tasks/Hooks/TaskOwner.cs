@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Runtime.InteropServices;
 using Actors.Client.Artifacts;
 using Actors.Contracts.Allocations;
 using Actors.Drivers;

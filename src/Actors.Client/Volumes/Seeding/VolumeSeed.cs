@@ -53,7 +53,8 @@ internal static class VolumeSeed
             Complete(work, volume);
             try
             {
-                await change(Directory.CreateDirectory(work, OwnerOnly).FullName).ConfigureAwait(false);
+                ThisMachine.Files.CreateDirectory(work, OwnerOnly);
+                await change(Path.GetFullPath(work)).ConfigureAwait(false);
             }
             finally
             {
