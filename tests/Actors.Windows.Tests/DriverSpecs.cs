@@ -17,6 +17,9 @@ public sealed class DriverSpecs(Wine wine)
 
             // Wine accepts their limits, and ignores them.
             nameof(RawExecSpecification.A_task_gets_no_more_memory_than_it_has_reserved),
+
+            // Wine cannot resize a pseudo console.
+            nameof(RawExecSpecification.A_command_with_a_terminal_sees_its_size_and_every_change_of_it),
         ];
         Assert.Contains(" passed, 0 failed", await wine.RunAsync([Path.Combine(Wine.Built, "run", "Actors.DriverRun.exe"), .. beyondWine]));
     }

@@ -24,9 +24,10 @@ public sealed class Wine : IAsyncLifetime
     public async Task InitializeAsync()
     {
         // What Wine starts first lives on, and must not hold the output of a test. Without the overrides, it offers to download Mono and Gecko.
+        // It then starts again, because services would inherit them, and .NET needs mscoree.
         const string Boot = """
             exec >"$WINEPREFIX/boot.log" 2>&1
-            wineserver -p && WINEDLLOVERRIDES='mscoree=;mshtml=' wine wineboot -i && wine winecfg -v win10
+            WINEDLLOVERRIDES='mscoree=;mshtml=' wine winecfg -v win10 && wineserver -w && wineserver -p && wine cmd /c exit
             """;
         await EndAsync(PbmProcess.StartProgram("/bin/sh", ["-c", Boot], Variables));
         await RunAsync("reg", "add", @"HKLM\System\CurrentControlSet\Control\Session Manager\Environment", "/v", WriteXorExecute, "/d", "0", "/f");

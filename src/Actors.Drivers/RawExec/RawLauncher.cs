@@ -1,4 +1,3 @@
-using Actors.Drivers.Processes;
 using Actors.Drivers.Supervision;
 using Actors.Machine;
 

@@ -3,7 +3,7 @@ rem Installs and starts the agent in this folder as the service Actors. Run it a
 setlocal
 set "join="
 if not "%~1"=="" set "join= -join-token %~1"
-sc create Actors start= auto binPath= "\"%~dp0pbm.exe\" agent -config \"%~dp0agent.hocon\"%join%"
+sc create Actors DisplayName= Actors start= auto binPath= "\"%~dp0pbm.exe\" agent -config \"%~dp0agent.hocon\"%join%"
 if errorlevel 1 exit /b 1
 sc failure Actors reset= 3600 actions= restart/5000
 sc start Actors
