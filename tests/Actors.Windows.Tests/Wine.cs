@@ -24,13 +24,14 @@ public sealed class Wine : IAsyncLifetime
     public async Task InitializeAsync()
     {
         // What Wine starts first lives on, and must not hold the output of a test. Without the overrides, it offers to download Mono and Gecko.
-        // It then starts again, because services would inherit them, and .NET needs mscoree.
-        const string Boot = """
+        // It then starts again, so that services get the variable, and not the overrides: .NET needs mscoree.
+        const string Boot = $"""
             exec >"$WINEPREFIX/boot.log" 2>&1
-            WINEDLLOVERRIDES='mscoree=;mshtml=' wine winecfg -v win10 && wineserver -w && wineserver -p && wine cmd /c exit
+            WINEDLLOVERRIDES='mscoree=;mshtml=' wine winecfg -v win10 &&
+              wine reg add 'HKLM\System\CurrentControlSet\Control\Session Manager\Environment' /v {WriteXorExecute} /d 0 /f &&
+              wineserver -w && wineserver -p && wine cmd /c exit
             """;
         await EndAsync(PbmProcess.StartProgram("/bin/sh", ["-c", Boot], Variables));
-        await RunAsync("reg", "add", @"HKLM\System\CurrentControlSet\Control\Session Manager\Environment", "/v", WriteXorExecute, "/d", "0", "/f");
         await System.IO.Compression.ZipFile.ExtractToDirectoryAsync(Directory.GetFiles(Built, "*.zip").Single(), PathOf(@"C:\Program Files"));
     }
 

@@ -41,7 +41,12 @@ internal sealed class WindowsService(string[] arguments) : ServiceBase
             var log = TextWriter.Synchronized(new LogWriter());
             Console.SetOut(log);
             Console.SetError(log);
+            AppDomain.CurrentDomain.UnhandledException += (_, crash) => log.WriteLine(crash.ExceptionObject);
             code = await Pbm.RunAsync(arguments, CliContext.OfProcess(), _stop.Token).ConfigureAwait(false);
+        }
+        catch (Exception e)
+        {
+            await Console.Error.WriteLineAsync(e.ToString()).ConfigureAwait(false);
         }
         finally
         {
