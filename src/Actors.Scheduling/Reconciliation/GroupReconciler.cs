@@ -226,13 +226,14 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             .Select(g => g.OrderByDescending(a => a.JobVersion).ThenBy(a => a.CreateIndex).ThenBy(a => a.Id).First().Id)
             .ToHashSet();
         // While a rollout replaces what works, that goes last. Otherwise what is too many is of an older version.
-        // Where an automatic increase has failed, the instances that work stay, whatever their indexes.
+        // Where an automatic increase has failed, the instances that work stay, whatever their indexes. Replacements run without a verdict on their health.
         var order = sets.Keep
             .OrderBy(a => _working is not null && WorkingVersion.Works(a))
             .ThenBy(a => !IsOutdated(a))
             .ThenBy(a => a.ClientStatus != AllocationClientStatus.Failed)
             .ThenBy(a => firstHolders.Contains(a.Id))
             .ThenBy(a => ScaledCounts.HasPolicy(group) && WorkingVersion.Works(a))
+            .ThenBy(a => ScaledCounts.HasPolicy(group) && a.ClientStatus == AllocationClientStatus.Running)
             .ThenByDescending(a => a.NameIndex)
             .ThenBy(a => a.JobVersion)
             .ThenByDescending(a => a.CreateIndex)

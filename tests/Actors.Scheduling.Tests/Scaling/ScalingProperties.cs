@@ -11,15 +11,19 @@ public class ScalingProperties
 {
     private enum Happening { Load, Quiet, LoseData, FailStarts, DelayStarts, Crash, Deploy, Resubmit, ChangeLeader }
 
-    [Fact]
-    public void Counts_keep_their_limits_and_cooldowns_and_working_instances_outlast_failed_increases() =>
+    // In the history of the seed, a reduction has to choose between a running instance without a verdict on its health and one that does not run.
+    [Theory]
+    [InlineData(null, 300)]
+    [InlineData("dPT1b-JpeWI1", 1)]
+    public void Counts_keep_their_limits_and_cooldowns_and_working_instances_outlast_failed_increases(string? seed, int histories) =>
         Gen.Select(Gen.Int[0, 2], Gen.Int[2, 12], Gen.Bool, Gen.Select(Gen.Enum<Happening>(), Gen.Int[0, 1500]).Array[1, 40]).Sample(
             (min, max, pausesIncreases, steps) =>
             {
                 var history = new History(min, max, pausesIncreases);
                 foreach (var (kind, number) in steps) history.Play(kind, number);
             },
-            iter: 300);
+            seed: seed,
+            iter: histories);
 
     private sealed class History
     {
