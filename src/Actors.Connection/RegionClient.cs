@@ -33,7 +33,6 @@ public abstract class RegionClient : IDisposable
         _http.MaxResponseContentBufferSize = MaxAnswerBytes;
     }
 
-    /// <summary>Where the agent is.</summary>
     public Uri Address => Connection.Address;
 
     /// <summary>The namespace that requests name unless they have their own; null: the default one.</summary>

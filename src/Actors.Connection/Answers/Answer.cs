@@ -2,7 +2,6 @@ using System.Text.Json;
 
 namespace Actors.Connection.Answers;
 
-/// <summary>An answer of the agent.</summary>
 /// <param name="Index">X-Nomad-Index: the state it was read from; 0 when the answer has none.</param>
 public readonly record struct Answer(JsonElement Body, ulong Index)
 {

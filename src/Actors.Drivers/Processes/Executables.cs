@@ -2,7 +2,6 @@ using Actors.Machine;
 
 namespace Actors.Drivers.Processes;
 
-/// <summary>Finds the programs of tasks.</summary>
 internal static class Executables
 {
     /// <summary>The path of a task's command: in its <c>local</c> directory, its directory, its working directory, or the path variable.</summary>

@@ -3,7 +3,6 @@ using System.Globalization;
 
 namespace Actors.Machine.Linux;
 
-/// <summary>A user of this machine.</summary>
 /// <param name="Id">The user's id.</param>
 /// <param name="Groups">The ids of the further groups that it is in.</param>
 public sealed record UserIds(int Id, int Group, IReadOnlyList<int> Groups);

@@ -3,7 +3,7 @@ using Actors.Contracts.Nodes;
 
 namespace Actors.Scheduling.Capacity;
 
-/// <summary>The numbers are stored.</summary>
+/// <summary>Stored by number, so existing values must not change.</summary>
 public enum ChangePhase
 {
     Adding = 0,
