@@ -209,15 +209,13 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             excess--;
         }
 
-        // While a rollout replaces what works, what has failed may be all that there is of the new version.
-        if (_working is null)
+        // While a rollout replaces what works, what has failed may be all that there is of the new version. One is enough to continue it.
+        var spared = _working is null ? null : sets.RescheduleNow.Where(a => !IsOutdated(a)).MinBy(a => a.NameIndex);
+        foreach (var failed in sets.RescheduleNow.Where(a => a.Id != spared?.Id).OrderByDescending(a => a.NameIndex).Take(excess).ToList())
         {
-            foreach (var failed in sets.RescheduleNow.OrderByDescending(a => a.NameIndex).Take(excess).ToList())
-            {
-                sets.RescheduleNow.Remove(failed);
-                Stop(failed, StopReasons.NotNeeded);
-                excess--;
-            }
+            sets.RescheduleNow.Remove(failed);
+            Stop(failed, StopReasons.NotNeeded);
+            excess--;
         }
 
         if (excess == 0) return;

@@ -11,10 +11,12 @@ public class ScalingProperties
 {
     private enum Happening { Load, Quiet, LoseData, FailStarts, DelayStarts, Crash, Deploy, Resubmit, ChangeLeader }
 
-    // In the history of the seed, a reduction has to choose between a running instance without a verdict on its health and one that does not run.
+    // With the first seed, a reduction has to choose between a running instance without a verdict on its health and one that does not run.
+    // With the second, it meets a stalled rollout, and failed instances whose replacements find no room.
     [Theory]
     [InlineData(null, 300)]
     [InlineData("dPT1b-JpeWI1", 1)]
+    [InlineData("9KgvfK83gSg2", 1)]
     public void Counts_keep_their_limits_and_cooldowns_and_working_instances_outlast_failed_increases(string? seed, int histories) =>
         Gen.Select(Gen.Int[0, 2], Gen.Int[2, 12], Gen.Bool, Gen.Select(Gen.Enum<Happening>(), Gen.Int[0, 1500]).Array[1, 40]).Sample(
             (min, max, pausesIncreases, steps) =>
