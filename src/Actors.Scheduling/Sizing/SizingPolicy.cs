@@ -51,7 +51,7 @@ public sealed record SizingPolicy(int Min, int Max)
     private static double? ReadPercentile(PolicyBlock block, SizedResource resource)
     {
         // The first two only say how often Nomad's autoscaler renews its advice.
-        block.Allow("cooldown", "evaluation_interval", "check", Resizing.WrittenKey, Resizing.ReasonKey);
+        block.Allow("cooldown", "evaluation_interval", "check", SizedResource.WrittenKey, SizedResource.ReasonKey);
         var checks = block.LabelledBlocks("check");
         if (checks.Count == 0) return DefaultPercentile;
         if (checks is not [var check] || check.LabelledBlocks("strategy") is not [var strategy]) throw block.Error("needs exactly one check with one strategy, or none");

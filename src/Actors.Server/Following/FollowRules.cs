@@ -5,7 +5,6 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.JobSpec;
 using Actors.Scheduling.Explaining;
-using Actors.Scheduling.Sizing;
 using Actors.State;
 using Actors.State.Jobs;
 
@@ -146,7 +145,7 @@ public static class FollowRules
         if (current.Job.JobModifyIndex == job.JobModifyIndex) return null;
         var changed = $"Version {current.Job.Version} was made by hand{(current.FindSubmission(current.Job.Version)?.SubmittedBy is { } user ? $" ({user})" : "")}";
         if ((current.Versions.FirstOrDefault(version => version.JobModifyIndex == job.JobModifyIndex) ?? admitted) is not { } applied) return Sentence(changed);
-        var (wanted, actual) = (Resizing.AsWritten(WithScaledCounts(applied, current.Job)), Resizing.AsWritten(current.Job));
+        var (wanted, actual) = (SizedResource.AsWritten(WithScaledCounts(applied, current.Job)), SizedResource.AsWritten(current.Job));
         if (JobDecisions.SameSpecification(actual, wanted) || JobDiffer.Diff(wanted, actual).Type == DiffTypes.None) return null;
         return current.Job.Stop == true && applied.Stop != true ? "It was stopped by hand."
             : JobDecisions.DiffersInCountsOnly(actual, wanted) ? "It was scaled by hand."

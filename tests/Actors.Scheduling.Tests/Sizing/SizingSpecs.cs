@@ -92,7 +92,7 @@ public class SizingSpecs
         Assert.Equal(472, MemoryOf(resized));
         Use(hours: 1, mb: 470);
         Assert.Equal(resized, Resizing.Admit(shipped, resized, Advise));
-        Assert.Equal(shipped, Resizing.AsWritten(resized));
+        Assert.Equal(shipped, SizedResource.AsWritten(resized));
 
         var edited = Change(shipped, task => task with { Resources = task.Resources! with { MemoryMb = 1000 } });
         Assert.Equal(edited, Resizing.Admit(edited, resized, Advise));
