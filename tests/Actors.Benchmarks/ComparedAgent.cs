@@ -34,7 +34,8 @@ internal sealed class ComparedAgent : IAsyncDisposable
     {
         var ports = FreePorts.Take(5);
         (Api, RpcAddress, ClusterAddress) = (new AgentApi($"127.0.0.1:{ports[0]}"), $"127.0.0.1:{ports[1]}", $"127.0.0.1:{ports[2]}");
-        var (file, own) = program == Nomad ? (_folder.At("own.hcl"), NomadOnly) : (_folder.At("own.hocon"), $"actors.client.services.dns.listen = [\"127.0.0.1:{ports[3]}\"]");
+        var actorsOnly = $"actors.client {{ stop-tasks-on-shutdown = true, services.dns.listen = [\"127.0.0.1:{ports[3]}\"] }}";
+        var (file, own) = program == Nomad ? (_folder.At("own.hcl"), NomadOnly) : (_folder.At("own.hocon"), actorsOnly);
         File.WriteAllText(file, own);
         File.WriteAllText(_folder.At("agent.hcl"), Configuration(ports));
         string[] raft = program == Nomad ? [] : ["-raft-port", $"{ports[4]}"];
@@ -69,7 +70,7 @@ internal sealed class ComparedAgent : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        // In dev mode, an agent that is asked to stop ends its tasks. One that does not stop in time is killed.
+        // An agent that is asked to stop ends its tasks. One that does not stop in time is killed.
         if (Process.Running)
             await ((Task)Process.StopAsync()).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Process.DisposeAsync();

@@ -34,7 +34,19 @@ if (args is [WebTabs.Name, .. var tabs])
     return await WebTabs.RunAsync(tabs);
 
 var scenarios = args.Intersect(OverloadBenchmark.Scenarios).ToArray();
-IBenchmark[] benchmarks = [new AgentBenchmark(), new EndToEndBenchmark(jobs: 100, clients: 500), new EndToEndBenchmark(jobs: 1_000, clients: 5_000), new EndToEndBenchmark(jobs: 100, clients: 500, isReplicated: true), new EndToEndBenchmark(jobs: 1_000, clients: 5_000, isReplicated: true), new ReplicatedServersBenchmark(), new DriversBenchmark(), new RegionLogBenchmark(StorageKind.Sqlite), new RegionLogBenchmark(StorageKind.PostgreSql), new RegionLogBenchmark(StorageKind.Raft), new SchedulingBenchmark(), new GridBenchmark(), new PackingBenchmark(), new JobSpecBenchmark(), new TortureBenchmark(), new DailyBenchmark(), new IngressBenchmark(), new DnsBenchmark(), new ServicesBenchmark(isSmall: true), new ServicesBenchmark(isSmall: false), new WebBenchmark(), new OverloadBenchmark(isSmall: true, scenarios), new OverloadBenchmark(isSmall: false, scenarios), new ForwardingBenchmark(), new SecurityBenchmark(), new NomadBenchmark(), new IdleBenchmark(), new LoadShapesBenchmark(), new WakeBenchmark(), new UsageCostBenchmark(), new SizingCostBenchmark(), new GrowthBenchmark(), new SmallMachinesBenchmark(), new WanBenchmark(regions: 3, serversPerRegion: 2), new WanBenchmark(regions: 10, serversPerRegion: 5)];
+IBenchmark[] benchmarks =
+[
+    new AgentBenchmark(), new EndToEndBenchmark(jobs: 100, clients: 500), new EndToEndBenchmark(jobs: 1_000, clients: 5_000),
+    new EndToEndBenchmark(jobs: 100, clients: 500, isReplicated: true), new EndToEndBenchmark(jobs: 1_000, clients: 5_000, isReplicated: true),
+    new ReplicatedServersBenchmark(), new DriversBenchmark(), new RegionLogBenchmark(StorageKind.Sqlite),
+    new RegionLogBenchmark(StorageKind.PostgreSql), new RegionLogBenchmark(StorageKind.Raft), new SchedulingBenchmark(), new GridBenchmark(),
+    new PackingBenchmark(), new JobSpecBenchmark(), new TortureBenchmark(), new DailyBenchmark(), new PausesBenchmark(), new IngressBenchmark(),
+    new DnsBenchmark(), new ServicesBenchmark(isSmall: true), new ServicesBenchmark(isSmall: false), new WebBenchmark(),
+    new OverloadBenchmark(isSmall: true, scenarios), new OverloadBenchmark(isSmall: false, scenarios), new ForwardingBenchmark(),
+    new SecurityBenchmark(), new NomadBenchmark(), new IdleBenchmark(), new LoadShapesBenchmark(), new WakeBenchmark(), new UsageCostBenchmark(),
+    new SizingCostBenchmark(), new GrowthBenchmark(), new SmallMachinesBenchmark(), new WanBenchmark(regions: 3, serversPerRegion: 2),
+    new WanBenchmark(regions: 10, serversPerRegion: 5),
+];
 
 using var cancel = new CancellationTokenSource();
 Console.CancelKeyPress += (_, e) =>

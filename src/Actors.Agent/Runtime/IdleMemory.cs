@@ -1,3 +1,5 @@
+using Actors.Machine;
+
 namespace Actors.Agent.Runtime;
 
 /// <summary>What the agent has of the machine's memory at a moment.</summary>
@@ -29,6 +31,7 @@ internal enum Tidying
 /// <summary>
 /// Returns the memory that a burst of work has left. The runtime collects only when something is allocated, so a resting agent would keep it.
 /// Compacting the whole heap pauses the agent, so that is done only at rest: after the start, and when the heap has grown much.
+/// It takes several times as long on a busy machine, so there it waits, unless much memory is at stake.
 /// </summary>
 internal sealed class IdleMemory
 {
@@ -43,6 +46,9 @@ internal sealed class IdleMemory
 
     /// <summary>Less growth is not worth a collection of the whole heap.</summary>
     private const long LeastGarbage = 40L << 20;
+
+    /// <summary>So much growth is collected however busy the machine is.</summary>
+    private const long UrgentGarbage = 256L << 20;
 
     /// <summary>Without a short collection after this much, the garbage of heartbeats would make the heap grow.</summary>
     private const long LeastYoungGarbage = 8L << 20;
@@ -74,6 +80,8 @@ internal sealed class IdleMemory
             {
                 var now = MemorySample.Take();
                 var due = memory.Decide(now, logIndex());
+                if (due is not (Tidying.None or Tidying.YoungObjects) && await IsMachineBusyAsync(time, stop).ConfigureAwait(false))
+                    due = memory.Postpone(due, now);
                 if (due.HasFlag(Tidying.YoungObjects))
                     GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
                 if (due.HasFlag(Tidying.WholeHeap))
@@ -103,7 +111,21 @@ internal sealed class IdleMemory
         var code = _code is null || now.CodeBytes >= _code + LeastCode ? Tidying.Code : Tidying.None;
         if (HasGarbage(now))
             return code | Tidying.WholeHeap;
-        return IsPacked(now) && now.AllocatedBytes - _youngSince >= LeastYoungGarbage ? code | Tidying.YoungObjects : code;
+        return code | DecideYoung(now);
+    }
+
+    /// <returns>The part of what is due that cannot wait for an idle machine.</returns>
+    public Tidying Postpone(Tidying due, MemorySample now)
+    {
+        _idle = 0;
+        return now.DataBytes >= (_given?.DataBytes ?? 0) + UrgentGarbage ? due : DecideYoung(now);
+    }
+
+    /// <summary>Whether less than half of the processor time between two readings was idle, and also less than two cores.</summary>
+    public static bool IsBusy(IReadOnlyList<CoreTimes> before, IReadOnlyList<CoreTimes> after)
+    {
+        var idleCores = before.Zip(after, (first, last) => (double)(last.Idle - first.Idle) / Math.Max(last.Total - first.Total, 1)).Sum();
+        return idleCores < Math.Min(after.Count / 2.0, 2);
     }
 
     public void Record(Tidying done, MemorySample after)
@@ -115,6 +137,13 @@ internal sealed class IdleMemory
             _code = after.CodeBytes;
         if (done != Tidying.Code)
             _youngSince = after.AllocatedBytes;
+    }
+
+    private static async Task<bool> IsMachineBusyAsync(TimeProvider time, CancellationToken stop)
+    {
+        var before = ThisMachine.Facts.ReadCores();
+        await Task.Delay(TimeSpan.FromMilliseconds(300), time, stop).ConfigureAwait(false);
+        return IsBusy(before, ThisMachine.Facts.ReadCores());
     }
 
     private static async Task CollectAllAsync(MemorySample now, PeriodicTimer timer, CancellationToken stop)
@@ -131,6 +160,9 @@ internal sealed class IdleMemory
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         NativeHeap.GiveBack();
     }
+
+    private Tidying DecideYoung(MemorySample now) =>
+        IsPacked(now) && now.AllocatedBytes - _youngSince >= LeastYoungGarbage ? Tidying.YoungObjects : Tidying.None;
 
     private bool HasGarbage(MemorySample now) => _given is not { } given || now.DataBytes >= given.DataBytes + Math.Max(LeastGarbage, given.CommittedBytes / 2);
 }

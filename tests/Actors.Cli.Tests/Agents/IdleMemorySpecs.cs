@@ -1,4 +1,5 @@
 using Actors.Agent.Runtime;
+using Actors.Machine;
 
 namespace Actors.Cli.Tests.Agents;
 
@@ -95,6 +96,27 @@ public sealed class IdleMemorySpecs
         Assert.True(IdleMemory.IsPacked(new MemorySample(0, 1_000 * MiB, 1_000 * MiB, Code, UsedBytes: 200 * MiB)));
         Assert.False(IdleMemory.IsPacked(new MemorySample(0, 1_000 * MiB, 1_000 * MiB, Code, UsedBytes: 900 * MiB)));
     }
+
+    [Fact]
+    public void On_a_busy_machine_the_whole_heap_waits_until_it_has_grown_very_much()
+    {
+        GivenBack(heap: 20 * MiB);
+        var due = Decide(8, allocating: MiB, heap: 275 * MiB)[^1];
+
+        Assert.Equal(Tidying.YoungObjects, _memory.Postpone(due, Sample(275 * MiB, Code)));
+        Assert.Equal([false, false, true], Looks(3, allocating: MiB, heap: 276 * MiB));
+        Assert.Equal(Tidying.WholeHeap, _memory.Postpone(due, Sample(276 * MiB, Code)));
+    }
+
+    [Theory]
+    [InlineData(0, 0, false)]
+    [InlineData(1, 60, false)]
+    [InlineData(2, 40, true)]
+    [InlineData(16, 10, true)]
+    [InlineData(16, 20, false)]
+    public void A_machine_is_busy_when_it_has_no_cores_to_spare(int cores, int idlePercent, bool isBusy) => Assert.Equal(
+        isBusy,
+        IdleMemory.IsBusy(new CoreTimes[cores], [.. Enumerable.Repeat(new CoreTimes("cpu", 100 - idlePercent, 0, idlePercent, 100), cores)]));
 
     private void GivenBack(long heap) => _memory.Record(Tidying.WholeHeap | Tidying.Code, Sample(heap, Code));
 
