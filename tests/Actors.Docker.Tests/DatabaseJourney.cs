@@ -21,6 +21,7 @@ public sealed class DatabaseJourney(ITestOutputHelper output)
             await bank.OpenAsync(scale: 1);
 
             var saved = await steps.BackUpUnderLoadAsync();
+            Assert.Contains("keeping 7 daily and 4 weekly backups", await region.PbmAsync("volume status bank"), StringComparison.Ordinal);
             await steps.RestoreInPlaceAsync(saved);
             await steps.DrainUnderLoadAsync();
             await steps.LoseNodeAsync(saved);

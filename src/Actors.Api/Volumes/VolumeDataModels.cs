@@ -29,6 +29,9 @@ internal sealed record VolumeDataModel
 
     public required bool WantsBackups { get; init; }
 
+    /// <summary>When backups are made and how many are kept; "": none are made.</summary>
+    public required string Schedule { get; init; }
+
     public required VolumeData Data { get; init; }
 
     /// <summary>What is being done with it, or "".</summary>
@@ -51,6 +54,7 @@ internal sealed record VolumeDataModel
         Jobs = [.. state.UsersOf(volume).Select(user => user.Job.Id).Distinct()],
         Settings = volume.Backup,
         WantsBackups = volume.WantsBackups(),
+        Schedule = hasTarget && volume.WantsBackups() ? BackupRules.DescribeSchedule(volume) : "",
         Data = volume.Data ?? new VolumeData(),
         Progress = VolumeTexts.Progress(state, volume) ?? "",
         Obstacle = VolumeTexts.WhyUnusable(state, volume, now) ?? "",

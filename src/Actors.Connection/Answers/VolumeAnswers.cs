@@ -37,6 +37,7 @@ public sealed class ApiVolumeStatus : ApiVolume
     public string NodeName => Json.Text("NodeName");
     public string Obstacle => Json.Text("Obstacle");
     public string Progress => Json.Text("Progress");
+    public string Schedule => Json.Text("Schedule");
     public bool WantsBackups => Json.Flag("WantsBackups");
 }
 

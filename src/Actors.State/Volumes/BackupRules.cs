@@ -1,4 +1,5 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 
 namespace Actors.State.Volumes;
@@ -8,6 +9,9 @@ public static class BackupRules
 {
     /// <summary>The list of backups is in the log, so short intervals must not make it long.</summary>
     private const int MostOfLastDay = 48;
+
+    private const int DaysKept = 7;
+    private const int WeeksKept = 4;
 
     private static readonly TimeSpan Day = TimeSpan.FromDays(1);
 
@@ -25,6 +29,10 @@ public static class BackupRules
     public static bool WantsBackups(this HostVolume volume) => volume.Backup is { } settings ? !settings.Disabled : volume.HostPath.Length == 0;
 
     public static VolumeBackup? LastBackup(this HostVolume volume) => volume.Data?.Backups is [var last, ..] ? last : null;
+
+    /// <summary>The interval and retention that apply, with their defaults.</summary>
+    public static string DescribeSchedule(HostVolume volume) => $"Every {GoDuration.Format(volume.Backup?.Interval ?? Day)}, "
+        + $"keeping {volume.Backup?.KeepDaily ?? DaysKept} daily and {volume.Backup?.KeepWeekly ?? WeeksKept} weekly backups";
 
     public static bool IsBackupDue(HostVolume volume, DateTimeOffset now) =>
         volume.WantsBackups() && (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed ? RetryAt(failed) : DueAt(volume, now)) <= now;
@@ -49,8 +57,8 @@ public static class BackupRules
     {
         List<VolumeBackup> all = [added, .. volume.Data?.Backups ?? []];
         var kept = all.Where(backup => added.At - backup.At < Day).Take(volume.Backup?.KeepDaily == 0 ? 1 : MostOfLastDay)
-            .Concat(all.DistinctBy(DayOf).Take(volume.Backup?.KeepDaily ?? 7))
-            .Concat(all.DistinctBy(backup => DayOf(backup) / 7).Take(volume.Backup?.KeepWeekly ?? 4))
+            .Concat(all.DistinctBy(DayOf).Take(volume.Backup?.KeepDaily ?? DaysKept))
+            .Concat(all.DistinctBy(backup => DayOf(backup) / 7).Take(volume.Backup?.KeepWeekly ?? WeeksKept))
             .ToHashSet();
         return [.. all.Where(kept.Contains)];
 

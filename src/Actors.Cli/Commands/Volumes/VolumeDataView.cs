@@ -53,7 +53,8 @@ internal static class VolumeDataView
             backup.IsDump ? "dump" : "files")).ToList();
         var table = backups.Count > 0 ? Columns.Table([["ID", "Time", "Size", "Pause", "Content"], .. backups])
             : volume.WantsBackups ? "No backups yet" : "Backups are off";
-        var text = $"\n{Output.Heading(invocation, "Backups")}\n{table}";
+        var schedule = volume.Schedule is "" ? "" : $"{volume.Schedule}\n";
+        var text = $"\n{Output.Heading(invocation, "Backups")}\n{schedule}{table}";
         var ended = volume.Data.Ended.Select(operation => Output.Row(
             operation.Kind, Times.Show(operation.EndedAt, clock), operation.Problem is "" ? "Complete" : operation.Problem)).ToList();
         return ended.Count == 0 ? text
