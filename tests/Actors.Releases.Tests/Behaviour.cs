@@ -38,7 +38,7 @@ internal sealed partial class Behaviour : IAsyncDisposable
 
     private readonly TemporaryFolder _folder = new();
     private readonly int _port = FreePorts.TakeRow(4);
-    private readonly ReleasedProgram _program = new(PbmProcess.Program);
+    private readonly ReleasedProgram _program = new(Recording.Program);
     private readonly List<string> _results = [];
     private readonly AgentApi _api;
     private PbmProcess? _agent;

@@ -84,7 +84,7 @@ public sealed class PromiseTests
     public async Task Commands_flags_configuration_keys_and_routes_of_all_releases_are_still_there()
     {
         await using var region = await StoredRegion.OpenAsync(Recording.Releases[^1]);
-        List<string> surface = [.. new ReleasedProgram(PbmProcess.Program).ReadSurface(), .. await Answers.ReadRoutesAsync(region)];
+        List<string> surface = [.. new ReleasedProgram(Recording.Program).ReadSurface(), .. await Answers.ReadRoutesAsync(region)];
         var now = surface.Select(Split).DistinctBy(line => line.Name).ToDictionary(line => line.Name, line => line.Takes);
         foreach (var release in Recording.Releases)
         {
@@ -104,7 +104,7 @@ public sealed class PromiseTests
     public async Task Answers_have_all_members_that_they_had_in_a_release(string release)
     {
         await using var region = await StoredRegion.OpenAsync(release);
-        var program = new ReleasedProgram(PbmProcess.Program);
+        var program = new ReleasedProgram(Recording.Program);
         var routes = (await Answers.ReadRoutesAsync(region)).Where(line => line.StartsWith("route GET ", StringComparison.Ordinal)).Select(line => line["route GET ".Length..]).ToList();
         if (Recording.IsWritten(release))
         {

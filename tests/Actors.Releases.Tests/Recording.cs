@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Actors.Testing;
 
 namespace Actors.Releases.Tests;
 
@@ -7,6 +8,9 @@ internal static class Recording
 {
     /// <summary>The releases whose promises are kept.</summary>
     public static readonly string[] Releases = ["a76ec8be", "fb573ba7", "7e0c7016"];
+
+    /// <summary>The <c>pbm.dll</c> to load into this process. That of a package needs its own runtime.</summary>
+    public static string Program => Releases.Any(IsWritten) ? PbmProcess.Program : Path.Combine(AppContext.BaseDirectory, "pbm.dll");
 
     /// <summary>Whether this release is being recorded now.</summary>
     public static bool IsWritten(string release) => Environment.GetEnvironmentVariable("ACTORS_RECORD") == release;
