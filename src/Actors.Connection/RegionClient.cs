@@ -157,7 +157,8 @@ public abstract class RegionClient : IDisposable
     {
     }
 
-    private async Task<Answer> SendAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait = default)
+    private async Task<Answer> SendAsync(
+        HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait = default)
     {
         var begun = Stopwatch.GetTimestamp();
         while (true)
@@ -166,7 +167,8 @@ public abstract class RegionClient : IDisposable
             {
                 return await SendOnceAsync(method, path, body, query, cancellation, wait).ConfigureAwait(false);
             }
-            catch (ApiException e) when (e is { Status: HttpStatusCode.TooManyRequests, RetryAfter: { } retryAfter } && Stopwatch.GetElapsedTime(begun) + retryAfter < BusyLimit)
+            catch (ApiException e)
+                when (e is { Status: HttpStatusCode.TooManyRequests, RetryAfter: { } retryAfter } && Stopwatch.GetElapsedTime(begun) + retryAfter < BusyLimit)
             {
                 if (Interlocked.Increment(ref _rejections) == 1)
                     OnFirstRejection();
@@ -177,7 +179,8 @@ public abstract class RegionClient : IDisposable
         }
     }
 
-    private async Task<Answer> SendOnceAsync(HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait)
+    private async Task<Answer> SendOnceAsync(
+        HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait)
     {
         using var request = new HttpRequestMessage(method, Url(path, query));
         if (body is { } json)
@@ -199,8 +202,14 @@ public abstract class RegionClient : IDisposable
         if (response.StatusCode == HttpStatusCode.BadRequest && bytes.AsSpan().IndexOf("HTTP/2 only endpoint"u8) >= 0)
             throw Failure($"{Address} is the port for clients (RPC) of an agent. Use the port of its HTTP API instead. Default: 4646.");
         if (!response.IsSuccessStatusCode)
-            throw new ApiException(response.StatusCode, System.Text.Encoding.UTF8.GetString(bytes).Trim()) { RetryAfter = response.Headers.RetryAfter?.Delta, Advice = _advice };
-        var index = response.Headers.TryGetValues("X-Nomad-Index", out var values) && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var parsed) ? parsed : 0;
+            throw new ApiException(response.StatusCode, System.Text.Encoding.UTF8.GetString(bytes).Trim())
+            {
+                RetryAfter = response.Headers.RetryAfter?.Delta,
+                Advice = _advice,
+            };
+        var index = response.Headers.TryGetValues("X-Nomad-Index", out var values) && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var parsed)
+            ? parsed
+            : 0;
         if (bytes.Length == 0)
             return new Answer(default, index);
         try

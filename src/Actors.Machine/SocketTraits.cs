@@ -27,7 +27,8 @@ public static class SocketTraits
     /// <returns>Why it was not sent, or null.</returns>
     public static string? TrySendFrom(this Socket socket, IPAddress own, SocketAddress recipient, ReadOnlySpan<byte> data)
     {
-        if (OperatingSystem.IsLinux()) return Libc.SendFrom(socket.SafeHandle, own, recipient, data) is not 0 and var error ? Marshal.GetPInvokeErrorMessage(error) : null;
+        if (OperatingSystem.IsLinux())
+            return Libc.SendFrom(socket.SafeHandle, own, recipient, data) is not 0 and var error ? Marshal.GetPInvokeErrorMessage(error) : null;
         try
         {
             socket.SendTo(data, SocketFlags.None, recipient);

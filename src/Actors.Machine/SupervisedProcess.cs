@@ -32,7 +32,8 @@ public sealed record SupervisedProcess(string Control, int Supervisor, long Supe
 
     /// <summary>The exit code that the supervisor left, or null.</summary>
     public int? ReadExit() =>
-        ReadLine(Path.Combine(Control, ControlFiles.ExitFile)) is { } line && int.TryParse(line, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var code)
+        ReadLine(Path.Combine(Control, ControlFiles.ExitFile)) is { } line
+            && int.TryParse(line, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var code)
             ? code
             : null;
 

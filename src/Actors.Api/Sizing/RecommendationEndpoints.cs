@@ -18,7 +18,8 @@ internal static class RecommendationEndpoints
         routes.Group = "Scaling";
         routes.Get("/v1/recommendations", "Lists the advice on the CPU and memory of tasks", ListAsync).Answers<List<RecommendationModel>>();
         routes.Get("/v1/recommendation/{id}", "Reads a recommendation", ReadAsync).Answers<RecommendationModel>();
-        routes.Put("/v1/recommendations/apply", "Applies and dismisses recommendations", ApplyAsync).Takes<RecommendationApplyRequest>().Answers<RecommendationApplyResponse>();
+        routes.Put("/v1/recommendations/apply", "Applies and dismisses recommendations", ApplyAsync)
+            .Takes<RecommendationApplyRequest>().Answers<RecommendationApplyResponse>();
     }
 
     private static IEnumerable<Recommendation> Visible(ApiRequest request, RegionState state, IEnumerable<JobState> jobs) =>
@@ -75,12 +76,14 @@ internal static class RecommendationEndpoints
         }
     }
 
-    private static ApiException NotFound(string? id) => ApiException.NotFound($"Recommendation \"{id}\" not found. It may no longer hold, so list the recommendations again.");
+    private static ApiException NotFound(string? id) =>
+        ApiException.NotFound($"Recommendation \"{id}\" not found. It may no longer hold, so list the recommendations again.");
 
     private static RecommendationModel ToModel(ApiRequest request, Recommendation found)
     {
         var (job, advice) = (found.Job.Job, found.Advice);
-        return new RecommendationModel(found.Id, request.Region.Name, job.Namespace, job.Id, job.Version, advice.Group, advice.Task, advice.Resource.ApiName, advice.Value, advice.Current)
+        return new RecommendationModel(
+            found.Id, request.Region.Name, job.Namespace, job.Id, job.Version, advice.Group, advice.Task, advice.Resource.ApiName, advice.Value, advice.Current)
         {
             Meta = new Dictionary<string, string> { ["reason"] = advice.Text },
             Stats = new Dictionary<string, double> { ["max"] = Math.Round(advice.Peak, 1) },

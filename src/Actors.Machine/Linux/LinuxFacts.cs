@@ -83,7 +83,9 @@ internal sealed partial class LinuxFacts : IHostFacts
         .SelectMany(File.ReadLines)
         .Skip(1)
         .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-        .Any(words => words.Length > 3 && words[3] == Established && int.TryParse(words[1].AsSpan(words[1].LastIndexOf(':') + 1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var port) && ports.Contains(port));
+        .Any(words => words.Length > 3 && words[3] == Established
+            && int.TryParse(words[1].AsSpan(words[1].LastIndexOf(':') + 1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var port)
+            && ports.Contains(port));
 
     /// <summary>Columns of /proc/net/route: interface, destination, …</summary>
     public string? FindDefaultInterface() => (ReadFile("/proc/net/route") ?? "").Split('\n').Skip(1)
@@ -117,7 +119,9 @@ internal sealed partial class LinuxFacts : IHostFacts
     }
 
     private static double? MaxFrequency() =>
-        ReadFile("/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq") is { } text && long.TryParse(text, CultureInfo.InvariantCulture, out var khz) ? khz / 1000d : null;
+        ReadFile("/sys/devices/system/cpu/cpu0/cpufreq/cpuinfo_max_freq") is { } text && long.TryParse(text, CultureInfo.InvariantCulture, out var khz)
+            ? khz / 1000d
+            : null;
 
     private static double? ReportedFrequency() =>
         CpuInfo("cpu MHz") is { } text && double.TryParse(text, CultureInfo.InvariantCulture, out var mhz) && mhz > 0 ? mhz : null;

@@ -76,7 +76,8 @@ public static class LinuxPrograms
     {
         const string Reset = "--default-signal=INT,QUIT,PIPE";
         if (HostPrograms.Find("env") is not { } env) return [];
-        using var probe = Process.Start(new ProcessStartInfo(env, [Reset, "true"]) { RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true });
+        using var probe = Process.Start(
+            new ProcessStartInfo(env, [Reset, "true"]) { RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true });
         return probe is not null && probe.WaitForExit(TimeSpan.FromSeconds(30)) && probe.ExitCode == 0 ? [env, Reset] : [];
     }
 }

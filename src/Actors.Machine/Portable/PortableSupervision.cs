@@ -44,7 +44,9 @@ internal class PortableSupervision : ISupervision
     public static string Describe(int pid) => string.Create(CultureInfo.InvariantCulture, $"{pid} {Ask(pid, StartOf)}");
 
     public (int Pid, long Start)? Identify(string line) =>
-        line.Split(' ') is [var id, var time] && int.TryParse(id, CultureInfo.InvariantCulture, out var pid) && long.TryParse(time, CultureInfo.InvariantCulture, out var start)
+        line.Split(' ') is [var id, var time]
+            && int.TryParse(id, CultureInfo.InvariantCulture, out var pid)
+            && long.TryParse(time, CultureInfo.InvariantCulture, out var start)
             ? (pid, start)
             : null;
 
@@ -64,7 +66,8 @@ internal class PortableSupervision : ISupervision
 
     /// <summary>.NET does not tell which processes another one has started, so only the main one counts.</summary>
     public virtual Measurement Measure(SupervisedProcess process) =>
-        Ask(process.Pid, main => new Measurement(main.UserProcessorTime.TotalSeconds, main.PrivilegedProcessorTime.TotalSeconds, main.WorkingSet64, 0, main.WorkingSet64, 1))
+        Ask(process.Pid, main => new Measurement(
+            main.UserProcessorTime.TotalSeconds, main.PrivilegedProcessorTime.TotalSeconds, main.WorkingSet64, 0, main.WorkingSet64, 1))
         ?? new Measurement(0, 0, 0, 0, 0, 0);
 
     public ISpoolGuard? CreateSpoolGuard() => null;

@@ -20,7 +20,8 @@ internal sealed class WindowsFiles : PortableFiles
     public override void SetMode(string path, UnixFileMode mode)
     {
         if ((mode & (UnixFileMode.GroupRead | UnixFileMode.OtherRead)) != 0) return;
-        if (Directory.Exists(path)) new DirectoryInfo(path).SetAccessControl(Private<DirectorySecurity>(InheritanceFlags.ContainerInherit | InheritanceFlags.ObjectInherit));
+        if (Directory.Exists(path))
+            new DirectoryInfo(path).SetAccessControl(Private<DirectorySecurity>(InheritanceFlags.ContainerInherit | InheritanceFlags.ObjectInherit));
         else new FileInfo(path).SetAccessControl(Private<FileSecurity>(InheritanceFlags.None));
     }
 

@@ -108,7 +108,12 @@ public sealed class CapacityRules
         var groups = _waiting.FindAll(group => group.Slots.Count > 0 && (group.Job.NodePool == advice.Pool || group.Job.NodePool == AllPools));
         if (groups.Count == 0) return advice;
         if (template is null)
-            return advice with { Missing = 1, Waiting = [.. groups.Select(g => g.Id)], Reason = $"it has none for {Count(groups.Sum(g => g.Slots.Count), "waiting instance")}" };
+            return advice with
+            {
+                Missing = 1,
+                Waiting = [.. groups.Select(g => g.Id)],
+                Reason = $"it has none for {Count(groups.Sum(g => g.Slots.Count), "waiting instance")}",
+            };
 
         var (copies, instances, unplaceable, mhz, mb) = (0, 0, 0, 0L, 0L);
         List<JobId> helped = [];
@@ -156,14 +161,16 @@ public sealed class CapacityRules
             if (_trial.HasReceived(node.Id)) continue;
 
             var moving = _state.AllocationsOfNode(node.Id).Where(a => !a.Terminal && !IsOfSystemJob(_state, a)).ToList();
-            var obstacle = _servers.Contains(node.Name) ? "it is a server" : FindProtection(node) ?? moving.Select(FindObstacle).FirstOrDefault(found => found is not null);
+            var obstacle = _servers.Contains(node.Name) ? "it is a server"
+                : FindProtection(node) ?? moving.Select(FindObstacle).FirstOrDefault(found => found is not null);
             var isLast = spare.Count == usable.Count - 1;
             if (limits.TargetPercent < 100 && !isLast && load.Without(own).Percent > limits.TargetPercent)
                 obstacle ??= $"{load.Without(own).Percent:0} % of the others would be reserved, target {limits.TargetPercent} %";
             if (obstacle is null) trials++;
             if (obstacle is null && _trial.TryRemove(node, moving) is { } receivers)
             {
-                spare.Add(new SpareNode(node, [.. moving.Select(a => a.JobId).Distinct()], $"{own.Percent:0} % of it is reserved, and {DescribeMove(moving.Count, receivers)}"));
+                spare.Add(new SpareNode(
+                    node, [.. moving.Select(a => a.JobId).Distinct()], $"{own.Percent:0} % of it is reserved, and {DescribeMove(moving.Count, receivers)}"));
                 load = load.Without(own);
             }
             else if (kept.Count < MaxNamed)

@@ -59,7 +59,9 @@ public static class MachineRules
         var allowed = group is null ? advice.Spare : [.. advice.Spare.Where(spare => group.Removable.Contains(InstanceOf(spare))).Take(group.Size - group.Min)];
         if (allowed.Count == 0)
         {
-            var why = group!.Size <= group.Min ? $"has {Count(group.Size, "machine")} and must have {group.Min} now" : "protects the superfluous nodes, or does not have them";
+            var why = group!.Size <= group.Min
+                ? $"has {Count(group.Size, "machine")} and must have {group.Min} now"
+                : "protects the superfluous nodes, or does not have them";
             return NoteOnce(ledger, $"No node is removed, because group {group.Name} {why}.", context.Now);
         }
 
@@ -74,9 +76,12 @@ public static class MachineRules
         return ledger with { Removals = [.. Recent(ledger.Removals, context.Now), context.Now] };
     }
 
-    private static string InstanceOf(SpareNode spare) => spare.Node.Attributes.GetValueOrDefault(InstanceAttribute) ?? spare.Node.Meta.GetValueOrDefault(InstanceMeta, "");
+    private static string InstanceOf(SpareNode spare) =>
+        spare.Node.Attributes.GetValueOrDefault(InstanceAttribute) ?? spare.Node.Meta.GetValueOrDefault(InstanceMeta, "");
 
-    private static PoolLedger NoteOnce(PoolLedger ledger, string text, DateTimeOffset now) => ledger.Notes is [.., var last] && last.Text == text ? ledger : ledger.Note(text, now);
+    private static PoolLedger NoteOnce(PoolLedger ledger, string text, DateTimeOffset now) =>
+        ledger.Notes is [.., var last] && last.Text == text ? ledger : ledger.Note(text, now);
 
-    private static List<DateTimeOffset> Recent(IReadOnlyList<DateTimeOffset> times, DateTimeOffset now) => [.. times.Where(time => (now - time).Duration() < TimeSpan.FromHours(1))];
+    private static List<DateTimeOffset> Recent(IReadOnlyList<DateTimeOffset> times, DateTimeOffset now) =>
+        [.. times.Where(time => (now - time).Duration() < TimeSpan.FromHours(1))];
 }

@@ -44,7 +44,8 @@ public sealed record PoolNote(DateTimeOffset At, string Text);
 /// <summary>What the leader has done to the machines of a pool.</summary>
 /// <param name="Additions">When the additions of the last hour began.</param>
 /// <param name="Notes">The latest decisions and results, the oldest first.</param>
-public sealed record PoolLedger(IReadOnlyList<MachineChange> Pending, IReadOnlyList<DateTimeOffset> Additions, IReadOnlyList<DateTimeOffset> Removals, IReadOnlyList<PoolNote> Notes)
+public sealed record PoolLedger(
+    IReadOnlyList<MachineChange> Pending, IReadOnlyList<DateTimeOffset> Additions, IReadOnlyList<DateTimeOffset> Removals, IReadOnlyList<PoolNote> Notes)
 {
     internal const int MaxFailures = 3;
     private const int MaxNotes = 10;
@@ -64,7 +65,8 @@ public sealed record PoolLedger(IReadOnlyList<MachineChange> Pending, IReadOnlyL
 
     public PoolLedger Note(string text, DateTimeOffset now) => this with { Notes = [.. Notes.TakeLast(MaxNotes - 1), new PoolNote(now, text)] };
 
-    public PoolLedger Fail(string text, DateTimeOffset now) => Note($"Failure {Failures + 1} of {MaxFailures}: {text.TrimEnd('.')}.", now) with { Failures = Failures + 1 };
+    public PoolLedger Fail(string text, DateTimeOffset now) =>
+        Note($"Failure {Failures + 1} of {MaxFailures}: {text.TrimEnd('.')}.", now) with { Failures = Failures + 1 };
 
     public PoolLedger Resume(DateTimeOffset now) => Failures == 0 ? this : Note("Resumed by an operator.", now) with { Failures = 0 };
 

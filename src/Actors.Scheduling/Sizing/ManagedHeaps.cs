@@ -15,7 +15,8 @@ internal static partial class ManagedHeaps
         ? said != "false"
         : task.Config.Values.Select(value => value.ToString()).Concat(task.Env.Keys).Append(task.Driver).Any(text => Signs().IsMatch(text)) || IsFromRegion(task);
 
-    private static bool IsFromRegion(JobTask task) => ImageUse.ImageOf(task) is not null || task.Artifacts.Any(artifact => RegionImage.ParseBlob(artifact.Source) is not null);
+    private static bool IsFromRegion(JobTask task) =>
+        ImageUse.ImageOf(task) is not null || task.Artifacts.Any(artifact => RegionImage.ParseBlob(artifact.Source) is not null);
 
     [GeneratedRegex(@"dotnet|aspnet|jdk|temurin|corretto|tomcat|(\b|_)(java|jre|jvm)(\b|_)|\.(dll|jar)\b", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex Signs();

@@ -63,7 +63,9 @@ public sealed record SizingPolicy(int Min, int Max)
             "app-sizing-max" => 100,
             _ when resource == SizedResource.Memory => throw strategy.Error($"is \"{strategy.Label}\". A task needs its peak of memory, so use app-sizing-max"),
             "app-sizing-avg" => null,
-            "app-sizing-percentile" => (strategy.Number("percentile", min: 1) ?? NomadsPercentile) is <= 100 and var percent ? percent : throw strategy.Expected("percentile", "at most 100"),
+            "app-sizing-percentile" => (strategy.Number("percentile", min: 1) ?? NomadsPercentile) is <= 100 and var percent
+                ? percent
+                : throw strategy.Expected("percentile", "at most 100"),
             _ => throw strategy.Error($"is \"{strategy.Label}\". Use app-sizing-percentile, app-sizing-max or app-sizing-avg"),
         };
     }

@@ -53,7 +53,10 @@ public static class SizingRules
         {
             var value = (int)Math.Clamp(Math.Ceiling(Math.Round(wanted, 3)), policy.Min, policy.Max);
             var bound = wanted > policy.Max ? $", and its maximum is {policy.Max}" : wanted < policy.Min ? $", and its minimum is {policy.Min}" : "";
-            return new SizeAdvice(group.Name, task.Name, resource, current, value, reason + bound, policy.IsApplied) { Peak = isMemory ? profile.PeakMb : profile.PeakMhz };
+            return new SizeAdvice(group.Name, task.Name, resource, current, value, reason + bound, policy.IsApplied)
+            {
+                Peak = isMemory ? profile.PeakMb : profile.PeakMhz,
+            };
         }
     }
 

@@ -17,7 +17,8 @@ internal sealed class LeaderDuties(IEnumerable<ILeaderDuty> duties, TimeProvider
     public Task Resigned => Task.WhenAll(_runs.Values);
 
     /// <summary>Repeats a step until it is cancelled. No failure of a step ends the agent, and one that repeats is logged once.</summary>
-    public static async Task RepeatAsync(Func<CancellationToken, Task> step, string purpose, TimeSpan pause, TimeProvider time, ILogger log, CancellationToken cancellationToken)
+    public static async Task RepeatAsync(
+        Func<CancellationToken, Task> step, string purpose, TimeSpan pause, TimeProvider time, ILogger log, CancellationToken cancellationToken)
     {
         string? problem = null;
         while (!cancellationToken.IsCancellationRequested)
@@ -30,7 +31,8 @@ internal sealed class LeaderDuties(IEnumerable<ILeaderDuty> duties, TimeProvider
             catch (Exception e)
             {
                 if (!cancellationToken.IsCancellationRequested && problem != e.Message)
-                    log.LogWarning(e is RegionUnavailableException or KeyringException ? null : e, "Cannot {Purpose}: {Problem}. Retrying", purpose, e.Message.TrimEnd('.'));
+                    log.LogWarning(
+                        e is RegionUnavailableException or KeyringException ? null : e, "Cannot {Purpose}: {Problem}. Retrying", purpose, e.Message.TrimEnd('.'));
                 problem = e.Message;
             }
 

@@ -22,7 +22,8 @@ internal sealed class AutoScalingGroup(string name, S3Options options, TimeProvi
         var group = await ReadAsync(cancellationToken).ConfigureAwait(false);
         var size = Number(group, "DesiredCapacity");
         var suspended = Members(group, "SuspendedProcesses").Select(process => Text(process, "ProcessName")).ToList();
-        var removable = Members(group, "Instances").Where(instance => Text(instance, "LifecycleState") == "InService" && Text(instance, "ProtectedFromScaleIn") != "true");
+        var removable = Members(group, "Instances")
+            .Where(instance => Text(instance, "LifecycleState") == "InService" && Text(instance, "ProtectedFromScaleIn") != "true");
         return new MachineGroup(
             name,
             size,
@@ -38,7 +39,8 @@ internal sealed class AutoScalingGroup(string name, S3Options options, TimeProvi
         {
             // A lower capacity would let AWS end machines that were not drained.
             if (Number(group, "DesiredCapacity") < change.Size)
-                await CallAsync("SetDesiredCapacity", [new("AutoScalingGroupName", name), new("DesiredCapacity", $"{change.Size}")], cancellationToken).ConfigureAwait(false);
+                await CallAsync("SetDesiredCapacity", [new("AutoScalingGroupName", name), new("DesiredCapacity", $"{change.Size}")], cancellationToken)
+                    .ConfigureAwait(false);
         }
         else if (Members(group, "Instances").Any(i => Text(i, "InstanceId") == id && !Text(i, "LifecycleState").StartsWith("Terminat", StringComparison.Ordinal)))
         {
@@ -63,12 +65,16 @@ internal sealed class AutoScalingGroup(string name, S3Options options, TimeProvi
     private async Task<XElement> CallAsync(string action, KeyValuePair<string, string>[] parameters, CancellationToken cancellationToken)
     {
         var credentials = await _credentials.GetAsync(cancellationToken).ConfigureAwait(false);
-        if (credentials.KeyId.Length == 0) throw new MachineException("the server has no credentials for AWS. Give its machine a role, or set server.machines.aws.access-key-id");
+        if (credentials.KeyId.Length == 0)
+            throw new MachineException("the server has no credentials for AWS. Give its machine a role, or set server.machines.aws.access-key-id");
 
         var url = new Uri(options.Endpoint ?? $"https://autoscaling.{options.Region}.amazonaws.com/");
         using var handler = new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !url.IsLoopback };
         using var http = new HttpClient(handler) { Timeout = Deadline, MaxResponseContentBufferSize = MaxAnswerBytes };
-        using var request = new HttpRequestMessage(HttpMethod.Post, url) { Content = new FormUrlEncodedContent([new("Action", action), new("Version", "2011-01-01"), .. parameters]) };
+        using var request = new HttpRequestMessage(HttpMethod.Post, url)
+        {
+            Content = new FormUrlEncodedContent([new("Action", action), new("Version", "2011-01-01"), .. parameters]),
+        };
         var body = await request.Content.ReadAsByteArrayAsync(cancellationToken).ConfigureAwait(false);
         S3Signature.Sign(request, credentials, options.Region, time.GetUtcNow(), Convert.ToHexStringLower(SHA256.HashData(body)), "autoscaling");
         try

@@ -22,7 +22,13 @@ internal sealed class MachineHook(string region, string pool, PoolOptions option
         var action = change.Machine is null ? "add" : "remove";
         var body = new JsonObject { ["Action"] = action, ["Key"] = change.Key, ["Region"] = region, ["Pool"] = pool, ["Reason"] = change.Reason };
         if (change.Machine is { } machine)
-            body["Node"] = new JsonObject { ["ID"] = machine.NodeId.ToString(), ["Name"] = machine.Name, ["Address"] = machine.Address, ["InstanceID"] = machine.InstanceId };
+            body["Node"] = new JsonObject
+            {
+                ["ID"] = machine.NodeId.ToString(),
+                ["Name"] = machine.Name,
+                ["Address"] = machine.Address,
+                ["InstanceID"] = machine.InstanceId,
+            };
         else
             (body["Count"], body["Size"]) = (change.Count, change.Size);
         return options.Url is { } url ? PostAsync(url, change.Key, body, cancellationToken) : RunAsync(action, body, cancellationToken);

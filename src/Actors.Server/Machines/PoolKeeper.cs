@@ -8,7 +8,8 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Server.Machines;
 
 /// <summary>Adds and removes the machines of one pool, so that a slow hook delays no other pool.</summary>
-internal sealed class PoolKeeper(string pool, MachineOptions options, MachineAdvisor advisor, IRegion region, RegionRecords records, TimeProvider time, ILogger<PoolKeeper> log)
+internal sealed class PoolKeeper(
+    string pool, MachineOptions options, MachineAdvisor advisor, IRegion region, RegionRecords records, TimeProvider time, ILogger<PoolKeeper> log)
     : ILeaderDuty
 {
     /// <summary>After a failure, the provider is left alone for so many intervals.</summary>
@@ -101,7 +102,8 @@ internal sealed class PoolKeeper(string pool, MachineOptions options, MachineAdv
             case StoreLedger store:
                 return await StoreAsync(state, store.Ledger, cancellationToken).ConfigureAwait(false);
             case SendToNode send:
-                if (await region.SendAsync(send.Command, cancellationToken).ConfigureAwait(false) is CommandRefused refused) throw new RegionUnavailableException(refused.Message);
+                if (await region.SendAsync(send.Command, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
+                    throw new RegionUnavailableException(refused.Message);
                 return false;
             case CallProvider when !IsBackingOff:
                 return await CallAsync(state, change, cancellationToken).ConfigureAwait(false);

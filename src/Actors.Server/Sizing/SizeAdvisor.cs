@@ -41,7 +41,8 @@ internal sealed class SizeAdvisor(
         if (state.FindJob(new JobId(version.Namespace, version.Id)) is not { } job || version.Stop == true) return [];
         try
         {
-            return [.. profiles.Advise(job.Job, version).Select(advice => new Recommendation(job, advice)).Where(found => records.Find(state, Dismissed)?.Contains(found.Id) != true)];
+            var all = profiles.Advise(job.Job, version).Select(advice => new Recommendation(job, advice));
+            return [.. all.Where(found => records.Find(state, Dismissed)?.Contains(found.Id) != true)];
         }
         catch (KeyringException)
         {
