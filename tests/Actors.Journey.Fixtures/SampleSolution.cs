@@ -44,7 +44,7 @@ internal static partial class SampleSolution
     /// <summary>Asks the address that <c>pbm up</c> printed.</summary>
     public static async Task<string> ReadAsync(string output)
     {
-        // The command waits only 10 s for a node's proxy to start.
+        // The command waits only 25 s for a node's proxy to start.
         var url = new Uri(Address().Match(output).Value);
         await Eventually.IsSoAsync(() => TcpPorts.CanConnectAsync(url.Host, url.Port), $"{url} accepts connections", RunningAgent.Patience);
         using var http = new HttpClient();

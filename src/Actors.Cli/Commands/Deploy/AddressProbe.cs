@@ -33,8 +33,8 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
     /// <summary>Of the nodes that run the service, and again of the others.</summary>
     private const int MaxNodes = 5;
 
-    /// <summary>A proxy starts with the first address of its node.</summary>
-    private static readonly TimeSpan ProxyLimit = TimeSpan.FromSeconds(10);
+    /// <summary>A proxy starts with the first address of its node, which takes long on a busy machine.</summary>
+    private static readonly TimeSpan ProxyLimit = TimeSpan.FromSeconds(25);
 
     /// <summary>A program without a check is healthy before it listens.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);

@@ -35,12 +35,12 @@ internal sealed class ServiceProbes(List<ApiProbe> results)
     /// <summary>Keeps an address's tick only if its instances listen. The ingress accepts a TCP connection before it knows that.</summary>
     public AddressAnswer Confirm(AddressAnswer accepted, string group, string portLabel)
     {
-        if (accepted.Reach != Reach.Works) return accepted;
+        if (accepted.Reach == Reach.Fails) return accepted;
         var own = results.FindAll(result => PortOf(result) == (group, portLabel));
-        var problem = own.Count == 0
+        var problem = own.Count == 0 && accepted.Reach == Reach.Works
             ? "No node has tried to connect to its instances."
             : own.Where(IsRefused).Select(result => result.Problem).FirstOrDefault();
-        return problem is null ? accepted : accepted with { Reach = Reach.Unknown, Problem = problem };
+        return problem is null ? accepted : accepted with { Reach = Reach.Unknown, Problem = $"{problem} {accepted.Problem}".TrimEnd() };
     }
 
     private static (string Group, string PortLabel) PortOf(ApiProbe result) => (result.Group, result.PortLabel);
