@@ -67,21 +67,22 @@ internal sealed class IdleMemory
     private ulong _logIndex;
     private long _youngSince;
     private int _idle;
+    private int _machineIdle;
 
     /// <summary>Gives back now and then until asked to stop.</summary>
     /// <param name="logIndex">Reads the index of the region's log. A server on a busy machine allocates slowly, but this shows that it works.</param>
     public static async Task KeepAsync(Func<ulong> logIndex, TimeProvider time, CancellationToken stop)
     {
         var memory = new IdleMemory { _last = MemorySample.Take() };
+        var cores = ThisMachine.Facts.ReadCores();
         using var timer = new PeriodicTimer(LookEvery, time);
         try
         {
             while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
             {
                 var now = MemorySample.Take();
-                var due = memory.Decide(now, logIndex());
-                if (due is not (Tidying.None or Tidying.YoungObjects) && await IsMachineBusyAsync(time, stop).ConfigureAwait(false))
-                    due = memory.Postpone(due, now);
+                (var earlier, cores) = (cores, ThisMachine.Facts.ReadCores());
+                var due = memory.Decide(now, logIndex(), IsBusy(earlier, cores));
                 if (due.HasFlag(Tidying.YoungObjects))
                     GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
                 if (due.HasFlag(Tidying.WholeHeap))
@@ -101,24 +102,20 @@ internal sealed class IdleMemory
     /// <summary>So little is in use that the heap can be packed while nothing else runs.</summary>
     public static bool IsPacked(MemorySample now) => now.UsedBytes <= MostPackedBytes;
 
-    public Tidying Decide(MemorySample now, ulong logIndex)
+    public Tidying Decide(MemorySample now, ulong logIndex, bool isMachineBusy = false)
     {
         var isResting = logIndex == _logIndex && now.AllocatedBytes - _last.AllocatedBytes < IdleBytes;
         (_last, _logIndex, _idle) = (now, logIndex, isResting ? _idle + 1 : 0);
+        _machineIdle = isMachineBusy ? 0 : _machineIdle + 1;
         if (_idle < IdleLooks)
             return Tidying.None;
 
-        var code = _code is null || now.CodeBytes >= _code + LeastCode ? Tidying.Code : Tidying.None;
-        if (HasGarbage(now))
-            return code | Tidying.WholeHeap;
-        return code | DecideYoung(now);
-    }
+        var young = IsPacked(now) && now.AllocatedBytes - _youngSince >= LeastYoungGarbage ? Tidying.YoungObjects : Tidying.None;
+        if (_machineIdle < IdleLooks && now.DataBytes < (_given?.DataBytes ?? 0) + UrgentGarbage)
+            return young;
 
-    /// <returns>The part of what is due that cannot wait for an idle machine.</returns>
-    public Tidying Postpone(Tidying due, MemorySample now)
-    {
-        _idle = 0;
-        return now.DataBytes >= (_given?.DataBytes ?? 0) + UrgentGarbage ? due : DecideYoung(now);
+        var code = _code is null || now.CodeBytes >= _code + LeastCode ? Tidying.Code : Tidying.None;
+        return code | (HasGarbage(now) ? Tidying.WholeHeap : young);
     }
 
     /// <summary>Whether less than half of the processor time between two readings was idle, and also less than two cores.</summary>
@@ -139,13 +136,6 @@ internal sealed class IdleMemory
             _youngSince = after.AllocatedBytes;
     }
 
-    private static async Task<bool> IsMachineBusyAsync(TimeProvider time, CancellationToken stop)
-    {
-        var before = ThisMachine.Facts.ReadCores();
-        await Task.Delay(TimeSpan.FromMilliseconds(300), time, stop).ConfigureAwait(false);
-        return IsBusy(before, ThisMachine.Facts.ReadCores());
-    }
-
     private static async Task CollectAllAsync(MemorySample now, PeriodicTimer timer, CancellationToken stop)
     {
         if (!IsPacked(now))
@@ -160,9 +150,6 @@ internal sealed class IdleMemory
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
         NativeHeap.GiveBack();
     }
-
-    private Tidying DecideYoung(MemorySample now) =>
-        IsPacked(now) && now.AllocatedBytes - _youngSince >= LeastYoungGarbage ? Tidying.YoungObjects : Tidying.None;
 
     private bool HasGarbage(MemorySample now) => _given is not { } given || now.DataBytes >= given.DataBytes + Math.Max(LeastGarbage, given.CommittedBytes / 2);
 }

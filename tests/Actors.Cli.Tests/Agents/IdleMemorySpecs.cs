@@ -98,14 +98,14 @@ public sealed class IdleMemorySpecs
     }
 
     [Fact]
-    public void On_a_busy_machine_the_whole_heap_waits_until_it_has_grown_very_much()
+    public void On_a_busy_machine_the_whole_heap_waits_unless_it_has_grown_very_much()
     {
         GivenBack(heap: 20 * MiB);
-        var due = Decide(8, allocating: MiB, heap: 275 * MiB)[^1];
+        Decide(8, allocating: MiB, heap: 20 * MiB);
 
-        Assert.Equal(Tidying.YoungObjects, _memory.Postpone(due, Sample(275 * MiB, Code)));
-        Assert.Equal([false, false, true], Looks(3, allocating: MiB, heap: 276 * MiB));
-        Assert.Equal(Tidying.WholeHeap, _memory.Postpone(due, Sample(276 * MiB, Code)));
+        Assert.Equal(Tidying.YoungObjects, _memory.Decide(Sample(250 * MiB, Code), 0, isMachineBusy: true));
+        Assert.Equal([false, false, true], Looks(3, allocating: MiB, heap: 250 * MiB));
+        Assert.Equal(Tidying.WholeHeap, _memory.Decide(Sample(276 * MiB, Code), 0, isMachineBusy: true));
     }
 
     [Theory]
