@@ -158,7 +158,8 @@ public abstract class RegionClient : IDisposable
     }
 
     private async Task<Answer> SendAsync(
-        HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query, CancellationToken cancellation, TimeSpan wait = default)
+        HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query,
+        CancellationToken cancellation, TimeSpan wait = default)
     {
         var begun = Stopwatch.GetTimestamp();
         while (true)

@@ -31,7 +31,7 @@ internal enum Tidying
 /// <summary>
 /// Returns the memory that a burst of work has left. The runtime collects only when something is allocated, so a resting agent would keep it.
 /// Compacting the whole heap pauses the agent, so that is done only at rest: after the start, and when the heap has grown much.
-/// It takes several times as long on a busy machine, so there it waits, unless much memory is at stake.
+/// It takes longer on a busy machine, so there it waits, unless much memory is at stake.
 /// </summary>
 internal sealed class IdleMemory
 {

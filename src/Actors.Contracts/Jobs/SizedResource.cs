@@ -15,17 +15,20 @@ public sealed record SizedResource(string Key, string ApiName, string PolicyType
     /// <summary>The key of a policy that holds the reason for the new size.</summary>
     public const string ReasonKey = "resized_because";
 
-    /// <summary>In MHz.</summary>
+    /// <summary>The processor time that a task reserves, in MHz.</summary>
     public static SizedResource Cpu { get; } = new("cpu", "CPU", "vertical_cpu", 25);
 
-    /// <summary>In MB.</summary>
+    /// <summary>The memory that a task reserves, in MB.</summary>
     public static SizedResource Memory { get; } = new("memory", "MemoryMB", "vertical_mem", 32);
 
     /// <summary>The resources that the region can resize.</summary>
     public static IReadOnlyList<SizedResource> All { get; } = [Cpu, Memory];
 
+    /// <summary>Whether any task of a job has a <c>scaling</c> block.</summary>
+    public static bool HasPolicies(Job job) => job.TaskGroups.Any(group => group.Tasks.Any(task => !task.ScalingPolicies.IsEmpty));
+
     /// <summary>A job with the sizes of its file.</summary>
-    public static Job AsWritten(Job job) => Change(job, (_, task, resource) => resource.AsWritten(task));
+    public static Job AsWritten(Job job) => HasPolicies(job) ? Change(job, (_, task, resource) => resource.AsWritten(task)) : job;
 
     /// <summary>Changes each task of a job once for each resource.</summary>
     public static Job Change(Job job, Func<TaskGroup, JobTask, SizedResource, JobTask> change) => job with

@@ -7,8 +7,6 @@ namespace Actors.Scheduling.Sizing;
 /// <summary>Applies advice to jobs. Running the same file again does not undo the change.</summary>
 public static class Resizing
 {
-    public static bool HasPolicies(Job job) => job.TaskGroups.Any(group => group.Tasks.Any(task => !task.ScalingPolicies.IsEmpty));
-
     public static IEnumerable<(TaskGroup Group, JobTask Task, SizedResource Resource)> ResourcesOf(Job job) =>
         from @group in job.TaskGroups from task in @group.Tasks from resource in SizedResource.All select (@group, task, resource);
 
@@ -17,7 +15,7 @@ public static class Resizing
     public static Job Admit(Job submitted, Job? current, Func<Job, IEnumerable<SizeAdvice>> advise)
     {
         // A job that has resized tasks already was read from the region, not from a file.
-        if (current is null || !HasPolicies(submitted) || Describe(submitted).Any()) return submitted;
+        if (current is null || !SizedResource.HasPolicies(submitted) || Describe(submitted).Any()) return submitted;
 
         var kept = SizedResource.Change(submitted, KeepSize);
         return Apply(kept, [.. advise(kept).Where(advice => advice.IsPermitted && !IsEdited(advice) && IsReplaced(advice.Group))]);
@@ -58,7 +56,7 @@ public static class Resizing
     }
 
     /// <summary>Why policies are not applied.</summary>
-    public static IEnumerable<string> FindProblems(Job job) => !HasPolicies(job) ? [] :
+    public static IEnumerable<string> FindProblems(Job job) => !SizedResource.HasPolicies(job) ? [] :
         from sized in ResourcesOf(job)
         let problem = SizingPolicy.Of(job, sized.Group, sized.Task, sized.Resource).Problem
         where problem is not null

@@ -30,9 +30,9 @@ internal sealed class LeaderDuties(IEnumerable<ILeaderDuty> duties, TimeProvider
             }
             catch (Exception e)
             {
+                var unexpected = e is RegionUnavailableException or KeyringException ? null : e;
                 if (!cancellationToken.IsCancellationRequested && problem != e.Message)
-                    log.LogWarning(
-                        e is RegionUnavailableException or KeyringException ? null : e, "Cannot {Purpose}: {Problem}. Retrying", purpose, e.Message.TrimEnd('.'));
+                    log.LogWarning(unexpected, "Cannot {Purpose}: {Problem}. Retrying", purpose, e.Message.TrimEnd('.'));
                 problem = e.Message;
             }
 

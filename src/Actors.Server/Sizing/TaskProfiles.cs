@@ -128,7 +128,7 @@ internal sealed class TaskProfiles(ServerOptions options, ILogger<TaskProfiles> 
         foreach (var job in state.Jobs)
         {
             if (state.IndexOf(WatchTarget.AllocationsOf(job.Id)) > _index) AddFailures(state, job, now);
-            if (_index == 0 || job.Job.JobModifyIndex <= _index || !Resizing.HasPolicies(job.Job)) continue;
+            if (_index == 0 || job.Job.JobModifyIndex <= _index || !SizedResource.HasPolicies(job.Job)) continue;
             if (job.Earlier.FirstOrDefault(version => version.JobModifyIndex <= _index) is not { } before) continue;
             foreach (var change in Resizing.Describe(job.Job).Except(Resizing.Describe(before))) log.LogInformation("Job {Job}: {Decision}", job.Id, change);
         }
@@ -145,7 +145,7 @@ internal sealed class TaskProfiles(ServerOptions options, ILogger<TaskProfiles> 
             {
                 if (SizingRules.FindFailure(allocation, task, taskState) is not { } failure) continue;
                 lock (_reading) Open(KeyOf(owner.Job, allocation.TaskGroup, task), now)?.Add(now, failure);
-                if (Resizing.HasPolicies(owner.Job)) Failed[owner.Id] = state.Index;
+                if (SizedResource.HasPolicies(owner.Job)) Failed[owner.Id] = state.Index;
             }
         }
     }
