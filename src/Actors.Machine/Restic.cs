@@ -8,6 +8,9 @@ namespace Actors.Machine;
 /// <param name="repository">Its address, which may contain credentials. It is passed in the environment, which other users cannot read.</param>
 public sealed class Restic(string repository, string password)
 {
+    /// <summary>Restic begins with half a second on one core, to derive its key. More than two would take too much memory from the tasks.</summary>
+    public const int MostAtOnce = 2;
+
     private const int KeptLines = 3;
     private const int MaxLineLength = 300;
 

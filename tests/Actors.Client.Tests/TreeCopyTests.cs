@@ -58,6 +58,29 @@ public sealed class TreeCopyTests : IDisposable
         Assert.Equal(2, bytes.Length / sentPerChange);
     }
 
+    [Theory]
+    [InlineData(TreeCopy.LargeFileSize)]
+    [InlineData(TreeCopy.LargeFileSize + TreeCopy.BlockSize + 1)]
+    public void Both_halves_of_a_large_file_reach_the_other_node_with_their_changes(int size)
+    {
+        var (random, content, bytes) = (new Random(size), new byte[size], new MemoryStream());
+        var wire = new TreeWire(new BinaryWriter(bytes));
+        var copy = new TreeCopy(Source, wire, TimeProvider.System, default);
+        random.NextBytes(content);
+        File.WriteAllBytes($"{Source}/table", content);
+        copy.Pass();
+        foreach (var at in (int[])[0, (TreeCopy.LargeFileSize / 2) - 1, TreeCopy.LargeFileSize / 2, size - 1]) content[at]++;
+        File.WriteAllBytes($"{Source}/table", content);
+
+        copy.LastPass();
+        wire.EndPass(isLast: true);
+        bytes.Position = 0;
+        using (var writer = new TreeWriter(Target)) TreeWire.ReadPass(new BinaryReader(bytes), writer);
+
+        Assert.Equal(content, File.ReadAllBytes($"{Target}/table"));
+        Assert.InRange(bytes.Length, size, size + (5 * TreeCopy.PageSize));
+    }
+
     [Fact]
     public async Task A_second_write_through_a_memory_map_is_copied()
     {

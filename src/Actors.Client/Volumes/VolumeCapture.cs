@@ -31,7 +31,7 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
 
     public string ContentOf(HostVolume volume) => Path.Combine(FolderOf(volume), VolumeDirectories.Content);
 
-    /// <param name="use">Gets the length of the pause. The copies are deleted when it returns.</param>
+    /// <param name="use">Gets the length of the pause. The copies are deleted after it returns; only the next capture waits for that.</param>
     public async Task RunAsync(IReadOnlyList<HostVolume> volumes, Func<TimeSpan, Task> use, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -41,10 +41,15 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
         }
         finally
         {
-            // The next capture removes what stays, and reports why it cannot.
-            await BlockingWork.RunAsync(() => VolumeDirectories.Remove(_directories.Captures)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _turn.Release();
+            _ = EndTurnAsync();
         }
+    }
+
+    private async Task EndTurnAsync()
+    {
+        // The next capture removes what stays, and reports why it cannot.
+        await BlockingWork.RunAsync(() => VolumeDirectories.Remove(_directories.Captures)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _turn.Release();
     }
 
     private async Task<TimeSpan> CaptureAsync(IReadOnlyList<HostVolume> volumes, CancellationToken cancellationToken)
@@ -87,6 +92,7 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
         {
             var copies = volumes.Zip(writers, (volume, to) => new TreeCopy(context.Volumes.CurrentPathOf(volume), to, context.Time, cancellationToken))
                 .ToList();
+            await Task.WhenAll(copies.Select(copy => BlockingWork.RunAsync(() => copy.Pass()))).ConfigureAwait(false);
             var expected = TimeSpan.Zero;
             await BlockingWork.RunAsync(() => expected = Converge(copies, limit)).ConfigureAwait(false);
             var controls = await FindControlsAsync(volumes, cancellationToken).ConfigureAwait(false);
@@ -114,10 +120,10 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
     /// <returns>The expected length of the last pass.</returns>
     private static TimeSpan Converge(List<TreeCopy> copies, TimeSpan limit)
     {
-        for (var pass = 0; ; pass++)
+        for (var pass = 1; ; pass++)
         {
             var took = TimeSpan.FromTicks(copies.Sum(copy => copy.Pass().Ticks));
-            if (pass == MostPasses || (pass > 0 && took < limit / 2)) return took;
+            if (pass == MostPasses || took < limit / 2) return took;
         }
     }
 

@@ -10,9 +10,6 @@ namespace Actors.Client.Volumes;
 /// <summary>Answers <see cref="VolumeMethods"/>.</summary>
 internal sealed class VolumeService(ClientContext context)
 {
-    /// <summary>Restic begins with half a second on one core, to derive its key. More than two would take too much memory from the tasks.</summary>
-    private const int ParallelUploads = 2;
-
     private readonly VolumeCapture _capture = new(context, context.Freezer);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
 
@@ -43,7 +40,7 @@ internal sealed class VolumeService(ClientContext context)
     private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
     {
         var backups = new VolumeBackup[work.Volumes.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = ParallelUploads, CancellationToken = cancellationToken };
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, backups.Length, options, async (i, _) =>
         {
             var volume = work.Volumes[i];

@@ -97,12 +97,13 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
 
     private async Task BackUpAsync()
     {
-        var (before, store, opened) = (_volumes, services.Repositories.Store, new List<Restic>());
-        foreach (var volume in before)
+        var (before, store, opened) = (_volumes, services.Repositories.Store, new Restic[_volumes.Count]);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, opened.Length, options, async (i, _) =>
         {
-            var repository = RepositoryPath.OfVolume(volume.Id);
-            opened.Add(await services.Repositories.OpenAsync(repository, term, volume.LastBackup() is not null, cancellationToken).ConfigureAwait(false));
-        }
+            var repository = RepositoryPath.OfVolume(before[i].Id);
+            opened[i] = await services.Repositories.OpenAsync(repository, term, before[i].LastBackup() is not null, cancellationToken).ConfigureAwait(false);
+        }).ConfigureAwait(false);
 
         var answer = await AskWithRepositoriesAsync(VolumeMethods.Backup).ConfigureAwait(false);
         var made = before.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();

@@ -16,6 +16,9 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     /// <summary>Databases change scattered pages. With whole blocks, 50 pages a second are 6 MB/s, and a move over a slower link never catches up.</summary>
     public const int PageSize = 16 * 1024;
 
+    /// <summary>From this size on, a second thread reads the second half of a file. That shortens the freeze, in which the tasks need no core.</summary>
+    public const int LargeFileSize = 8 << 20;
+
     private const int MaxDepth = 256;
 
     /// <summary>A file that changed so recently may change again without a new time stamp.</summary>
@@ -27,6 +30,8 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private readonly bool _isInMemory = Directory.Exists(root) && new DriveInfo(root).DriveFormat is "tmpfs" or "udev" or "ramfs";
 
     private readonly byte[] _block = new byte[BlockSize];
+    private readonly byte[] _secondBlock = new byte[BlockSize];
+    private readonly Lock _writing = new();
     private readonly Entry _top = new();
     private bool _isLast;
     private TimeSpan _flushing;
@@ -135,10 +140,24 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         var hashes = known.Hashes ?? [];
         Array.Resize(ref hashes, checked((int)((size + known.BytesPerHash - 1) / known.BytesPerHash)));
         known.Hashes = hashes;
-        for (var offset = 0L; offset < size; offset += BlockSize)
+        var middle = size < LargeFileSize ? size : size / BlockSize / 2 * BlockSize;
+        var secondHalf = middle < size ? BlockingWork.RunAsync(() => CopyRange(file, known, middle, size, _secondBlock)) : Task.CompletedTask;
+        try
+        {
+            CopyRange(file, known, 0, middle, _block);
+        }
+        finally
+        {
+            secondHalf.GetAwaiter().GetResult();
+        }
+    }
+
+    private void CopyRange(SafeFileHandle file, Entry known, long start, long end, byte[] buffer)
+    {
+        for (var offset = start; offset < end; offset += BlockSize)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            var block = _block.AsSpan(0, (int)Math.Min(BlockSize, size - offset));
+            var block = buffer.AsSpan(0, (int)Math.Min(BlockSize, end - offset));
             var filled = 0;
             while (filled < block.Length && RandomAccess.Read(file, block[filled..], offset + filled) is > 0 and var read) filled += read;
             block[filled..].Clear();
@@ -158,14 +177,19 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
             ref var sent = ref known.Hashes![(offset + at) / known.BytesPerHash];
             if (hash == sent)
             {
-                if (runStart < at) sink.Write(offset + runStart, block[runStart..at]);
+                if (runStart < at) Write(offset + runStart, block[runStart..at]);
                 runStart = at + page.Length;
             }
 
             sent = hash;
         }
 
-        if (runStart < block.Length) sink.Write(offset + runStart, block[runStart..]);
+        if (runStart < block.Length) Write(offset + runStart, block[runStart..]);
+    }
+
+    private void Write(long offset, ReadOnlySpan<byte> pages)
+    {
+        lock (_writing) sink.Write(offset, pages);
     }
 
     private static void Compare(HeldDirectory directory, string path, Entry known)
