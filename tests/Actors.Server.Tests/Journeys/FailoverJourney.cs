@@ -277,7 +277,7 @@ public sealed class FailoverJourney(ITestOutputHelper output)
         Assert.Same(first, cluster.Servers[2].Node.Latest);
         // It is ready once it counts itself among them; the others hear of it with the next gossip.
         await WaitForAsync(() => cluster.Servers[1].Region.Members.Select(m => m.Name).SequenceEqual(["server-0", "server-1", "server-2"]));
-        Assert.True(await RegisterAsync(cluster.Servers[2], "back", []));
+        await RegisterUnderNextLeaderAsync(cluster.Servers[2], "back");
     }
 
     /// <summary>Writes one after another, whatever becomes of each; what is acknowledged is kept.</summary>
