@@ -21,7 +21,7 @@ public sealed partial class PackedSample : IAsyncLifetime
         foreach (var package in Packages)
         {
             await BaseImage.RunAsync(
-                "dotnet", "pack", Path.Combine(Repository, "src", package), "--no-build", "-c", configuration, "-o", _folder.At("packages"), "-nodeReuse:false",
+                "dotnet", "pack", Path.Combine(Repository, "src", package), "--no-build", "-c", configuration, "-o", _folder.At("packages"), "-maxCpuCount:1",
                 $"-p:PackageVersion={_version}", "-p:IncludeSymbols=false", $"-p:NuspecOutputPath={_folder.At("specifications")}/");
         }
     }
@@ -53,7 +53,7 @@ public sealed partial class PackedSample : IAsyncLifetime
     /// <summary>Runs the Aspire CLI in a checkout.</summary>
     public async Task<(int ExitCode, string Output)> AspireAsync(string folder, IEnumerable<KeyValuePair<string, string>> settings, params string[] arguments)
     {
-        var environment = new Dictionary<string, string>(settings)
+        var environment = new Dictionary<string, string>(CheapBuilds.With(settings))
         {
             ["ASPIRE_HOME"] = Path.Combine(folder, ".home"),
             ["ASPIRE_CLI_TELEMETRY_OPTOUT"] = "true",
@@ -65,7 +65,6 @@ public sealed partial class PackedSample : IAsyncLifetime
 
             // NuGet asks all sources for the new version, although only that folder has it.
             ["RestoreIgnoreFailedSources"] = "true",
-            ["MSBUILDDISABLENODEREUSE"] = "1",
             ["NO_COLOR"] = "1",
         };
         await using var aspire = PbmProcess.StartProgram("env", ["-C", folder, "dotnet", "aspire", .. arguments, "--non-interactive", "--nologo"], environment);

@@ -52,17 +52,12 @@ public sealed class TemplateJourney(BaseImage dotnet, ContainerRegion region, Pa
         builder.Build().Run();
         """;
 
-    private readonly Dictionary<string, string> _user = new(region.User)
+    private readonly Dictionary<string, string> _user = new(CheapBuilds.With(region.User))
     {
         ["ContainerBaseImage"] = dotnet.Name,
-        ["MSBUILDDISABLENODEREUSE"] = "1",
 
         // As in the images of Microsoft, the program cannot write to its folder.
         ["ContainerUser"] = "1654",
-
-        // Both only cost time here.
-        ["RunAnalyzers"] = "false",
-        ["CompressionEnabled"] = "false",
     };
 
     [Fact]

@@ -33,7 +33,7 @@ internal static partial class SampleSolution
     /// <param name="baseImage">The base of container images, or null when none is built.</param>
     public static async Task<string> UpAsync(RunningAgent agent, string folder, string? baseImage, params string[] flags)
     {
-        var environment = new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://127.0.0.1:{agent.Ports[0]}", ["MSBUILDDISABLENODEREUSE"] = "1" };
+        var environment = CheapBuilds.With([new("NOMAD_ADDR", $"http://127.0.0.1:{agent.Ports[0]}")]);
         if (baseImage is not null)
             environment["ContainerBaseImage"] = baseImage;
         var (exitCode, output) = await PbmProcess.RunAsync(["up", "-yes", .. flags, folder], environment, BuildLimit);

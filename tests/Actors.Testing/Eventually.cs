@@ -21,7 +21,8 @@ public static class Eventually
         while (true)
         {
             // The last look begins after the limit: this process may have stood still since it got its answer.
-            var isLast = watch.Elapsed > limit;
+            var began = watch.Elapsed;
+            var isLast = began > limit;
             try
             {
                 var answer = await look();
@@ -38,7 +39,9 @@ public static class Eventually
             if (isLast)
                 throw new TimeoutException($"{what}: not within {limit.TotalSeconds:0.#} s; last seen: {last}", problem);
 
-            await Task.Delay(TimeSpan.FromMilliseconds(Math.Min(20 + watch.ElapsedMilliseconds / 20, 200)));
+            // A slow look, such as one that starts a program, must leave the cores to what it waits for.
+            var rest = Math.Min((watch.Elapsed - began).TotalMilliseconds * 2, 1000);
+            await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(rest, Math.Min(20 + watch.ElapsedMilliseconds / 20, 200))));
         }
     }
 

@@ -28,7 +28,7 @@ public sealed class SolutionBuildSpecs : IDisposable
         Project("Tests", $"{Program}<TargetFramework>net10.0</TargetFramework>", "<PackageReference Include='xunit.v3' Version='0.0.1' />");
         Project("Old", "<TargetFrameworkVersion>v4.8</TargetFrameworkVersion>");
         File.WriteAllText(_folder.At("App", "Program.cs"), "System.Console.WriteLine();");
-        File.WriteAllText(_folder.At("Directory.Build.rsp"), "-nodeReuse:false -p:UseSharedCompilation=false -p:NuGetAudit=false -p:DebugType=none");
+        File.WriteAllText(_folder.At("Directory.Build.rsp"), "-nodeReuse:false -p:NuGetAudit=false -p:DebugType=none");
         string[] projects = [.. Directory.EnumerateFiles(_folder.Path, "*.csproj", SearchOption.AllDirectories), _folder.At("docker-compose.dcproj")];
         Solution.Write(_folder.At("Shop.sln"), projects.Select(project => project.Replace(_folder.At("App") + "/", @".\App\", StringComparison.Ordinal)));
 

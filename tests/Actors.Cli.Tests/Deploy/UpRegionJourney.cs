@@ -10,7 +10,7 @@ public sealed class UpRegionJourney(BaseImage dotnet, ContainerRegion region) : 
     public async Task Services_become_healthy_on_several_machines_of_an_encrypted_region()
     {
         using var folder = new TemporaryFolder("pbm-source-");
-        var user = new Dictionary<string, string>(region.User) { ["MSBUILDDISABLENODEREUSE"] = "1", ["ContainerBaseImage"] = dotnet.Name };
+        var user = CheapBuilds.With([.. region.User, new("ContainerBaseImage", dotnet.Name)]);
         var source = SampleSolution.CopyTo(folder.At("source"));
         var (exitCode, output) = await PbmProcess.RunAsync(["up", "-yes", source], user, TimeSpan.FromMinutes(10));
         Assert.True(exitCode == 0, output);

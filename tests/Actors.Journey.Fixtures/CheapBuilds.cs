@@ -1,0 +1,14 @@
+namespace Actors.Journey.Fixtures;
+
+/// <summary>The environment of commands that build an application.</summary>
+internal static class CheapBuilds
+{
+    public static Dictionary<string, string> With(IEnumerable<KeyValuePair<string, string>> variables) => new(variables)
+    {
+        // MSBuild then starts no second process, which would cost half as much again.
+        ["DOTNET_PROCESSOR_COUNT"] = "1",
+        ["MSBUILDDISABLENODEREUSE"] = "1",
+        ["RunAnalyzers"] = "false",
+        ["CompressionEnabled"] = "false",
+    };
+}
