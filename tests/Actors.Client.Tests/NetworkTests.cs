@@ -205,7 +205,7 @@ public sealed class NetworkTests : IAsyncLifetime
         var node = await TestClient.Until(() => _client.Server.Registered.LastOrDefault(), "the node");
 
         Assert.Contains(node.Resources.Networks, n => n is { Mode: "bridge", Device: Bridge });
-        Assert.True(node.Attributes.ContainsKey("plugins.cni.version.bridge"));
+        Assert.Matches(@"^v?\d+\.\d+\.\d+", node.Attributes["plugins.cni.version.bridge"]);
         Assert.Equal("host", node.Resources.Networks[0].Mode);
     }
 

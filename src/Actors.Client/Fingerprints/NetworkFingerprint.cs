@@ -13,7 +13,7 @@ internal sealed class NetworkFingerprint(NetworkOptions options)
     private static readonly string[] OfBridge = ["loopback", "bridge", "host-local", "firewall", "portmap"];
     private static readonly string[] Programs = [NetworkNamespaces.Program, "iptables", "iptables-save", "nsenter"];
 
-    private readonly ConcurrentDictionary<string, (DateTime Written, string Version)> _versions = new(StringComparer.Ordinal);
+    private static readonly ConcurrentDictionary<string, (DateTime Written, string Version)> Versions = new(StringComparer.Ordinal);
 
     /// <summary>Looks now: adds attributes, and tells the networks.</summary>
     public async Task<IReadOnlyList<NodeNetwork>> TakeAsync(SortedDictionary<string, string> attributes, CancellationToken cancellationToken)
@@ -54,15 +54,18 @@ internal sealed class NetworkFingerprint(NetworkOptions options)
     }
 
     /// <summary>The version that a plugin tells of itself; of one that was built without, the newest version of CNI that it speaks.</summary>
-    private async Task<string> VersionAsync(string path, CancellationToken cancellationToken)
+    private static async Task<string> VersionAsync(string path, CancellationToken cancellationToken)
     {
         var written = File.GetLastWriteTimeUtc(path);
-        if (_versions.TryGetValue(path, out var known) && known.Written == written) return known.Version;
+        if (Versions.TryGetValue(path, out var known) && known.Written == written) return known.Version;
         var version = "unknown";
         try
         {
             var words = (await HostCommand.RunAsync(path, [], cancellationToken, environment: NoCommand).ConfigureAwait(false)).Error.Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
             version = words.FirstOrDefault(w => w.Length > 1 && w[0] == 'v' && char.IsAsciiDigit(w[1])) ?? "";
+
+            // Those of Debian end with "CNI protocol versions supported: 0.1.0, …, 1.0.0".
+            if (version.Length == 0 && words.Contains("supported:") && Version.TryParse(words[^1], out _)) version = words[^1];
             if (version.Length == 0)
             {
                 var told = await HostCommand.RunAsync(path, [], cancellationToken, "{}", Ask).ConfigureAwait(false);
@@ -75,7 +78,7 @@ internal sealed class NetworkFingerprint(NetworkOptions options)
             version = "unknown";
         }
 
-        _versions[path] = (written, version);
+        Versions[path] = (written, version);
         return version;
     }
 

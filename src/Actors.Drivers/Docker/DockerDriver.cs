@@ -17,6 +17,9 @@ public sealed partial class DockerDriver : ITaskDriver
     /// <summary>The driver's name.</summary>
     public const string DriverName = "docker";
 
+    /// <summary>Docker starts five programs to describe itself, so most looks only ask whether it answers.</summary>
+    private const int LooksPerDescription = 6;
+
     private static readonly TimeSpan FingerprintEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
@@ -65,9 +68,9 @@ public sealed partial class DockerDriver : ITaskDriver
     {
         DriverFingerprint? last = null;
         var seen = false;
-        while (!cancellationToken.IsCancellationRequested)
+        for (var look = 0; !cancellationToken.IsCancellationRequested; look = (look + 1) % LooksPerDescription)
         {
-            var now = await LookAsync(seen, cancellationToken).ConfigureAwait(false);
+            var now = await LookAsync(seen, look == 0 ? null : last, cancellationToken).ConfigureAwait(false);
             if (cancellationToken.IsCancellationRequested) yield break;
             seen |= now.Healthy;
             if (now != last) yield return last = now;
@@ -199,12 +202,18 @@ public sealed partial class DockerDriver : ITaskDriver
         return null;
     }
 
-    private async Task<DriverFingerprint> LookAsync(bool seen, CancellationToken cancellationToken)
+    private async Task<DriverFingerprint> LookAsync(bool seen, DriverFingerprint? recent, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(AnswerWithin);
         try
         {
+            if (recent is { Healthy: true })
+            {
+                await _engine.System.PingAsync(deadline.Token).ConfigureAwait(false);
+                return recent;
+            }
+
             var version = await _engine.System.GetVersionAsync(deadline.Token).ConfigureAwait(false);
             var info = await _engine.System.GetSystemInfoAsync(deadline.Token).ConfigureAwait(false);
             _runsWindows = info.OSType == "windows";
