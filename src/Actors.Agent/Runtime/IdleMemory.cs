@@ -47,6 +47,9 @@ internal sealed class IdleMemory
     /// <summary>Less growth is not worth a collection of the whole heap.</summary>
     private const long LeastGarbage = 40L << 20;
 
+    /// <summary>Even a small server stands still for 35 to 60 ms, and a few deployments let it grow by 40 MiB. Only a burst must lead to that pause.</summary>
+    private const long LeastGarbageOfServer = 128L << 20;
+
     /// <summary>So much growth is collected however busy the machine is.</summary>
     private const long UrgentGarbage = 256L << 20;
 
@@ -70,7 +73,7 @@ internal sealed class IdleMemory
     private int _machineIdle;
 
     /// <summary>Gives back now and then until asked to stop.</summary>
-    /// <param name="logIndex">Reads the index of the region's log. A server on a busy machine allocates slowly, but this shows that it works.</param>
+    /// <param name="logIndex">Reads the index of the region's log, or 0 on a client. It shows that a server works, however slowly it allocates.</param>
     public static async Task KeepAsync(Func<ulong> logIndex, TimeProvider time, CancellationToken stop)
     {
         var memory = new IdleMemory { _last = MemorySample.Take() };
@@ -151,5 +154,9 @@ internal sealed class IdleMemory
         NativeHeap.GiveBack();
     }
 
-    private bool HasGarbage(MemorySample now) => _given is not { } given || now.DataBytes >= given.DataBytes + Math.Max(LeastGarbage, given.CommittedBytes / 2);
+    private bool HasGarbage(MemorySample now)
+    {
+        var least = _logIndex > 0 ? LeastGarbageOfServer : LeastGarbage;
+        return _given is not { } given || now.DataBytes >= given.DataBytes + Math.Max(least, given.CommittedBytes / 2);
+    }
 }

@@ -51,6 +51,18 @@ public sealed class IdleMemorySpecs
         Assert.Contains(true, Looks(3, allocating: MiB, heap: 60 * MiB));
     }
 
+    [Theory]
+    [InlineData(127, false)]
+    [InlineData(128, true)]
+    public void A_server_is_paused_only_for_what_a_burst_has_left(int growth, bool isPaused)
+    {
+        GivenBack(heap: 20 * MiB);
+
+        var due = Enumerable.Range(0, 10).Select(_ => _memory.Decide(Sample((20 + growth) * MiB, Code), logIndex: 7));
+
+        Assert.Equal(isPaused, due.Contains(Tidying.WholeHeap));
+    }
+
     [Fact]
     public void The_garbage_of_a_resting_agent_needs_only_short_collections()
     {
