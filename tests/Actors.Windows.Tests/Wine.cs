@@ -41,7 +41,8 @@ public sealed class Wine : IAsyncLifetime
 
     /// <summary>Starts a program whose children outlive it. They would keep a pipe open, so its output goes to a file.</summary>
     public PbmProcess StartLogged(string log, params string[] command) =>
-        PbmProcess.StartProgram("/bin/sh", ["-c", "exec wine \"$@\" >>\"$0\" 2>&1", log, .. command], Variables);
+        // It stands for another machine, so builds of the test must not take its share of the cores.
+        PbmProcess.StartProgram("/bin/sh", ["-c", "exec setsid wine \"$@\" >>\"$0\" 2>&1", log, .. command], Variables);
 
     public Task<string> RunAsync(params string[] command) => EndAsync(Start(command));
 
