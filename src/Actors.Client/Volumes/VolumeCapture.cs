@@ -24,6 +24,9 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
     /// <summary>One capture at a time: each needs room, and one must not thaw the tasks of another.</summary>
     private readonly SemaphoreSlim _turn = new(1, 1);
 
+    /// <summary>Completes when the last finished capture has given its room back.</summary>
+    public Task Deletion { get; private set; } = Task.CompletedTask;
+
     public static bool IsDumped(HostVolume volume) => volume.Backup is { Dump.Count: > 0 };
 
     /// <summary>The directory that has the captured <see cref="VolumeDirectories.Content"/>.</summary>
@@ -31,7 +34,7 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
 
     public string ContentOf(HostVolume volume) => Path.Combine(FolderOf(volume), VolumeDirectories.Content);
 
-    /// <param name="use">Gets the length of the pause. The copies are deleted after it returns; only the next capture waits for that.</param>
+    /// <param name="use">Gets the length of the pause. The copies are deleted after it returns, in the background.</param>
     public async Task RunAsync(IReadOnlyList<HostVolume> volumes, Func<TimeSpan, Task> use, CancellationToken cancellationToken)
     {
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
@@ -41,7 +44,7 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
         }
         finally
         {
-            _ = EndTurnAsync();
+            Deletion = EndTurnAsync();
         }
     }
 

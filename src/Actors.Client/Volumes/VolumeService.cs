@@ -122,6 +122,7 @@ internal sealed class VolumeService(ClientContext context)
 
     private async Task StageAsync(IReadOnlyList<HostVolume> volumes, Func<Task> fill)
     {
+        await _capture.Deletion.ConfigureAwait(false);
         try
         {
             foreach (var volume in volumes) _directories.CreatePrivate(StageOf(volume));
