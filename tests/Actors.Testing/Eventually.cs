@@ -40,7 +40,7 @@ public static class Eventually
                 throw new TimeoutException($"{what}: not within {limit.TotalSeconds:0.#} s; last seen: {last}", problem);
 
             // A slow look, such as one that starts a program, must leave the cores to what it waits for.
-            var rest = Math.Min((watch.Elapsed - began).TotalMilliseconds * 2, 1000);
+            var rest = Math.Min((watch.Elapsed - began).TotalMilliseconds * 2, Math.Min((limit - watch.Elapsed).TotalMilliseconds, 1000));
             await Task.Delay(TimeSpan.FromMilliseconds(Math.Max(rest, Math.Min(20 + watch.ElapsedMilliseconds / 20, 200))));
         }
     }
