@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Collections.Concurrent;
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
@@ -24,7 +23,7 @@ internal sealed class TlsAssociation : AssociationHandle
     private readonly Socket _socket;
     private readonly Stream _stream;
     private readonly long _maxFrameBytes;
-    private readonly BlockingCollection<ByteString> _unsent = [];
+    private readonly QuietQueue<ByteString> _unsent = new();
     private readonly TaskCompletionSource _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private long _unsentBytes;
 
@@ -65,19 +64,10 @@ internal sealed class TlsAssociation : AssociationHandle
 
     public override bool Write(ByteString payload)
     {
-        if (_unsent.IsAddingCompleted || Interlocked.Read(ref _unsentBytes) > MaxUnsentFrames * _maxFrameBytes)
+        if (Interlocked.Read(ref _unsentBytes) > MaxUnsentFrames * _maxFrameBytes)
             return false;
-        try
-        {
-            Interlocked.Add(ref _unsentBytes, payload.Length);
-            _unsent.Add(payload);
-            return true;
-        }
-        catch (InvalidOperationException)
-        {
-            // It was closed at this moment.
-            return false;
-        }
+        Interlocked.Add(ref _unsentBytes, payload.Length);
+        return _unsent.TryAdd(payload);
     }
 
     [Obsolete("Akka calls it with a reason.")]
@@ -86,7 +76,7 @@ internal sealed class TlsAssociation : AssociationHandle
     /// <summary>Sends what was written, and ends the connection.</summary>
     public void Close()
     {
-        _unsent.CompleteAdding();
+        _unsent.Close();
         _ = CloseLaterAsync();
     }
 
@@ -124,7 +114,7 @@ internal sealed class TlsAssociation : AssociationHandle
 
     private void End()
     {
-        _unsent.CompleteAdding();
+        _unsent.Close();
         _socket.Dispose();
         _closed.TrySetResult();
     }
@@ -169,7 +159,7 @@ internal sealed class TlsAssociation : AssociationHandle
         {
             var buffer = new byte[BufferBytes];
             var used = 0;
-            foreach (var frame in _unsent.GetConsumingEnumerable())
+            while (_unsent.Take() is { } frame)
             {
                 if (used + HeaderBytes + frame.Length > buffer.Length)
                     Send();
@@ -187,7 +177,7 @@ internal sealed class TlsAssociation : AssociationHandle
                 }
 
                 Interlocked.Add(ref _unsentBytes, -frame.Length);
-                if (_unsent.Count == 0)
+                if (_unsent.IsEmpty)
                     Send();
             }
 

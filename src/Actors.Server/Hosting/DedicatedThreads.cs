@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Akka.Configuration;
 using Akka.Dispatch;
 using Akka.Event;
@@ -16,9 +17,8 @@ internal sealed class DedicatedThreads(Config config, IDispatcherPrerequisites p
 
     private sealed class Executor : ExecutorService
     {
-        private readonly Queue<IRunnable> _queue = new();
+        private readonly QuietQueue<IRunnable> _queue = new();
         private readonly EventStream _events;
-        private bool _isShutDown;
 
         public Executor(string id, int threads, EventStream events)
             : base(id)
@@ -30,28 +30,16 @@ internal sealed class DedicatedThreads(Config config, IDispatcherPrerequisites p
 
         public override void Execute(IRunnable run)
         {
-            lock (_queue)
-            {
-                if (_isShutDown)
-                    throw new RejectedExecutionException($"{Id} is shut down");
-                _queue.Enqueue(run);
-                Monitor.Pulse(_queue);
-            }
+            if (!_queue.TryAdd(run))
+                throw new RejectedExecutionException($"{Id} is shut down");
         }
 
         /// <summary>What was queued before still runs.</summary>
-        public override void Shutdown()
-        {
-            lock (_queue)
-            {
-                _isShutDown = true;
-                Monitor.PulseAll(_queue);
-            }
-        }
+        public override void Shutdown() => _queue.Close();
 
         private void Work()
         {
-            while (Next() is { } run)
+            while (_queue.Take() is { } run)
             {
                 try
                 {
@@ -62,17 +50,6 @@ internal sealed class DedicatedThreads(Config config, IDispatcherPrerequisites p
                     // Mailboxes handle what their actors throw, so this is a fault outside of them. The thread goes on for the others.
                     _events.Publish(new Error(e, Id, typeof(DedicatedThreads), "Dispatcher work failed"));
                 }
-            }
-        }
-
-        private IRunnable? Next()
-        {
-            lock (_queue)
-            {
-                IRunnable? run;
-                while (!_queue.TryDequeue(out run) && !_isShutDown)
-                    Monitor.Wait(_queue);
-                return run;
             }
         }
     }
