@@ -11,7 +11,8 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_is_told_to_leave_hands_over_and_its_process_ends_for_good()
     {
-        await using var region = await RunningRegion.StartAsync(output);
+        // Their open connections must not keep the process alive.
+        await using var region = await RunningRegion.StartAsync(output, clients: 2);
         var leader = await region.Cluster.LeaderAsync(askedOf: 0);
         var other = region.Cluster.Servers[(leader + 1) % 3];
 
@@ -120,9 +121,9 @@ public sealed class MembershipSpec(ITestOutputHelper output)
 
         public ThreeServers Cluster { get; }
 
-        public static async Task<RunningRegion> StartAsync(ITestOutputHelper output, bool onHosts = false)
+        public static async Task<RunningRegion> StartAsync(ITestOutputHelper output, bool onHosts = false, int clients = 0)
         {
-            var region = new RunningRegion(new ThreeServers { OnHosts = onHosts }, output);
+            var region = new RunningRegion(new ThreeServers { OnHosts = onHosts, Clients = clients }, output);
             await region.Cluster.InitializeAsync();
             return region;
         }

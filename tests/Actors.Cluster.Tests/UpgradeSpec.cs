@@ -10,7 +10,12 @@ public sealed class UpgradeSpec(ITestOutputHelper output)
     [Fact]
     public async Task A_region_of_the_last_release_is_upgraded_agent_by_agent_without_losing_writes_or_tasks()
     {
-        var options = new UpgradeOptions(LastRelease.Program, PbmProcess.Program, IsEncrypted: true) { GoesBack = false, Tell = output.WriteLine };
+        var options = new UpgradeOptions(LastRelease.Program, PbmProcess.Program, IsEncrypted: true)
+        {
+            GoesBack = false,
+            WritePause = TimeSpan.FromMilliseconds(250),
+            Tell = output.WriteLine,
+        };
 
         var outcome = await UpgradeTest.RunAsync(options, CancellationToken.None);
 

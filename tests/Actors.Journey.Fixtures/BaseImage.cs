@@ -23,7 +23,7 @@ public sealed class BaseImage : IAsyncLifetime
           mkdir -p "$1$(dirname "$library")"
           cp -L "$library" "$1$library"
         done
-        tar -C "$1" -c . | docker import -c 'ENV PATH=/usr/bin DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1' - "$2"
+        tar -C "$1" -c . | docker import -c "ENV PATH=/usr/bin DOTNET_SYSTEM_GLOBALIZATION_INVARIANT=1 $3" - "$2"
         docker push "$2"
         """;
 
@@ -36,7 +36,7 @@ public sealed class BaseImage : IAsyncLifetime
     public async Task InitializeAsync()
     {
         Agent = await SampleSolution.StartAgentAsync(_folder);
-        await RunAsync("bash", "-euc", MakeBase, "bash", _folder.At("base"), Name);
+        await RunAsync("bash", "-euc", MakeBase, "bash", _folder.At("base"), Name, CheapRuntime.Assignments);
     }
 
     public async Task DisposeAsync()

@@ -42,6 +42,11 @@ public sealed class ThreeMachines : IAsyncLifetime
         Alerts = new AlertReceiver(OutsideAddress);
         await TestMachine.StartAllAsync(All, Laptop);
 
+        // Machine a keeps the runtime's defaults.
+        const string Unit = "/etc/systemd/system/actors.service.d";
+        foreach (var machine in All.Skip(1))
+            await machine.RunAsync($"mkdir -p {Unit}; printf '[Service]\nEnvironment={CheapRuntime.Assignments}\n' >{Unit}/runtime.conf");
+
         // Machine c has no Docker yet, and admits a user with sudo.
         await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io; nft flush ruleset; sysctl net.ipv4.ip_forward=0");
         await Database.RunAsync("useradd -m admin; cp -r /root/.ssh ~admin; chown -R admin ~admin; echo 'admin ALL=NOPASSWD: ALL' >/etc/sudoers.d/admin");

@@ -13,6 +13,9 @@ public sealed record UpgradeOptions(string Released, string Next, bool IsEncrypt
     /// <summary>The second server also goes back to the release, and forth again.</summary>
     public bool GoesBack { get; init; } = true;
 
+    /// <summary>How long each of the three writers rests after a write.</summary>
+    public TimeSpan WritePause { get; init; } = TimeSpan.FromMilliseconds(50);
+
     /// <summary>Hears what happens.</summary>
     public Action<string> Tell { get; init; } = _ => { };
 }
@@ -82,7 +85,7 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     {
         await BeginAsync();
         var before = await TasksAsync();
-        await using var writes = new AcknowledgedWrites(_writers, writers: 3, pause: TimeSpan.FromMilliseconds(50));
+        await using var writes = new AcknowledgedWrites(_writers, writers: 3, pause: _options.WritePause);
         await writes.MoreAsync(50);
         for (var i = 0; i < Servers; i++)
         {
