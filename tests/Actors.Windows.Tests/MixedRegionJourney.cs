@@ -130,5 +130,5 @@ public sealed class MixedRegionJourney(Wine wine, ITestOutputHelper output) : IA
     }
 
     private Task<string> PbmAsync(params string[] arguments) =>
-        Wine.EndAsync(PbmProcess.Start(arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{_linux.Api.Address}" }));
+        Wine.EndAsync(PbmProcess.Start(arguments, CheapBuilds.With([new("NOMAD_ADDR", $"http://{_linux.Api.Address}")])));
 }

@@ -1,7 +1,7 @@
-namespace Actors.Journey.Fixtures;
+namespace Actors.Testing;
 
 /// <summary>The environment of commands that build an application.</summary>
-internal static class CheapBuilds
+public static class CheapBuilds
 {
     public static Dictionary<string, string> With(IEnumerable<KeyValuePair<string, string>> variables) => new(variables)
     {
