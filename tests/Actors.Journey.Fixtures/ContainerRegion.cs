@@ -9,6 +9,17 @@ public sealed partial class ContainerRegion : IAsyncLifetime
 {
     public const int Machines = 3;
 
+    // No server fails here, so the servers need not spend processor time on noticing that early.
+    private const string Settings = """
+        actors.client.cloud-metadata = ""
+        akka.cluster {
+          gossip-interval = 1s
+          leader-actions-interval = 1s
+          unreachable-nodes-reaper-interval = 2s
+          failure-detector.heartbeat-interval = 2s
+        }
+        """;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private readonly TemporaryFolder _folder = new("pbm-region-");
@@ -27,7 +38,7 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     public async Task InitializeAsync()
     {
         _hosts = await TestHosts.CreateAsync(Machines);
-        await File.WriteAllTextAsync(_folder.At("agent.hocon"), "actors.client.cloud-metadata = \"\"");
+        await File.WriteAllTextAsync(_folder.At("agent.hocon"), Settings);
         var servers = string.Join(',', Enumerable.Range(0, Machines).Select(machine => $"{Address(machine)}:4648"));
         _engines = new HostEngines(_hosts);
         for (var machine = 0; machine < Machines; machine++)
