@@ -213,6 +213,30 @@ public sealed class ReadingTests : IAsyncLifetime
         Assert.Equal([true, true, false], servers.EnumerateArray().Select(s => s.GetProperty("Healthy").GetBoolean()));
     }
 
+    [Theory]
+    [InlineData("b", false)]
+    [InlineData("c", false)]
+    [InlineData("nobody", true)]
+    public async Task A_new_server_is_shown_as_a_voter_only_when_the_others_could_elect_a_leader_with_it(string uninformed, bool votes)
+    {
+        string[] all = ["a", "b", "c"];
+        _api.Region.Members =
+        [
+            .. from name in all
+               let voters = name == uninformed ? all[..2] : all
+               select new ServerMember(name, "", "", name, "alive", name == "a", Log: new ServerLog(name, voters.Contains(name), 1, 100, voters)),
+        ];
+        _api.Region.Leader = _api.Region.Members[0];
+
+        var peers = await _api.GetJsonAsync("/v1/operator/raft/configuration");
+        using var answer = await _api.Http.GetAsync("/v1/operator/autopilot/health");
+        var health = JsonDocument.Parse(await answer.Content.ReadAsStringAsync()).RootElement;
+
+        foreach (var list in (JsonElement[])[peers, health])
+            Assert.Equal([true, true, votes], list.GetProperty("Servers").EnumerateArray().Select(server => server.GetProperty("Voter").GetBoolean()));
+        Assert.Equal(votes ? 1 : 0, health.GetProperty("FailureTolerance").GetInt32());
+    }
+
     [Fact]
     public async Task The_agent_says_what_it_is_and_how()
     {

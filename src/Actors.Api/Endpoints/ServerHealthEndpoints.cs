@@ -203,7 +203,7 @@ internal static class ServerHealthEndpoints
                 Leader = m.IsLeader,
                 LastTerm = (ulong)(m.Log?.Term ?? state.Term),
                 LastIndex = (ulong?)m.Log?.LastEntry ?? state.Index,
-                Voter = IsVoter(region, m),
+                Voter = IsKnownVoter(region, m),
 
                 // One that counts for the majority and has lost its log is not well, however short the log is.
                 Healthy = m.Status == "alive" && (m.Log is not { } log || ((log.IsVoter || !IsVoter(region, m)) && log.LastEntry + maxTrailing >= (region.Leader?.Log?.LastEntry ?? 0))),
@@ -218,13 +218,19 @@ internal static class ServerHealthEndpoints
     private static bool IsVoter(IRegion region, ServerMember member) =>
         member.Log is not { } log || (region.Leader?.Log is { } leader ? leader.Voters.Contains(log.Address) : log.IsVoter);
 
+    /// <summary>The others hear of a new voter a moment after the leader. If the leader fails before, they cannot elect another one with it.</summary>
+    private static bool IsKnownVoter(IRegion region, ServerMember member) =>
+        IsVoter(region, member) && (member.Log is not { } log || region.Members
+            .Where(other => other is { Status: "alive", Log.LastEntry: > 0 } && IsVoter(region, other))
+            .All(other => other.Log!.Voters.Contains(log.Address)));
+
     private static Task PeersAsync(ApiRequest request)
     {
         var members = request.Region.Members;
         List<RaftServerModel> peers =
         [
             .. members.Where(m => m.Status == "alive" || IsVoter(request.Region, m))
-                .Select(m => new RaftServerModel(m.Name, $"{m.Name}.{request.Region.Name}", m.Log?.Address ?? m.RpcAddress, m.IsLeader, IsVoter(request.Region, m), "3")),
+                .Select(m => new RaftServerModel(m.Name, $"{m.Name}.{request.Region.Name}", m.Log?.Address ?? m.RpcAddress, m.IsLeader, IsKnownVoter(request.Region, m), "3")),
 
             // Members of the log that nobody has heard of since this server started.
             .. (request.Region.Leader?.Log?.Voters ?? []).Where(voter => members.All(m => m.Log?.Address != voter)).Select(voter => new RaftServerModel(voter, "(unknown)", voter, false, true, "3")),
