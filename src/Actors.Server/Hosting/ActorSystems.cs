@@ -2,7 +2,6 @@ using Akka.Actor;
 using Akka.Actor.Internal;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using Akka.Configuration.Hocon;
 
 namespace Actors.Server.Hosting;
 
@@ -14,11 +13,8 @@ internal static class ActorSystems
     /// </summary>
     public static ActorSystem Start(string name, Config config, params Setup[] setups)
     {
-        var system = new ActorSystemImpl(name, Flatten(config), ActorSystemSetup.Create(setups));
+        var system = new ActorSystemImpl(name, config, ActorSystemSetup.Create(setups));
         system.Start();
         return system;
     }
-
-    /// <summary>The same values without the chain of fallbacks, which Akka merges again whenever it reads a section.</summary>
-    public static Config Flatten(Config config) => new(new HoconRoot(config.Root));
 }
