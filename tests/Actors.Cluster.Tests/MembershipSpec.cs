@@ -11,7 +11,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     [Fact]
     public async Task A_leader_that_is_told_to_leave_hands_over_and_its_process_ends_for_good()
     {
-        // Their open connections must not keep the process alive.
+        // The open connections of clients must not keep the process alive.
         await using var region = await RunningRegion.StartAsync(output, clients: 2);
         var leader = await region.Cluster.LeaderAsync(askedOf: 0);
         var other = region.Cluster.Servers[(leader + 1) % 3];

@@ -218,7 +218,7 @@ internal static class ServerHealthEndpoints
     private static bool IsVoter(IRegion region, ServerMember member) =>
         member.Log is not { } log || (region.Leader?.Log is { } leader ? leader.Voters.Contains(log.Address) : log.IsVoter);
 
-    /// <summary>The others hear of a new voter a moment after the leader. If the leader fails before, they cannot elect another one with it.</summary>
+    /// <summary>Whether all live voters know that this server votes. Followers learn that after the leader, and cannot count its vote until then.</summary>
     private static bool IsKnownVoter(IRegion region, ServerMember member) =>
         IsVoter(region, member) && (member.Log is not { } log || region.Members
             .Where(other => other is { Status: "alive", Log.LastEntry: > 0 } && IsVoter(region, other))
@@ -226,15 +226,16 @@ internal static class ServerHealthEndpoints
 
     private static Task PeersAsync(ApiRequest request)
     {
-        var members = request.Region.Members;
+        var region = request.Region;
+        var members = region.Members;
         List<RaftServerModel> peers =
         [
-            .. members.Where(m => m.Status == "alive" || IsVoter(request.Region, m))
-                .Select(m => new RaftServerModel(m.Name, $"{m.Name}.{request.Region.Name}", m.Log?.Address ?? m.RpcAddress, m.IsLeader, IsKnownVoter(request.Region, m), "3")),
+            .. members.Where(m => m.Status == "alive" || IsVoter(region, m))
+                .Select(m => new RaftServerModel(m.Name, $"{m.Name}.{region.Name}", m.Log?.Address ?? m.RpcAddress, m.IsLeader, IsKnownVoter(region, m), "3")),
 
             // Members of the log that nobody has heard of since this server started.
-            .. (request.Region.Leader?.Log?.Voters ?? []).Where(voter => members.All(m => m.Log?.Address != voter)).Select(voter => new RaftServerModel(voter, "(unknown)", voter, false, true, "3")),
+            .. (region.Leader?.Log?.Voters ?? []).Where(voter => members.All(m => m.Log?.Address != voter)).Select(voter => new RaftServerModel(voter, "(unknown)", voter, false, true, "3")),
         ];
-        return request.WriteJsonAsync(new RaftConfigurationResponse([.. peers.OrderBy(p => p.Id, StringComparer.Ordinal)], request.Region.State.Index));
+        return request.WriteJsonAsync(new RaftConfigurationResponse([.. peers.OrderBy(p => p.Id, StringComparer.Ordinal)], region.State.Index));
     }
 }

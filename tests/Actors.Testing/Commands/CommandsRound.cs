@@ -147,15 +147,14 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
         await region.ReadyAsync();
 
         // When other programs fill the disk, a node has less to give, and its jobs are evaluated. A finished job is "pending" meanwhile.
-        for (var waiting = Stopwatch.StartNew(); waiting.Elapsed < patience && await IsEvaluatingNodesAsync(region.Apis[0]);)
-            await Task.Delay(TimeSpan.FromMilliseconds(200));
+        await Eventually.IsSoAsync(async () => !await IsEvaluatingNodesAsync(region.Apis[0]), "the changes of nodes are evaluated", patience);
         var after = await ReadAtRestAsync(region.Apis[0]);
         var changed = (await RegionCopy.ReadResourcesAsync(region.Apis[0])).Where(node => !JsonNode.DeepEquals(node.Value, resources.GetValueOrDefault(node.Key))).Select(node => node.Key).ToHashSet();
         problems.AddRange(RegionCopy.Compare(before, RegionCopy.WithoutEvaluations(after, before, changed)).Select(difference => new CommandsProblem("a restart changes the state", difference)));
         return problems;
     }
 
-    private static async Task<bool> IsEvaluatingNodesAsync(AgentApi api) => (await api.GetWhenAvailableAsync("/v1/evaluations?namespace=*")).AsArray()
+    private static async Task<bool> IsEvaluatingNodesAsync(AgentApi api) => (await api.GetAsync("/v1/evaluations?namespace=*")).AsArray()
         .Any(evaluation => (string?)evaluation!["Status"] == "pending" && (string?)evaluation["TriggeredBy"] == "node-update");
 
     // Nodes may still be coming back after a restore, with new evaluations.
