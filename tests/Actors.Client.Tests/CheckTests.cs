@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json.Nodes;
@@ -6,6 +7,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Drivers;
 using Actors.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -226,6 +228,29 @@ public sealed class CheckTests
             var report = client.Server.Latest[allocation.Id];
             return RootCause.Of(allocation with { ClientStatus = report.ClientStatus, Health = report.Health, TaskStates = report.TaskStates });
         }
+    }
+
+    [Theory]
+    [InlineData(1, new[] { true })]
+    [InlineData(2, new[] { true, false, true })]
+    public async Task A_check_that_passed_fails_only_at_the_second_timeout_in_a_row(int unanswered, bool[] expected)
+    {
+        var port = FreePorts.Take(1)[0];
+        using var listener = new HttpListener { Prefixes = { $"http://127.0.0.1:{port}/" } };
+        listener.Start();
+        var http = Tcp with { Type = "http", Path = "/", Interval = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromSeconds(8) };
+        var check = new ResolvedCheck(http, () => "127.0.0.1", port, "web", "", Counts: true);
+        var verdicts = new ConcurrentQueue<bool>();
+        using var monitor = new CheckMonitor([check], new Dictionary<string, IDriverTask>(), verdicts.Enqueue, _ => { }, (_, _) => { }, TimeProvider.System);
+
+        // When the last request arrives, all before it were judged.
+        foreach (var isAnswered in (bool[])[true, .. new bool[unanswered], true, true])
+        {
+            var request = await listener.GetContextAsync().WaitAsync(TimeSpan.FromMinutes(1));
+            if (isAnswered) request.Response.Close();
+        }
+
+        Assert.Equal(expected, verdicts);
     }
 
     private static bool IsCalledWithin(TcpListener listener, TimeSpan time)

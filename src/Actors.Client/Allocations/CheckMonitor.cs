@@ -165,7 +165,12 @@ internal sealed class CheckMonitor : IDisposable
             }
 
             isStarting &= !answer.Passes;
+            var passed = answer.Passes;
             answer = await ProbeNextAsync(check, interval, isStarting ? interval * (failures - 1) : null, stop).ConfigureAwait(false);
+
+            // This agent may have stood still itself. That alone must not take a working instance out of service.
+            if (passed && answer.TimedOut && check.Check is { Type: not "script", FailuresBeforeCritical: <= 1 })
+                answer = await ProbeAsync(check, stop).ConfigureAwait(false);
         }
     }
 

@@ -14,7 +14,7 @@ namespace Actors.Client.Allocations;
 /// <param name="StatusCode">The status of an http answer, or the exit code of a script; 0: there is none.</param>
 /// <param name="Output">What was answered, or why nothing was.</param>
 /// <param name="Warns">It is a warning: exit code 1, or http status 429.</param>
-internal readonly record struct ProbeAnswer(bool Passes, int StatusCode, string Output, bool Warns = false);
+internal readonly record struct ProbeAnswer(bool Passes, int StatusCode, string Output, bool Warns = false, bool TimedOut = false);
 
 internal static class CheckProbe
 {
@@ -54,7 +54,7 @@ internal static class CheckProbe
         }
         catch (Exception e) when (e is OperationCanceledException or RpcException { StatusCode: StatusCode.DeadlineExceeded or StatusCode.Cancelled })
         {
-            return new ProbeAnswer(false, 0, $"no answer{From(check)} in time");
+            return new ProbeAnswer(false, 0, $"no answer{From(check)} in time", TimedOut: true);
         }
         catch (Exception e) when (e.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
