@@ -30,6 +30,8 @@ if (args is [TutorialCommand.Name, ..])
     return await TutorialCommand.RunAsync(args[1..]);
 if (args is [MachinesCommand.Name, ..])
     return await MachinesCommand.RunAsync(args[1..]);
+if (args is [OutagesCommand.Name, ..])
+    return await OutagesCommand.RunAsync(args[1..]);
 if (args is [WebTabs.Name, .. var tabs])
     return await WebTabs.RunAsync(tabs);
 
@@ -72,6 +74,7 @@ if (unknown.Length > 0 || chosen.Length == 0)
     Console.Error.WriteLine($"  {RegionsCommand.Name,-16} {RegionsCommand.What}");
     Console.Error.WriteLine($"  {AkkaClusterCommand.Name,-16} {AkkaClusterCommand.What}");
     Console.Error.WriteLine($"  {MachinesCommand.Name,-16} {MachinesCommand.What}");
+    Console.Error.WriteLine($"  {OutagesCommand.Name,-16} {OutagesCommand.What}");
     Console.Error.WriteLine($"  {TutorialCommand.Name,-16} {TutorialCommand.What}");
     Console.Error.WriteLine($"  {UpgradeCommand.Name,-16} {UpgradeCommand.What}");
     return 1;

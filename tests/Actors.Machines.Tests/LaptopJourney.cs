@@ -6,7 +6,7 @@ namespace Actors.Machines.Tests;
 
 /// <summary>What people do from outside the region. The trial <c>machines</c> of the benchmarks interrupts, grows, shrinks and upgrades one.</summary>
 [Collection(MachinesCollection.Name)]
-public sealed class LaptopJourney(ThreeMachines machines, ITestOutputHelper output) : Journey(machines, output)
+public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper output) : Journey(machines, output)
 {
     private Laptop Laptop => Machines.Laptop;
 

@@ -5,7 +5,7 @@ namespace Actors.Machines.Tests;
 
 /// <summary>The site works across machines whatever filters their packets, and its database stays closed to others.</summary>
 [Collection(MachinesCollection.Name)]
-public sealed class NetworkJourney(ThreeMachines machines, ITestOutputHelper output) : Journey(machines, output)
+public sealed class NetworkJourney(MachinesFixture machines, ITestOutputHelper output) : Journey(machines, output)
 {
     private const string StrictRules = """
         flush ruleset
@@ -83,7 +83,7 @@ public sealed class NetworkJourney(ThreeMachines machines, ITestOutputHelper out
     [Fact]
     public async Task A_listed_address_reaches_dynamic_ports()
     {
-        var port = await FindPortAsync("db");
+        var port = await Machines.FindPortAsync("db");
         var file = Machines.Database.PathOf("/etc/actors/monitoring.hocon");
         await File.WriteAllTextAsync(file, $"actors.client.allow-from = [\"{Machines.OutsideAddress}\"]");
         await Machines.Database.RunAsync("systemctl restart actors");
@@ -100,7 +100,7 @@ public sealed class NetworkJourney(ThreeMachines machines, ITestOutputHelper out
     private async Task AssertOnlySiteIsOpenAsync()
     {
         await Machines.WaitForSiteAsync();
-        var (web, database) = (await FindPortAsync("web"), await FindPortAsync("db"));
+        var (web, database) = (await Machines.FindPortAsync("web"), await Machines.FindPortAsync("db"));
         await Machines.A.RunAsync($"curl -fsS -m 20 -o /dev/null http://{Machines.Web.Address}:{web}/");
         var connected = await Task.WhenAll(Visitor.CanConnectAsync(Machines.Web, web), Visitor.CanConnectAsync(Machines.Database, database));
         Assert.Equal([false, false], connected);

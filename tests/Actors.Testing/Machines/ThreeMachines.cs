@@ -1,13 +1,12 @@
 using System.Text.Json.Nodes;
-using Actors.Testing;
 
-namespace Actors.Machines.Tests;
+namespace Actors.Testing.Machines;
 
 /// <summary>
 /// A region as <c>pbm machine init</c> sets it up: three machines with the Debian package, each a server and a client. <c>pbm up</c> has deployed
 /// the web service of <c>Shop</c> to machine b, and its PostgreSQL to machine c. The test itself is a fourth machine, outside the region.
 /// </summary>
-public sealed class ThreeMachines : IAsyncLifetime
+public class ThreeMachines(string package)
 {
     private readonly TemporaryFolder _folder = new("actors-machines-");
     private TestHosts? _hosts;
@@ -36,7 +35,6 @@ public sealed class ThreeMachines : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        var package = Environment.GetEnvironmentVariable("ACTORS_DEB") ?? throw new InvalidOperationException("ACTORS_DEB names no Debian package. Run: tests/run Machines");
         _hosts = await TestHosts.CreateAsync(3);
         (All, Laptop) = (TestMachine.On(_hosts, _folder.Path), await Laptop.CreateAsync(_folder.At("laptop")));
         Alerts = new AlertReceiver(OutsideAddress);
@@ -82,6 +80,20 @@ public sealed class ThreeMachines : IAsyncLifetime
                 $"the site answers on machine {machine.Name}",
                 TimeSpan.FromMinutes(3));
         }
+    }
+
+    /// <summary>The dynamic port of a service's running instance.</summary>
+    public async Task<int> FindPortAsync(string service)
+    {
+        var allocations = await Eventually.BecomesAsync(
+            async () => (await GetAsync("/v1/job/shop/allocations")).AsArray().Where(IsRunning).ToList(),
+            running => running.Count == 1,
+            $"one instance of {service} runs",
+            TimeSpan.FromMinutes(2));
+        var allocation = await GetAsync($"/v1/allocation/{allocations[0]!["ID"]}");
+        return (int)allocation["AllocatedResources"]!["Shared"]!["Ports"]![0]!["Value"]!;
+
+        bool IsRunning(JsonNode? allocation) => (string?)allocation!["TaskGroup"] == service && (string?)allocation["ClientStatus"] == "running";
     }
 
     /// <summary>The end of each agent's log, for the output of a test.</summary>
