@@ -27,6 +27,7 @@ internal static class SdkProject
         // The SDK uses plain HTTP only for this name.
         var registry = address.Replace("127.0.0.1", "localhost", StringComparison.Ordinal);
         await RegistryAgent.RunAsync(
-            "dotnet", "publish", folder, "-t:PublishContainer", "-p:NuGetAudit=false", $"-p:ContainerRegistry={registry}", "-p:ContainerRepository=default/hello", "-p:ContainerImageTag=1", $"-p:ContainerBaseImage={registry}/{baseImage}");
+            "dotnet", "publish", folder, "-t:PublishContainer", "-maxCpuCount:1", "-p:NuGetAudit=false",
+            $"-p:ContainerRegistry={registry}", "-p:ContainerRepository=default/hello", "-p:ContainerImageTag=1", $"-p:ContainerBaseImage={registry}/{baseImage}");
     }
 }

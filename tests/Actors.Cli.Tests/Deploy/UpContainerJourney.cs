@@ -22,7 +22,7 @@ public sealed class UpContainerJourney(BaseImage dotnet)
             var again = await SampleSolution.UpAsync(agent, SampleSolution.CopyTo(folder.At("elsewhere")), dotnet.Name);
             Assert.Contains("web: unchanged", again, StringComparison.Ordinal);
 
-            await BaseImage.RunAsync("dotnet", "publish", Path.Combine(source, "Notes.Web"), "-o", folder.At("page", "app"));
+            await BaseImage.RunAsync("dotnet", "publish", Path.Combine(source, "Notes.Web"), "-o", folder.At("page", "app"), "-maxCpuCount:1");
             await File.WriteAllTextAsync(folder.At("page", "Dockerfile"), $"""
                 FROM {dotnet.Name}
                 COPY app /app
