@@ -11,6 +11,7 @@ public static class SocketTraits
     private const int FreeBind = 15;
     private const int TcpLevel = 6;
     private const int QuickAck = 12;
+    private const int UserTimeout = 18;
 
     /// <summary>Lets it listen on an IPv4 address that no interface has yet.</summary>
     public static void AllowAbsentAddress(this Socket socket)
@@ -21,6 +22,12 @@ public static class SocketTraits
     public static void DelayAcknowledgements(this Socket socket)
     {
         if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(TcpLevel, QuickAck, BitConverter.GetBytes(0));
+    }
+
+    /// <summary>Ends the connection when the other machine does not acknowledge sent data in time.</summary>
+    public static void RequireAcknowledgements(this Socket socket, TimeSpan within)
+    {
+        if (OperatingSystem.IsLinux()) socket.SetRawSocketOption(TcpLevel, UserTimeout, BitConverter.GetBytes((int)within.TotalMilliseconds));
     }
 
     /// <summary>Sends a datagram from one of this machine's addresses. Other systems choose the address by the route to the recipient.</summary>

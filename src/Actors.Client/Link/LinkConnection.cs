@@ -1,6 +1,8 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Threading.Channels;
 using Actors.Contracts.Link;
+using Actors.Machine;
 using Actors.Tls;
 using Grpc.Core;
 using Grpc.Net.Client;
@@ -22,6 +24,9 @@ internal sealed class LinkConnection : IAsyncDisposable
     // The time counts while this process is starved or suspended as well: after 10 s, answers that had arrived were not read yet, and healthy streams ended.
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(30);
 
+    // The kernel of a busy server still acknowledges packets. If its machine is gone, this node must find another server before it is marked down.
+    private static readonly TimeSpan AcknowledgedWithin = TimeSpan.FromSeconds(7);
+
     private readonly CancellationTokenSource _end = new();
     private readonly Channel<ClientFrame> _out = Channel.CreateUnbounded<ClientFrame>(new UnboundedChannelOptions { SingleReader = true });
     private readonly GrpcChannel _channel;
@@ -39,6 +44,7 @@ internal sealed class LinkConnection : IAsyncDisposable
             MaxSendMessageSize = MaxFrame,
             HttpHandler = new SocketsHttpHandler
             {
+                ConnectCallback = ConnectAsync,
                 ConnectTimeout = TimeSpan.FromSeconds(5),
                 KeepAlivePingDelay = PingAfter,
                 KeepAlivePingTimeout = PingTimeout,
@@ -74,9 +80,7 @@ internal sealed class LinkConnection : IAsyncDisposable
         }
         catch (Exception e) when (e is RpcException or IOException or InvalidOperationException or OperationCanceledException)
         {
-            lost(e is not RpcException rpc ? $"{Server}: {e.Message}"
-                : !_isEncrypted && rpc.Status.DebugException is HttpRequestException { InnerException: HttpIOException } ? $"{Server} does not accept unencrypted connections. To join an encrypted region, run \"pbm node token\" on a server, and start this client with -join-token <token>"
-                : $"{Server}: {rpc.Status.Detail}");
+            lost(e is RpcException rpc ? Explain(rpc.Status) : $"{Server}: {e.Message}");
         }
     });
 
@@ -88,6 +92,31 @@ internal sealed class LinkConnection : IAsyncDisposable
         _out.Writer.TryComplete();
         await _end.CancelAsync().ConfigureAwait(false);
         _channel.Dispose();
+    }
+
+    private string Explain(Status status) => status.DebugException switch
+    {
+        { } cause when cause.GetBaseException() is SocketException { SocketErrorCode: SocketError.TimedOut } => $"the machine of {Server} does not answer",
+        HttpRequestException { InnerException: HttpIOException } when !_isEncrypted => $"{Server} does not accept unencrypted connections. "
+            + "To join an encrypted region, run \"pbm node token\" on a server, and start this client with -join-token <token>",
+        _ => $"{Server}: {status.Detail}",
+    };
+
+    private static async ValueTask<Stream> ConnectAsync(SocketsHttpConnectionContext context, CancellationToken cancellationToken)
+    {
+        var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        try
+        {
+            // A socket with a raw option cannot try several addresses of a name, so it connects first.
+            await socket.ConnectAsync(context.DnsEndPoint, cancellationToken).ConfigureAwait(false);
+            socket.RequireAcknowledgements(AcknowledgedWithin);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
     }
 
     private async Task WriteAsync(IClientStreamWriter<ClientFrame> stream)
