@@ -234,7 +234,8 @@ internal static class ServerHealthEndpoints
                 .Select(m => new RaftServerModel(m.Name, $"{m.Name}.{region.Name}", m.Log?.Address ?? m.RpcAddress, m.IsLeader, IsKnownVoter(region, m), "3")),
 
             // Members of the log that nobody has heard of since this server started.
-            .. (region.Leader?.Log?.Voters ?? []).Where(voter => members.All(m => m.Log?.Address != voter)).Select(voter => new RaftServerModel(voter, "(unknown)", voter, false, true, "3")),
+            .. (region.Leader?.Log?.Voters ?? []).Where(voter => members.All(m => m.Log?.Address != voter))
+                .Select(voter => new RaftServerModel(voter, "(unknown)", voter, false, true, "3")),
         ];
         return request.WriteJsonAsync(new RaftConfigurationResponse([.. peers.OrderBy(p => p.Id, StringComparer.Ordinal)], region.State.Index));
     }
