@@ -59,6 +59,8 @@ internal sealed class FakeServer : IAsyncDisposable
     /// <summary>Welcomes wait for it, as they do for a registration that takes long.</summary>
     public Task Registration { get; set; } = Task.CompletedTask;
 
+    public int Sessions => _sessions.Count;
+
     /// <summary>The variables that tasks may read, by path.</summary>
     public ConcurrentDictionary<string, TaskVariable> Variables { get; } = new();
 

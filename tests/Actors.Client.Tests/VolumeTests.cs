@@ -1,4 +1,5 @@
 using Actors.Client.Hosting;
+using Actors.Client.State;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
@@ -72,6 +73,35 @@ public sealed class VolumeTests
         await TestClient.Until(() => !Directory.Exists(path) && client.Server.Registered.Last().HostVolumes.Count == 0, "the volume to go when its allocation has ended");
         Assert.True(Directory.Exists(directory));
         Directory.Delete(directory);
+    }
+
+    [Theory]
+    [InlineData(StreamMethods.DeleteVolume, "is in use by allocation")]
+    [InlineData(VolumeMethods.Seal, "is in use by allocation")]
+    [InlineData(VolumeMethods.Export, "Task main cannot be frozen")]
+    public async Task A_task_uses_its_volume_also_before_a_restarted_agent_has_found_it(string method, string refusal)
+    {
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var (allocation, job) = Uses(Volume.Name);
+        client.Server.Want(allocation, job);
+        await client.Until(allocation.Id, AllocationClientStatus.Running);
+        await client.DropAsync();
+
+        // An agent that may be a copy waits some seconds for the servers' answer before it looks for its tasks.
+        await using (var store = ClientStore.Open(Path.Combine(client.Data, "client", "state.db"))) await store.SaveFactAsync("instance", "another");
+        client.Server.Forget(allocation.Id, tell: false);
+        client.Server.Registration = new TaskCompletionSource().Task;
+        await TestClient.Until(() => client.Server.Sessions == 0, "the connection to end");
+        await client.StartAgainAsync();
+        await TestClient.Until(() => client.Server.Sessions == 1, "the client to connect");
+        object arguments = method == StreamMethods.DeleteVolume ? new VolumeArguments { Volume = Volume } : new VolumeWork([Volume]);
+        var (_, error, _) = await client.Server.AskAsync(method, arguments);
+        client.Server.Registration = Task.CompletedTask;
+
+        Assert.Contains(refusal, error, StringComparison.Ordinal);
+        Assert.True(Directory.Exists(Path.Combine(client.Data, "host_volumes", Volume.Id)));
     }
 
     [Fact]

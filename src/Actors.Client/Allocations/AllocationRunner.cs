@@ -71,7 +71,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         Receive<AllocationWaits>(waits => Wait(waits.Reason));
         Receive<TaskChanged>(Changed);
         Receive<TaskWaits>(Waits);
-        Receive<TaskLookedFor>(looked => { _lookedFor.Add(looked.Task); Advance(); });
+        Receive<TaskLookedFor>(LookedFor);
         Receive<UpdateAllocation>(Update);
         Receive<RemoveAllocation>(remove => { (_removing, _scope.Facts.KeepLogs) = (true, remove.KeepLogs); StopAll(); RemoveWhenOver(); });
         Receive<RestartAllocation>(RestartTasks);
@@ -142,6 +142,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         }
 
         (_waited, _registered.IsBlocked) = (true, true);
+        MarkFound();
         Tell();
     }
 
@@ -178,6 +179,15 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         var origin = new TaskOrigin(_scope, task);
         _runners[task.Name] = Context.Watch(Context.ActorOf(Props.Create(() => new TaskRunner(_registered, origin, remembered, mayBeLeft, isOnDisk))));
     }
+
+    private void LookedFor(TaskLookedFor looked)
+    {
+        _lookedFor.Add(looked.Task);
+        if (_lookedFor.Count == Group.Tasks.Count) MarkFound();
+        Advance();
+    }
+
+    private void MarkFound() => _context.Volumes.RememberedUsers.MarkFound(Allocation.Id);
 
     private void LimitRunTime()
     {
@@ -344,6 +354,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (terminal && !_ended)
         {
             _ended = true;
+            MarkFound();
             _registered.OneOffs.Clear();
             _ = _registered.Lifetime.CancelAsync();
 

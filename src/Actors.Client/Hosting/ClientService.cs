@@ -68,7 +68,7 @@ internal sealed class ClientService(
             logger.LogWarning("{Setting} has no effect. {Advice}", setting, advice);
         var registry = new AllocationRegistry();
         var volumesRoot = options.HostVolumesDir.Length > 0 ? Path.GetFullPath(options.HostVolumesDir) : Path.Combine(data, "host_volumes");
-        var volumes = new NodeVolumes(options, new VolumeDirectories(volumesRoot, time), _store, registry);
+        var volumes = new NodeVolumes(options, new VolumeDirectories(volumesRoot, time), _store, registry, new RememberedUsers(remembered));
         volumes.RemoveUnremembered();
         volumes.FindMissing();
         var freezer = new Freezer(Path.Combine(data, "client", "frozen"));

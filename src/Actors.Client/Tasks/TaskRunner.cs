@@ -138,9 +138,9 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
 
     private void Started(StartedTask started)
     {
+        _allocation.Running[_origin.Task.Name] = started.Task;
         if (_phase == TaskPhase.Finding) Context.Parent.Tell(new TaskLookedFor(_origin.Task.Name));
         (_running, _handle, _phase) = (started, started.Task.Handle, TaskPhase.Running);
-        _allocation.Running[_origin.Task.Name] = started.Task;
         if (started.Task is ContainerTask container) _allocation.OneOffs[_origin.Task.Name] = container.RunOneOff;
         if (!started.Recovered)
         {

@@ -14,7 +14,8 @@ namespace Actors.Client.Volumes;
 /// <param name="directories">Where volumes are made, a directory each.</param>
 /// <param name="store">Where they are remembered.</param>
 /// <param name="allocations">The allocations, some of which use them.</param>
-internal sealed class NodeVolumes(ClientOptions options, VolumeDirectories directories, ClientStore store, AllocationRegistry allocations)
+internal sealed class NodeVolumes(
+    ClientOptions options, VolumeDirectories directories, ClientStore store, AllocationRegistry allocations, RememberedUsers remembered)
 {
     private readonly SemaphoreSlim _oneByOne = new(1, 1);
     private ImmutableDictionary<string, HostVolume> _made = store.ReadVolumes().ToImmutableDictionary(v => v.Id);
@@ -42,6 +43,8 @@ internal sealed class NodeVolumes(ClientOptions options, VolumeDirectories direc
     }
 
     public VolumeDirectories Directories => directories;
+
+    public RememberedUsers RememberedUsers => remembered;
 
     /// <summary>The IDs of the volumes that had no directory at the last look, as when a disk is not mounted.</summary>
     public IReadOnlyList<string> Missing { get; private set; } = [];
@@ -173,8 +176,10 @@ internal sealed class NodeVolumes(ClientOptions options, VolumeDirectories direc
 
     private void ThrowIfUsed(HostVolume volume)
     {
-        if (allocations.All.FirstOrDefault(a => !a.Value.Ended && a.Value.HostVolumes.Contains(volume.Name)) is { Value: not null } user)
-            throw new StreamException(409, $"volume {volume.Id} (\"{volume.Name}\") is in use by allocation {user.Key}");
+        // In this order: an allocation is registered before it is marked as found.
+        var users = remembered.Of(volume.Name).ToList();
+        users.AddRange(allocations.All.Where(a => !a.Value.Ended && a.Value.HostVolumes.Contains(volume.Name)).Select(a => a.Key));
+        if (users.Count > 0) throw new StreamException(409, $"volume {volume.Id} (\"{volume.Name}\") is in use by allocation {users[0]}");
     }
 
     /// <summary>Creates a directory with the owner and the permissions that a volume asks for.</summary>

@@ -37,6 +37,7 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
     /// <param name="use">Gets the length of the pause. The copies are deleted after it returns, in the background.</param>
     public async Task RunAsync(IReadOnlyList<HostVolume> volumes, Func<TimeSpan, Task> use, CancellationToken cancellationToken)
     {
+        foreach (var volume in volumes) await _tasks.WaitUntilFoundAsync(volume, cancellationToken).ConfigureAwait(false);
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {

@@ -16,6 +16,21 @@ internal sealed class VolumeTasks(ClientContext context)
     private const int ShownCharacters = 300;
 
     private static readonly TimeSpan CommandWithin = TimeSpan.FromHours(6);
+    private static readonly TimeSpan FoundWithin = TimeSpan.FromMinutes(1);
+
+    /// <summary>After a restart of the agent, <see cref="Of"/> is incomplete until this returns.</summary>
+    /// <exception cref="IOException">A task is not found in time, as when its engine does not answer.</exception>
+    public async Task WaitUntilFoundAsync(HostVolume volume, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await context.Volumes.RememberedUsers.WhenFoundAsync(volume.Name).WaitAsync(FoundWithin, context.Time, cancellationToken).ConfigureAwait(false);
+        }
+        catch (TimeoutException e)
+        {
+            throw new IOException($"The agent has restarted, and has not found the tasks of volume {volume.Name} yet. Check its drivers (pbm doctor)", e);
+        }
+    }
 
     public IEnumerable<VolumeTask> Of(HostVolume volume) =>
         from allocation in context.Registry.All.Select(entry => entry.Value)
