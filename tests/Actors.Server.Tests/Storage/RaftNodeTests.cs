@@ -59,6 +59,21 @@ public sealed class RaftNodeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_server_that_waits_to_be_added_does_not_report_lost_data_while_its_log_is_closed()
+    {
+        var options = new ServerOptions { DataDir = _folder.At("joining"), RaftPort = FreePorts.Take(1)[0] };
+        var log = new RegionLogOptions { Region = "global", Server = "joining" };
+        await using var node = new RaftNode(options, new RegionReplica(TimeProvider.System), log, NullLoggerFactory.Instance);
+        await node.StartAsync(null, CancellationToken.None);
+
+        await node.DisposeAsync();
+        Assert.Equal(RaftRole.Joining, node.Status.Role);
+
+        await node.ForgetAsync();
+        Assert.Equal(RaftRole.New, node.Status.Role);
+    }
+
+    [Fact]
     public async Task A_row_of_a_writer_that_missed_another_one_is_skipped_by_all()
     {
         await WriteAsync(3);

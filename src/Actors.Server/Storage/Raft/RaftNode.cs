@@ -41,6 +41,7 @@ internal sealed class RaftNode : IAsyncDisposable
     private readonly TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private Running? _running;
     private volatile string? _openFault;
+    private volatile bool _hasLog;
 
     public RaftNode(ServerOptions options, RegionReplica replica, RegionLogOptions log, ILoggerFactory loggers)
     {
@@ -76,6 +77,9 @@ internal sealed class RaftNode : IAsyncDisposable
     public RegionStateMachine Region => Current.Region;
 
     private Running Current => _running ?? throw new RegionUnavailableException($"server {_options.Name} has not joined its region yet");
+
+    /// <summary>The leader hears of it a moment later, and may have added this server by then. It removes a member that says it is new.</summary>
+    private RaftRole RoleWhileClosed => WasMember ? RaftRole.Away : _hasLog ? RaftRole.Joining : RaftRole.New;
 
     private string MembersFile => Path.Combine(_folder, Members);
 
@@ -113,7 +117,7 @@ internal sealed class RaftNode : IAsyncDisposable
         {
             var formation = Formation.Current;
             if (_running is not { } running)
-                return new RaftStatus(Address, WasMember ? RaftRole.Away : RaftRole.New) { Id = formation.Id, Proposal = formation.Proposal, HasLostLog = formation.HasLostLog };
+                return new RaftStatus(Address, RoleWhileClosed) { Id = formation.Id, Proposal = formation.Proposal, HasLostLog = formation.HasLostLog };
             var applied = running.Log.LastAppliedIndex;
             var members = running.Cluster.Members.Select(m => RaftMembers.Format(m.EndPoint)).Order(StringComparer.Ordinal).ToList();
             var leader = running.Cluster.Leader;
@@ -175,6 +179,7 @@ internal sealed class RaftNode : IAsyncDisposable
             }
 
             _openFault = null;
+            _hasLog = true;
             Formation.Recover();
             _running.Region.Then(_replica.Start);
             _started.TrySetResult();
@@ -290,6 +295,7 @@ internal sealed class RaftNode : IAsyncDisposable
     {
         var aside = $"{_folder}-{reason}-{_log.Time.GetUtcNow():yyyyMMddHHmmss}";
         Directory.Move(_folder, aside);
+        _hasLog = false;
         foreach (var old in RaftRules.Outdated(Directory.GetDirectories(Path.GetDirectoryName(_folder)!)))
             Directory.Delete(old, recursive: true);
         return aside;
