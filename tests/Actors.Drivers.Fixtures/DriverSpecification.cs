@@ -52,8 +52,7 @@ public abstract class DriverSpecification : AnyDriverSpecification
 
         await task.StopAsync("SIGTERM", TimeSpan.FromMinutes(2), Soon);
 
-        Assert.Equal(7, (await Exit(task)).ExitCode);
-        Assert.Equal("ready\nbye\n", Log(config, "stdout"));
+        Assert.Equal((7, "ready\nbye\n"), ((await Exit(task)).ExitCode, Log(config, "stdout")));
     }
 
     [Fact]

@@ -23,6 +23,9 @@ public sealed partial class DockerDriver : ITaskDriver
     private static readonly TimeSpan FingerprintEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
+    /// <summary>An engine goes on with a description that was given up. On a busy machine, asking again would slow each answer down further.</summary>
+    private static readonly TimeSpan DescribeWithin = TimeSpan.FromMinutes(1);
+
     private readonly DockerOptions _options;
     private readonly TimeProvider _time;
     private readonly DockerClient _engine;
@@ -205,15 +208,15 @@ public sealed partial class DockerDriver : ITaskDriver
     private async Task<DriverFingerprint> LookAsync(bool seen, DriverFingerprint? recent, CancellationToken cancellationToken)
     {
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(AnswerWithin);
+        var within = AnswerWithin;
+        deadline.CancelAfter(within);
         try
         {
-            if (recent is { Healthy: true })
-            {
-                await _engine.System.PingAsync(deadline.Token).ConfigureAwait(false);
-                return recent;
-            }
+            await _engine.System.PingAsync(deadline.Token).ConfigureAwait(false);
+            if (recent is { Healthy: true }) return recent;
 
+            within = DescribeWithin;
+            deadline.CancelAfter(within);
             var version = await _engine.System.GetVersionAsync(deadline.Token).ConfigureAwait(false);
             var info = await _engine.System.GetSystemInfoAsync(deadline.Token).ConfigureAwait(false);
             _runsWindows = info.OSType == "windows";
@@ -232,8 +235,8 @@ public sealed partial class DockerDriver : ITaskDriver
         }
         catch (Exception e) when (e is DockerApiException or OperationCanceledException || EngineErrors.IsOutage(e))
         {
-            var why = e is OperationCanceledException ? $"the engine at {_options.Endpoint} did not answer within {AnswerWithin.TotalSeconds:0} s" : $"the engine at {_options.Endpoint} does not answer: {e.GetBaseException().Message}";
-            return new DriverFingerprint(seen, false, why, EquatableMap<string>.Empty);
+            var why = e is OperationCanceledException ? $"did not answer within {within.TotalSeconds:0} s" : $"does not answer: {e.GetBaseException().Message}";
+            return new DriverFingerprint(seen, false, $"the engine at {_options.Endpoint} {why}", EquatableMap<string>.Empty);
         }
     }
 }

@@ -44,6 +44,10 @@ public sealed class HostNamesJourney
         {
             await CallAsync(region, settings);
         }
+        catch (TimeoutException e)
+        {
+            throw new TimeoutException($"{e.Message}\n{await region.DescribeAsync("shop")}\nPodman:\n{podman.Output}", e);
+        }
         finally
         {
             await region.PbmAsync("stop", "-yes", "shop");

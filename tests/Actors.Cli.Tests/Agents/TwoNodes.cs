@@ -60,6 +60,10 @@ internal sealed class TwoNodes : IAsyncDisposable
     public Task<string> OutputAsync(JsonNode allocation, string task) =>
         Api.Http.GetStringAsync($"/v1/client/fs/logs/{allocation["ID"]}?task={task}&type=stdout&plain=true");
 
+    /// <summary>The status of a job and the logs of the agents, for the message of a failure.</summary>
+    public async Task<string> DescribeAsync(string job) =>
+        $"{await PbmAsync("job", "status", job)}\n{string.Join('\n', _agents.Select((agent, node) => $"node-{node}:\n{agent?.Output}"))}";
+
     public async ValueTask DisposeAsync()
     {
         Api.Dispose();
