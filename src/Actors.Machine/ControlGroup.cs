@@ -57,7 +57,9 @@ public sealed class ControlGroup(string path)
             foreach (var line in Read(Path.Combine(directory, "cgroup.procs")).Split('\n', StringSplitOptions.RemoveEmptyEntries))
             {
                 any = true;
-                if (int.TryParse(line, CultureInfo.InvariantCulture, out var pid)) Libc.Kill(pid, 9);
+
+                // A process of another PID namespace is listed as 0, which to kill means the caller's own group.
+                if (int.TryParse(line, CultureInfo.InvariantCulture, out var pid) && pid > 0) Libc.Kill(pid, 9);
             }
         }
 

@@ -103,6 +103,19 @@ internal sealed class OwnEngine : IAsyncDisposable
         }
     }
 
+    /// <summary>The file in which the engine records the state of a container.</summary>
+    public string RecordOf(string container) => $"{_root}/data/containers/{container}/config.v2.json";
+
+    /// <summary>As <c>kill -9</c>: its containers go on.</summary>
+    public async Task KillHardAsync()
+    {
+        _process!.Kill();
+        await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
+
+        // Until somebody reaps its containerd, that looks alive.
+        if (Directory.Exists($"{_root}/exec/containerd")) File.Delete($"{_root}/exec/containerd/containerd.pid");
+    }
+
     public async Task StopAsync()
     {
         if (_process is not { HasExited: false } process) return;

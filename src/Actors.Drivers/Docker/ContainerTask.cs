@@ -68,7 +68,7 @@ internal sealed class ContainerTask : IDriverTask
         {
             try
             {
-                await _engine.Containers.RemoveContainerAsync(ContainerId, new ContainerRemoveParameters { Force = true, RemoveVolumes = true }, cancellationToken).ConfigureAwait(false);
+                await ContainerRemoval.RemoveAsync(_engine, ContainerId, cancellationToken).ConfigureAwait(false);
             }
             catch (DockerContainerNotFoundException)
             {

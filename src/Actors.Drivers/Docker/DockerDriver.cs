@@ -177,7 +177,7 @@ public sealed partial class DockerDriver : ITaskDriver
     {
         try
         {
-            await _engine.Containers.RemoveContainerAsync(container, new ContainerRemoveParameters { Force = true, RemoveVolumes = true }, cancellationToken).ConfigureAwait(false);
+            await ContainerRemoval.RemoveAsync(_engine, container, cancellationToken).ConfigureAwait(false);
         }
         catch (DockerApiException e) when (e.StatusCode is HttpStatusCode.NotFound or HttpStatusCode.Conflict)
         {

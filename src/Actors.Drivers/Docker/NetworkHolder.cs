@@ -46,7 +46,7 @@ internal sealed class NetworkHolder(DockerClient engine, string image)
     {
         try
         {
-            await engine.Containers.RemoveContainerAsync(NameOf(allocation), new ContainerRemoveParameters { Force = true }, cancellationToken).ConfigureAwait(false);
+            await ContainerRemoval.RemoveAsync(engine, NameOf(allocation), cancellationToken).ConfigureAwait(false);
         }
         catch (DockerApiException e) when (e.StatusCode is HttpStatusCode.NotFound)
         {

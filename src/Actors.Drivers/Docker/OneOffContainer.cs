@@ -83,7 +83,7 @@ internal sealed class OneOffContainer(DockerClient engine, string id, bool tty, 
     }
 
     private static ValueTask RemoveAsync(DockerClient engine, string id) =>
-        UnlessEndedAsync(() => engine.Containers.RemoveContainerAsync(id, new ContainerRemoveParameters { Force = true, RemoveVolumes = true }));
+        UnlessEndedAsync(() => ContainerRemoval.RemoveAsync(engine, id, CancellationToken.None));
 
     private static async ValueTask UnlessEndedAsync(Func<Task> call)
     {
