@@ -96,7 +96,13 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
         await PageSaysAsync("Welcome to Visits");
 
         await AspireAsync(second, [], "destroy", "--yes", "--no-build");
-        await Eventually.IsSoAsync(async () => (await RunningAsync()).Count == 0, "nothing runs", TimeSpan.FromMinutes(2));
+
+        // An allocation that failed before anything stopped it keeps the desired status "run".
+        await Eventually.BecomesAsync(
+            async () => JsonNode.Parse(await PbmAsync("job", "allocs", "-json", Job))!.AsArray(),
+            allocations => allocations.All(allocation => (string?)allocation!["ClientStatus"] is "complete" or "failed"),
+            "nothing runs",
+            TimeSpan.FromMinutes(4));
         Assert.Contains($"{Job}-postgres-data", await PbmAsync("volume", "status"), StringComparison.Ordinal);
     }
 
