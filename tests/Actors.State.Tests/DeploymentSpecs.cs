@@ -73,6 +73,21 @@ public sealed class DeploymentSpecs
         Assert.Equal((EvaluationTriggers.DeploymentWatcher, deployment.Id), (evaluation.TriggeredBy, evaluation.DeploymentId));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void A_late_rollback_undoes_neither_a_stop_nor_a_newer_version(bool stops)
+    {
+        if (stops) region.Send(new DeregisterJob(region.Context(), Web, Purge: false));
+        else region.Register(region.State.FindJob(Web)!.Job with { Priority = 99 });
+        var wanted = region.State.FindJob(Web)!.Job;
+
+        var reply = Change(new DeploymentChange(deployment.Id, DeploymentStatus.Failed, "deadline passed", RevertTo: 0));
+
+        Assert.Equal(wanted, region.State.FindJob(Web)!.Job);
+        Assert.Equal(RefusalKind.Conflict, Assert.IsType<CommandRefused>(reply).Kind);
+    }
+
     [Fact]
     public void What_has_ended_does_not_change_any_more()
     {

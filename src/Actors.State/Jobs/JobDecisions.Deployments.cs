@@ -34,12 +34,15 @@ public static partial class JobDecisions
         Job? reverted = null;
         if (change.RevertTo is { } version)
         {
+            // A deployment is cancelled a moment after its job was stopped or changed. A rollback may be on its way by then.
+            if (state.Job.Stop == true || (state.FindVersion(deployment.JobVersion) is { } failed && !DiffersInCountsOnly(failed, state.Job)))
+                return Decision.Refuse(RefusalKind.Conflict, $"deployment {deployment.Id} is not rolled back: job {state.Id} was stopped or changed since");
             if (state.FindVersion(version) is not { } earlier)
                 return Decision.Refuse(RefusalKind.NotFound, $"job {state.Id} has no version {version}: it has {string.Join(", ", state.Versions.Select(v => v.Version))}");
 
             // What fails is the version. How many allocations are wanted was decided since, and stays.
             var job = AsVersionOf(WithCountsOf(state.Job, earlier) with { Stop = false }, state, region, context);
-            if (!state.Purged && !SameSpecification(state.Job, job)) reverted = job;
+            if (!SameSpecification(state.Job, job)) reverted = job;
         }
 
         var evaluated = (reverted ?? state.Job) is var current && change.Evaluate && IsEvaluated(current)
