@@ -40,9 +40,13 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
 
     public void Subscribe(IUsageObserver observer) => _observers.Enqueue(observer);
 
-    public void TakeFromClient(NodeId node, UsageReport report) => _arrived[node] = _unforwarded[node] = report;
+    public void TakeFromClient(NodeId node, UsageReport report)
+    {
+        Keep(_arrived, node, report);
+        Keep(_unforwarded, node, report);
+    }
 
-    public void TakeFromServer(NodeId node, UsageReport report) => _arrived[node] = report;
+    public void TakeFromServer(NodeId node, UsageReport report) => Keep(_arrived, node, report);
 
     public List<KeyValuePair<NodeId, UsageReport>> TakeUnforwarded() => Drain(_unforwarded);
 
@@ -81,6 +85,9 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
         _readThisRound.GetOrAdd((series, range), key => Task.Run(() => ReadFromAllAsync(key.Series, key.Range)));
 
     public void Dispose() => History.Dispose();
+
+    private static void Keep(ConcurrentDictionary<NodeId, UsageReport> reports, NodeId node, UsageReport report) =>
+        reports.AddOrUpdate(node, report, (_, late) => LateReports.Merge(late, report));
 
     private static List<KeyValuePair<NodeId, UsageReport>> Drain(ConcurrentDictionary<NodeId, UsageReport> reports) => [.. reports.Where(reports.TryRemove)];
 
