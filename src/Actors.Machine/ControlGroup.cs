@@ -58,7 +58,7 @@ public sealed class ControlGroup(string path)
             {
                 any = true;
 
-                // A process of another PID namespace is listed as 0, which to kill means the caller's own group.
+                // A process in another PID namespace is listed as 0, and kill(0) would signal the caller's process group.
                 if (int.TryParse(line, CultureInfo.InvariantCulture, out var pid) && pid > 0) Libc.Kill(pid, 9);
             }
         }

@@ -112,7 +112,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         _process!.Kill();
         await _process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(3));
 
-        // Until somebody reaps its containerd, that looks alive.
+        // The next engine would mistake an unreaped containerd for a running one.
         if (Directory.Exists($"{_root}/exec/containerd")) File.Delete($"{_root}/exec/containerd/containerd.pid");
     }
 

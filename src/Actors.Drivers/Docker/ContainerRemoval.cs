@@ -22,7 +22,7 @@ internal static partial class ContainerRemoval
         }
         finally
         {
-            // A call that failed may have been carried out, and then nobody can find the container again.
+            // The engine may have removed the container even if the call failed. The paths are those of the cgroupfs and systemd drivers.
             if (ControlGroup.Available && FullId().IsMatch(id))
             {
                 new ControlGroup($"/docker/{id}").KillAll();

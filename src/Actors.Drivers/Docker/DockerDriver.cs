@@ -23,7 +23,7 @@ public sealed partial class DockerDriver : ITaskDriver
     private static readonly TimeSpan FingerprintEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
 
-    /// <summary>An engine goes on with a description that was given up. On a busy machine, asking again would slow each answer down further.</summary>
+    /// <summary>The engine starts several programs to report its version and settings, which is slow on a busy machine.</summary>
     private static readonly TimeSpan DescribeWithin = TimeSpan.FromMinutes(1);
 
     private readonly DockerOptions _options;
