@@ -205,7 +205,12 @@ public sealed class ClientTorture : IAsyncDisposable
     private Task IsActualAsync(IReadOnlyList<TortureJob> jobs) => Eventually.BecomesAsync(
         async () =>
         {
-            var all = (await _api.GetAsync("/v1/allocations")).AsArray().Select(a => (Id: (string)a!["ID"]!, Job: (string)a["JobID"]!, Wanted: (string?)a["DesiredStatus"] == "run", Runs: (string?)a["ClientStatus"] == "running")).ToList();
+            var listed = (await _api.GetAsync("/v1/allocations")).AsArray();
+            var all = listed.Select(a => (
+                Id: (string)a!["ID"]!,
+                Job: (string)a["JobID"]!,
+                Wanted: (string?)a["DesiredStatus"] == "run",
+                Runs: (string?)a["ClientStatus"] == "running")).ToList();
             _seen.UnionWith(all.Select(a => a.Id));
             var forEver = jobs.Where(j => j.RunsForEver).Select(j => j.Id).ToHashSet();
             var asked = forEver.Sum(j => _counts[j]);
@@ -215,7 +220,11 @@ public sealed class ClientTorture : IAsyncDisposable
             var actual = _traces.Tasks().Select(t => t.Allocation).Where(id => known.Contains(id) || !_seen.Contains(id)).ToHashSet();
             return running.Count == asked && actual.SetEquals(running)
                 ? ""
-                : $"{asked} asked for, {running.Count} run by the servers' word, {actual.Count} have processes; without: {string.Join(", ", running.Except(actual).Take(5))}; not wanted: {string.Join(", ", actual.Except(running).Take(5))}";
+                : $"{asked} asked for, {running.Count} run by the servers' word, {actual.Count} have processes; "
+                    + $"without: {Describe(running.Except(actual))}; not wanted: {Describe(actual.Except(running))}";
+
+            string Describe(IEnumerable<string> ids) =>
+                string.Join(", ", ids.Take(5).Select(id => listed.FirstOrDefault(a => (string?)a!["ID"] == id)?.ToJsonString() ?? id));
         },
         problem => problem.Length == 0,
         "desired is actual",
