@@ -64,15 +64,16 @@ internal sealed class OwnEngine : IAsyncDisposable
 {
     private readonly string _root;
     private readonly bool _network;
+    private readonly string[] _flags;
     private Process? _process;
 
-    private OwnEngine(string root, bool network) => (_root, _network) = (root, network);
+    private OwnEngine(string root, bool network, string[] flags) => (_root, _network, _flags) = (root, network, flags);
 
     public string Endpoint => $"unix://{_root}/docker.sock";
 
-    public static async Task<OwnEngine> StartAsync(bool network)
+    public static async Task<OwnEngine> StartAsync(bool network, params string[] flags)
     {
-        var engine = new OwnEngine(Directory.CreateTempSubdirectory("actors-dockerd-").FullName, network);
+        var engine = new OwnEngine(Directory.CreateTempSubdirectory("actors-dockerd-").FullName, network, flags);
         await engine.StartAgainAsync();
         return engine;
     }
@@ -81,7 +82,8 @@ internal sealed class OwnEngine : IAsyncDisposable
     {
         // Without network it lives in a network namespace of its own: an engine without a bridge would take away the one of the machine's engine.
         string[] isolated = _network ? ["dockerd"] : ["unshare", "--net", "--", "dockerd", "--bridge=none", "--iptables=false", "--ip-forward=false"];
-        var start = new ProcessStartInfo(isolated[0], [.. isolated[1..], "--data-root", $"{_root}/data", "--exec-root", $"{_root}/exec", "--pidfile", $"{_root}/pid", "--host", Endpoint])
+        string[] paths = ["--data-root", $"{_root}/data", "--exec-root", $"{_root}/exec", "--pidfile", $"{_root}/pid", "--host", Endpoint];
+        var start = new ProcessStartInfo(isolated[0], [.. isolated[1..], .. paths, .. _flags])
         {
             RedirectStandardError = true,
             RedirectStandardOutput = true,

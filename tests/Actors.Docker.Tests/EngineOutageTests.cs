@@ -56,7 +56,7 @@ public sealed class EngineOutageTests
         Assert.False(again.TaskStates["main"].Failed);
     }
 
-    private static Task<TestClient> Start(OwnEngine engine) => TestClient.StartAsync(o => o with
+    internal static Task<TestClient> Start(OwnEngine engine) => TestClient.StartAsync(o => o with
     {
         DriverAllowList = ["docker"],
         DriverOptions = new Dictionary<string, JsonObject> { ["docker"] = new() { ["endpoint"] = engine.Endpoint } },

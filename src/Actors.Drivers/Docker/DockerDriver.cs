@@ -22,6 +22,7 @@ public sealed partial class DockerDriver : ITaskDriver
 
     private static readonly TimeSpan FingerprintEvery = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan RemoveRetry = TimeSpan.FromSeconds(1);
 
     /// <summary>The engine starts several programs to report its version and settings, which is slow on a busy machine.</summary>
     private static readonly TimeSpan DescribeWithin = TimeSpan.FromMinutes(1);
@@ -31,6 +32,7 @@ public sealed partial class DockerDriver : ITaskDriver
     private readonly DockerClient _engine;
     private readonly EngineLogStream _logStream;
     private volatile bool _runsWindows;
+    private volatile bool _isDisposed;
     private readonly EngineWatch _watch;
     private readonly ImageCoordinator _images;
     private readonly ImageCollector _collector;
@@ -89,7 +91,7 @@ public sealed partial class DockerDriver : ITaskDriver
         Adjust?.Invoke(container, task);
         var image = await _images.EnsureAsync(task, config, events, cancellationToken).ConfigureAwait(false);
         if (image != ImageReference.Parse(container.Image!)) container.Image = image.ToString();
-        string created;
+        string? created = null;
         try
         {
             await EngineErrors.AskAsync("Cannot prepare the volumes", () => PrepareMountsAsync(task, container, cancellationToken)).ConfigureAwait(false);
@@ -99,9 +101,11 @@ public sealed partial class DockerDriver : ITaskDriver
         }
         catch (Exception e) when (e is DriverException or OperationCanceledException)
         {
-            // By name: a call that was given up may have been carried out all the same.
             _collector.Release(ImageReference.Parse(container.Image!).ToString(), task.HostName, task.NodeId);
-            await RemoveAsync(container.Name!, CancellationToken.None).ConfigureAwait(false);
+
+            // A call that was given up may have been carried out all the same.
+            if (created is null) await RemoveAsync(container.Name!, CancellationToken.None).ConfigureAwait(false);
+            else await RemoveWhenEngineAnswersAsync(created, events).ConfigureAwait(false);
             throw;
         }
 
@@ -127,6 +131,7 @@ public sealed partial class DockerDriver : ITaskDriver
 
     public async ValueTask DisposeAsync()
     {
+        _isDisposed = true;
         await _collector.DisposeAsync().ConfigureAwait(false);
         await _watch.DisposeAsync().ConfigureAwait(false);
         _logStream.Dispose();
@@ -185,6 +190,25 @@ public sealed partial class DockerDriver : ITaskDriver
             return;
         }
     });
+
+    /// <summary>A container whose start was not answered may be running, so its task must not end before the container is removed.</summary>
+    private async Task RemoveWhenEngineAnswersAsync(string id, IProgress<DriverEvent> events)
+    {
+        for (var attempt = 0; !_isDisposed; attempt++)
+        {
+            try
+            {
+                await RemoveAsync(id, CancellationToken.None).ConfigureAwait(false);
+                return;
+            }
+            catch (DriverException e) when (EngineErrors.IsOutage(e.InnerException))
+            {
+                if (attempt == 0) events.Report(new DriverEvent($"The Docker engine does not answer. Waiting for it to remove container {id[..12]}"));
+            }
+
+            await Task.Delay(RemoveRetry, _time).ConfigureAwait(false);
+        }
+    }
 
     private async Task<ContainerInspectResponse?> FindAsync(TaskConfig task, TaskHandle? handle, CancellationToken cancellationToken)
     {
