@@ -109,6 +109,23 @@ public sealed class WaitingTests
     }
 
     [Theory]
+    [InlineData("job", "group", 0, true, true)]
+    [InlineData("job", "group", 0, false, false)]
+    [InlineData("job", "group", 1, true, false)]
+    [InlineData("job", "other", 0, true, false)]
+    [InlineData("other", "group", 0, true, false)]
+    public void An_allocation_waits_for_a_stopping_one_with_its_name(string jobId, string group, int index, bool isLeaving, bool waits)
+    {
+        var job = Given.Job(Given.Shell("main", ""));
+        var old = Given.Allocation(job) with { JobId = new JobId("default", jobId), TaskGroup = group, NameIndex = index };
+        var next = ResourceClaim.Of(Given.Allocation(job), job, started: false);
+
+        var reason = next.WaitsFor(ResourceClaim.Of(old, job, started: true) with { Leaving = isLeaving });
+
+        Assert.Equal(waits ? $"Waiting for the previous allocation {old.Id.Short} to end" : null, reason);
+    }
+
+    [Theory]
     [InlineData("default", "of job job to end")]
     [InlineData("other", "of another namespace to end")]
     public void Who_waits_for_a_job_of_another_namespace_does_not_learn_its_name(string home, string expected)

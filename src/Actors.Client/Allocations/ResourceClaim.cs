@@ -24,10 +24,14 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
         if (!other.Started || other.Allocation.Id == Allocation.Id) return null;
         var shared = Exclusive.Where(other.Exclusive.Contains).Order(StringComparer.Ordinal).FirstOrDefault();
         var uses = shared is null ? "" : $", which uses {shared}";
-        if (Allocation.PreviousAllocation == other.Allocation.Id) return $"Waiting for the previous allocation {other.Allocation.Id.Short} to end{uses}";
+        if (Allocation.PreviousAllocation == other.Allocation.Id || (other.Leaving && HasNameOf(other.Allocation)))
+            return $"Waiting for the previous allocation {other.Allocation.Id.Short} to end{uses}";
         if (Allocation.Preempted.Contains(other.Allocation.Id)) return $"Waiting for the preempted allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}";
         return other.Leaving && shared is not null ? $"Waiting for allocation {other.Allocation.Id.Short} of {JobOf(other)} to end{uses}" : null;
     }
+
+    private bool HasNameOf(Allocation other) =>
+        other.JobId == Allocation.JobId && other.TaskGroup == Allocation.TaskGroup && other.NameIndex == Allocation.NameIndex;
 
     // Whoever reads this allocation's events may not know the jobs of other namespaces.
     private string JobOf(ResourceClaim other) => other.Allocation.JobId.Namespace == Allocation.JobId.Namespace ? $"job {other.Allocation.JobId.Id}" : "another namespace";
