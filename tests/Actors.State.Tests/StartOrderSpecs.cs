@@ -1,6 +1,8 @@
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
+using Actors.State.Collection;
 using Actors.State.Jobs;
 using Xunit;
 
@@ -32,5 +34,41 @@ public class StartOrderSpecs
 
         Assert.Null(StartOrder.Blocker(region.State, replacement));
         Assert.Contains(replacement.Id, StartOrder.Freed(region.State, region.Changes).Select(allocation => allocation.Id));
+    }
+
+    [Fact]
+    public void A_collection_keeps_the_link_between_a_replacement_and_what_it_waits_for()
+    {
+        var (first, second) = (region.AddNode("n1"), region.AddNode("n2"));
+        var old = Assert.Single(region.Run(TestRegion.NewJob(count: 1), first));
+        region.Report(old, AllocationClientStatus.Running);
+        var neverStarted = Replace(old, second, count: 2);
+        var last = Replace(neverStarted, first, count: 1);
+        region.Report(neverStarted, AllocationClientStatus.Complete);
+
+        Collect();
+        Assert.Equal(old.Id, StartOrder.Blocker(region.State, last)?.Id);
+
+        region.Report(old, AllocationClientStatus.Complete);
+        Assert.Contains(last.Id, StartOrder.Freed(region.State, region.Changes).Select(allocation => allocation.Id));
+        Collect();
+        Assert.Null(region.State.FindAllocation(neverStarted.Id));
+    }
+
+    private Allocation Replace(Allocation old, NodeId node, int count)
+    {
+        var evaluation = region.Register(TestRegion.NewJob(count: count)).EvaluationId!.Value;
+        region.Write(region.PlanFor(evaluation) with
+        {
+            Stops = [new AllocationStop(old.Id, "replaced")],
+            Placements = [region.Placement(node) with { Previous = old.Id }],
+        });
+        return Assert.Single(region.State.AllocationsOfEvaluation(evaluation));
+    }
+
+    private void Collect()
+    {
+        foreach (var happened in StateGc.Collectable(region.State, region.Now, GcThresholds.None).Events(region.State.Term, region.Now))
+            region.Write(happened);
     }
 }

@@ -100,9 +100,10 @@ public static class StateGc
         }
     }
 
-    /// <summary>Nothing of it runs any more: its client said so, or is gone.</summary>
+    /// <summary>Nothing of it runs any more (its client said so, or is gone), and the start order no longer needs it.</summary>
     private static bool IsEnded(RegionState region, Allocation allocation) =>
-        allocation.ClientTerminal || (allocation.ServerTerminal && region.FindNode(allocation.NodeId) is null);
+        (allocation.ClientTerminal || (allocation.ServerTerminal && region.FindNode(allocation.NodeId) is null))
+        && !StartOrder.LinksToStopping(region, allocation);
 
     /// <summary>Whether nothing will look at a failed allocation any more to place it again.</summary>
     private static bool IsNotToBeReplaced(RegionState region, Allocation allocation, Job? job, DateTimeOffset now)

@@ -55,6 +55,10 @@ public static class StartOrder
         }
     }
 
+    /// <summary>Whether its replacement needs it to find an earlier allocation that is still stopping.</summary>
+    internal static bool LinksToStopping(RegionState state, Allocation allocation) =>
+        allocation.NextAllocation is not null && Predecessors(state, allocation).Any(before => IsStopping(before) && state.FindNode(before.NodeId) is not null);
+
     private static bool IsWaiting(Allocation allocation) => allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Pending };
 
     private static IEnumerable<Allocation> Predecessors(RegionState state, Allocation allocation)
