@@ -59,7 +59,7 @@ public sealed class EngineCrashTests
         using var folder = new TemporaryFolder("actors-runtime-");
         var (runtime, held) = (folder.At("runtime"), folder.At("held"));
 
-        // It starts a container, writes the shim's process ID to a file, and withholds its answer until that file is deleted.
+        // This runtime starts a container, writes the shim's process ID to a file, and withholds its answer until that file is deleted.
         await File.WriteAllTextAsync(runtime, $"""
             #!/bin/sh
             case " $* " in *" start "*) runc "$@" ;; *) exec runc "$@" ;; esac

@@ -103,7 +103,7 @@ public sealed partial class DockerDriver : ITaskDriver
         {
             _collector.Release(ImageReference.Parse(container.Image!).ToString(), task.HostName, task.NodeId);
 
-            // A call that was given up may have been carried out all the same.
+            // The engine may have created or started the container even though the call failed.
             if (created is null) await RemoveAsync(container.Name!, CancellationToken.None).ConfigureAwait(false);
             else await RemoveWhenEngineAnswersAsync(created, events).ConfigureAwait(false);
             throw;

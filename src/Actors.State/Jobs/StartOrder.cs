@@ -55,7 +55,7 @@ public static class StartOrder
         }
     }
 
-    /// <summary>Whether its replacement needs it to find an earlier allocation that is still stopping.</summary>
+    /// <summary>Whether an allocation is the link between its replacement and a predecessor that is still stopping.</summary>
     internal static bool LinksToStopping(RegionState state, Allocation allocation) =>
         allocation.NextAllocation is not null && Predecessors(state, allocation).Any(before => IsStopping(before) && state.FindNode(before.NodeId) is not null);
 
