@@ -32,6 +32,7 @@ public class OverlapProperties
         Time,
         ClientsStart,
         ClientsEnd,
+        Collection,
     }
 
     [Theory]
@@ -137,6 +138,11 @@ public class OverlapProperties
                 case Happening.ClientsEnd:
                     End(which);
                     break;
+                case Happening.Collection:
+                    // What never started ends at once, while its predecessor is still stopping.
+                    _region.Report(AllocationClientStatus.Complete, null, [.. Stopping().Where(a => !_running.Contains(a.Id))]);
+                    _region.Collect();
+                    break;
             }
         }
 
@@ -173,7 +179,7 @@ public class OverlapProperties
             {
                 if (!_told.Contains(allocation.Id) && (!_region.ToTell.Remove(allocation.Id) || StartOrder.Blocker(_region.State, allocation) is not null)) continue;
                 _told.Add(allocation.Id);
-                if (allocation.PreviousAllocation is { } previous && _running.Contains(previous) && _region.State.FindAllocation(previous)!.NodeId == allocation.NodeId) continue;
+                if (allocation.PreviousAllocation is { } previous && _running.Contains(previous) && _region.State.FindAllocation(previous)?.NodeId == allocation.NodeId) continue;
 
                 var twin = _region.AllocationsOf(_job).FirstOrDefault(other => _running.Contains(other.Id) && Ready(other) && IsSameInstance(other, allocation));
                 Assert.True(twin is null || _toldTooEarly.Contains(allocation.Id), $"{Describe(allocation)} starts while {Describe(twin)} runs");
@@ -184,11 +190,13 @@ public class OverlapProperties
 
         private void End(int which)
         {
-            var stopping = _region.AllocationsOf(_job).Where(a => a is { ServerTerminal: true, ClientTerminal: false } && Ready(a)).ToArray();
+            var stopping = Stopping().ToArray();
             if (which % 2 == 1) stopping = [.. stopping.Take(1)];
             _running.ExceptWith(stopping.Select(a => a.Id));
             _region.Report(AllocationClientStatus.Complete, null, stopping);
         }
+
+        private IEnumerable<Allocation> Stopping() => _region.AllocationsOf(_job).Where(a => a is { ServerTerminal: true, ClientTerminal: false } && Ready(a));
 
         private string Describe(Allocation? a) => $"{a?.CreateIndex} {a?.Name} v{a?.JobVersion} on {a?.NodeName} ({a?.DesiredStatus} {a?.ClientStatus}, after {_region.State.FindAllocation(a?.PreviousAllocation ?? default)?.CreateIndex})";
 

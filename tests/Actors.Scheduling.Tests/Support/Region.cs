@@ -12,6 +12,7 @@ using Actors.Scheduling.Planning;
 using Actors.Scheduling.Queues;
 using Actors.Scheduling.Reconciliation;
 using Actors.State;
+using Actors.State.Collection;
 using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Tests.Support;
@@ -178,6 +179,12 @@ internal sealed class Region
     }
 
     public void Change(Deployment deployment, DeploymentChange change) => Send(new ChangeDeployment(Context, deployment.JobId, change));
+
+    /// <summary>Collects all allocations, evaluations and deployments that are no longer needed, however young.</summary>
+    public void Collect()
+    {
+        foreach (var collected in StateGc.Collectable(State, Now, GcThresholds.None).Events(State.Term, Now)) Append("region-log", collected);
+    }
 
     public void Scale(Job job, int count) => Send(new ScaleJob(Context, Any.IdOf(job), job.TaskGroups[0].Name, count, ""));
 
