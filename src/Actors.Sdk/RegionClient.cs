@@ -37,7 +37,7 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
         (_http, _akka, _options, _time) = (http, akka, options, time);
         var servers = new HttpServers(akka is null ? ServerAddresses.Http(options.Servers) : [], akka);
         _transport = akka is not null && region.Length == 0 ? akka : new HttpTransport(http, servers, region);
-        _logs = new LogReader(http, servers, region, options.Timeout);
+        _logs = new LogReader(http, servers, region, options.Timeout, time);
     }
 
     public IRegionClient InRegion(string region) => new RegionClient(_http, _akka, region, _options, _time);

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Actors.Testing;
 using Xunit;
 
 namespace Actors.Proxy.Tests;
@@ -45,14 +46,9 @@ public sealed class ResendTests
     public async Task Another_instance_gets_the_request_when_a_connection_is_never_accepted()
     {
         await using var proxy = await RunningProxy.StartAsync();
-
-        // With its queue full, the kernel drops further attempts, as a firewall or a dead machine does.
-        using var silent = new TcpListener(IPAddress.Loopback, 0);
-        silent.Start(backlog: 0);
-        var port = ((IPEndPoint)silent.LocalEndpoint).Port;
-        using var queued = new TcpClient("127.0.0.1", port);
+        using var silent = SilentServer.SwitchedOff();
         await proxy.TellAsync(
-            RunningProxy.Instance("web", port, ("ingress", "http://shop.test"), ("ingress_weight", "100")),
+            RunningProxy.Instance("web", silent.Address.Port, ("ingress", "http://shop.test"), ("ingress_weight", "100")),
             RunningProxy.Instance("web", await proxy.ServeAsync("web"), ("ingress", "http://shop.test")));
         using var client = proxy.Client();
 

@@ -7,13 +7,15 @@ namespace Actors.Sdk.Transport;
 /// <summary>Connections to the HTTP API, with the service's token and the CA that it trusts.</summary>
 internal sealed class HttpConnections : IDisposable
 {
+    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(5);
+
     private readonly HttpClient _http;
     private readonly string? _token;
 
     public HttpConnections(ActorsOptions options)
     {
         _token = options.Token;
-        var handler = new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(5), AutomaticDecompression = DecompressionMethods.GZip };
+        var handler = new SocketsHttpHandler { ConnectTimeout = ConnectWithin, AutomaticDecompression = DecompressionMethods.GZip };
         if (!string.IsNullOrEmpty(options.CaFile))
             handler.SslOptions.CertificateChainPolicy = ServerCertificates.TrustOnly(options.CaFile);
         if (ServerAddresses.AreEncryptedAkka(options))
@@ -24,11 +26,20 @@ internal sealed class HttpConnections : IDisposable
     }
 
     /// <summary>Sends a request. Its answer is complete up to its headers.</summary>
-    public Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+    /// <exception cref="HttpRequestException">The server cannot be reached.</exception>
+    public async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
     {
         if (!string.IsNullOrEmpty(_token))
             request.Headers.Authorization = new AuthenticationHeaderValue("Bearer", _token);
-        return _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken);
+        try
+        {
+            return await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (e.InnerException is TimeoutException)
+        {
+            // The handler reports its connect timeout as a cancellation.
+            throw new HttpRequestException(HttpRequestError.ConnectionError, $"No connection within {ConnectWithin.TotalSeconds} s", e);
+        }
     }
 
     public void Dispose() => _http.Dispose();

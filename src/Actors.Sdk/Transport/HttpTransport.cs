@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Sockets;
@@ -7,16 +8,21 @@ using Actors.Contracts.Serialization;
 
 namespace Actors.Sdk.Transport;
 
-/// <summary>Sends messages for a region ("": that of the servers) to <c>/v1/message</c>. When a server fails, the next one is used from then on.</summary>
+/// <summary>Sends messages for a region ("": that of the servers) to <c>/v1/message</c>. When a server fails or does not answer, the next one is used from then on.</summary>
 internal sealed class HttpTransport(HttpConnections http, HttpServers servers, string region) : IRegionTransport
 {
     private const int MaxAnswerBytes = 32 * 1024 * 1024;
+
+    /// <summary>For each request that waits for an answer, the server that got it last.</summary>
+    private readonly ConcurrentDictionary<object, int> _unanswered = new(ReferenceEqualityComparer.Instance);
 
     private int _current;
 
     public async Task<object> AskAsync(object request, bool isRepeated, CancellationToken cancellationToken)
     {
-        var current = Volatile.Read(ref _current);
+        if (isRepeated && _unanswered.TryGetValue(request, out var silent))
+            Leave(silent);
+        var current = _unanswered[request] = Volatile.Read(ref _current);
         Uri? server = null;
         try
         {
@@ -38,6 +44,10 @@ internal sealed class HttpTransport(HttpConnections http, HttpServers servers, s
             Leave(current);
             var cause = e.InnerException as AuthenticationException ?? e;
             return new CommandRefused(RefusalKind.Unavailable, $"Cannot reach {server?.ToString() ?? "a server"}: {cause.Message}");
+        }
+        finally
+        {
+            _unanswered.TryRemove(KeyValuePair.Create(request, current));
         }
     }
 

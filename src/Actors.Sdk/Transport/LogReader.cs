@@ -14,7 +14,7 @@ internal sealed record LogFrame(byte[]? Data);
 internal sealed partial class LogJson : JsonSerializerContext;
 
 /// <summary>Reads the logs of tasks over HTTP. When the connection breaks, it continues on another server where it was.</summary>
-internal sealed class LogReader(HttpConnections http, HttpServers servers, string region, TimeSpan timeout)
+internal sealed class LogReader(HttpConnections http, HttpServers servers, string region, TimeSpan timeout, TimeProvider time)
 {
     /// <summary>Servers send a sign of life every 10 s.</summary>
     private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(35);
@@ -50,13 +50,13 @@ internal sealed class LogReader(HttpConnections http, HttpServers servers, strin
 
     private async IAsyncEnumerable<byte[]> ReadPiecesAsync(Func<long> offset, AllocationId allocation, string task, TaskOutput output, bool follow, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
-        var lastAnswer = DateTimeOffset.UtcNow;
+        long? firstFailure = null;
         for (var attempt = 0; ; attempt++)
         {
             var path = $"/v1/client/fs/logs/{allocation}?task={Uri.EscapeDataString(task)}&type={(output == TaskOutput.Stdout ? "stdout" : "stderr")}&follow={(follow ? "true" : "false")}&offset={offset()}{HttpTransport.QueryOf(region)}";
-            using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            silence.CancelAfter(LongestSilence);
-            await using var frames = FramesAsync(path, attempt, silence.Token).GetAsyncEnumerator(silence.Token);
+            using var silence = new CancellationTokenSource(LongestSilence, time);
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, silence.Token);
+            await using var frames = FramesAsync(path, attempt, either.Token).GetAsyncEnumerator(either.Token);
             while (true)
             {
                 string problem;
@@ -65,7 +65,7 @@ internal sealed class LogReader(HttpConnections http, HttpServers servers, strin
                     if (!await frames.MoveNextAsync().ConfigureAwait(false))
                         yield break;
                     silence.CancelAfter(LongestSilence);
-                    lastAnswer = DateTimeOffset.UtcNow;
+                    firstFailure = null;
                     problem = "";
                 }
                 catch (Exception e) when (e is HttpRequestException or SocketException or IOException or JsonException
@@ -81,7 +81,9 @@ internal sealed class LogReader(HttpConnections http, HttpServers servers, strin
                     continue;
                 }
 
-                if (DateTimeOffset.UtcNow - lastAnswer > timeout)
+                // Noticing a silent server can take longer than the timeout, so the timeout begins with the first failure.
+                firstFailure ??= time.GetTimestamp();
+                if (time.GetElapsedTime(firstFailure.Value) > timeout)
                     throw new RegionException(RefusalKind.Timeout, $"The log of task {task} was not answered within {timeout.TotalSeconds:0.#} s: {problem}");
                 await Task.Delay(Pause, cancellationToken).ConfigureAwait(false);
                 break;
