@@ -50,6 +50,17 @@ public sealed class ForwardingTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_write_is_passed_on_past_a_server_whose_machine_is_off()
+    {
+        using var off = SilentServer.SwitchedOff();
+        await using var client = await ClientOfAsync($"{off.Address}", _server.Address.Authority);
+
+        await client.PutJsonAsync($"/v1/node/{_filled.Node}/eligibility", """{"Eligibility": "ineligible"}""");
+
+        Assert.Equal("ineligible", (await _client.GetJsonAsync($"/v1/node/{_filled.Node}")).GetProperty("SchedulingEligibility").GetString());
+    }
+
+    [Fact]
     public async Task A_log_is_passed_on_piece_by_piece()
     {
         var call = new FakeCall();

@@ -95,7 +95,7 @@ internal sealed class ServerForwarder(ApiOptions options, PeerRoles roles) : IDi
             catch (Exception e) when (e is HttpRequestException or SocketException or IOException or OperationCanceledException
                 && !caller.RequestAborted.IsCancellationRequested)
             {
-                problem = $"{server}: {(e is OperationCanceledException ? $"no answer within {patience.TotalSeconds:0} s" : e.GetBaseException().Message)}";
+                problem = $"{server}: {(deadline.IsCancellationRequested ? $"no answer within {patience.TotalSeconds:0} s" : e.GetBaseException().Message)}";
                 if (method != HttpMethod.Get && !IsUnsent(e))
                     break;
             }
@@ -117,8 +117,10 @@ internal sealed class ServerForwarder(ApiOptions options, PeerRoles roles) : IDi
     private static bool IsWebSocket(HttpContext context) =>
         context.Features.Get<IHttpUpgradeFeature>() is { IsUpgradableRequest: true } || context.Features.Get<IHttpExtendedConnectFeature>() is { IsExtendedConnect: true };
 
+    // The handler reports its connect timeout as a cancellation.
     private static bool IsUnsent(Exception? cause) =>
-        cause is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError };
+        cause is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError or HttpRequestError.SecureConnectionError }
+            or OperationCanceledException { InnerException: TimeoutException };
 
     private sealed class Transformer(ApiOptions options, KeyValuePair<string, string> mark) : HttpTransformer
     {

@@ -48,9 +48,10 @@ internal static class DiskTransfer
                 // It has not ended yet: however long that takes.
                 if (response.StatusCode is not HttpStatusCode.Conflict) failures++;
             }
-            catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException or ArtifactException or TaskHookException or JsonException)
+            catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException or ArtifactException or TaskHookException or JsonException
+                or OperationCanceledException { InnerException: TimeoutException })
             {
-                problem = e.Message;
+                problem = (e.InnerException as TimeoutException ?? e).Message;
                 failures++;
             }
 
