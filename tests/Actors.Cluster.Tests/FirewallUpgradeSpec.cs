@@ -1,4 +1,5 @@
 using Actors.Testing;
+using Microsoft.Data.Sqlite;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
@@ -44,6 +45,9 @@ public sealed class FirewallUpgradeSpec(ITestOutputHelper output) : IAsyncLifeti
     [Fact]
     public async Task Dynamic_ports_of_a_released_region_are_as_open_as_before_until_the_operator_chooses()
     {
+        await RestartAsync(LastRelease.Program);
+        await StopAsync();
+        await ForgetFirewallAsync();
         await RestartAsync(LastRelease.Program);
         await _api.RunAsync(Job);
         var allocation = await _api.GetAsync($"/v1/allocation/{(await _api.RunningAsync("inner", 1, Patience))[0]["ID"]}");
@@ -92,6 +96,15 @@ public sealed class FirewallUpgradeSpec(ITestOutputHelper output) : IAsyncLifeti
         var (command, arguments) = _hosts.InNetworkOf(0, "env", ["--unset=ACTORS_FIREWALL", "dotnet", "exec", program, .. agent]);
         _agent = PbmProcess.StartProgram(command, arguments);
         await Eventually.IsSoAsync(async () => (bool)(await _api.GetAsync("/v1/agent/health"))["client"]!["ok"]!, "the client is connected", Patience);
+    }
+
+    /// <summary>Nodes that began with a release without the firewall have stored no decision about it.</summary>
+    private async Task ForgetFirewallAsync()
+    {
+        await using var store = new SqliteConnection($"Data Source={_folder.At("data", "client", "state.db")};Pooling=false");
+        await store.OpenAsync();
+        await using var command = new SqliteCommand("DELETE FROM facts WHERE name = 'firewall'", store);
+        Assert.Equal(1, await command.ExecuteNonQueryAsync());
     }
 
     private async Task StopAsync()

@@ -6,7 +6,7 @@ namespace Actors.Releases.Tests;
 /// <summary>What a release stored opens, whole, in this build.</summary>
 public sealed class StoredDataTests
 {
-    private const int PortsOfOpen = 24;
+    private const int PortsOfOpen = 30;
 
     [Theory]
     [InlineData("fb573ba7", "single")]
@@ -17,6 +17,11 @@ public sealed class StoredDataTests
     [InlineData("7e0c7016", "raft")]
     [InlineData("7e0c7016", "region")]
     [InlineData("7e0c7016", "snapshot")]
+    [InlineData("7173723f", "single")]
+    [InlineData("7173723f", "raft")]
+    [InlineData("7173723f", "region")]
+    [InlineData("7173723f", "snapshot")]
+    [InlineData("7173723f", "recovered")]
     public async Task Data_of_a_release_opens_whole(string release, string form)
     {
         using var folder = new TemporaryFolder();

@@ -48,6 +48,7 @@ public sealed class UpgradeCheckSpecs
     [Theory]
     [InlineData("fb573ba7f00d", 2, "job -namespace shop web, task \"t\"")]
     [InlineData("7e0c7016f00d", 0, "None of the checked jobs and settings has a known difference")]
+    [InlineData("7173723ff00d", 0, "changes since release 7173723f")]
     [InlineData("", 2, "The agent names no known release")]
     public async Task Only_changes_since_the_release_of_the_agent_are_shown(string revision, int exitCode, string text)
     {

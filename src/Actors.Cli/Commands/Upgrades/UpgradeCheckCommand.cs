@@ -27,7 +27,7 @@ internal static class UpgradeCheckCommand
         "",
         Description,
         [
-            Flag.Text("from", "release", $"Earliest release in the region: {string.Join(" or ", UpgradeRules.Releases)}. Default: that of the agent."),
+            Flag.Text("from", "release", $"Earliest release in the region: {string.Join(", ", UpgradeRules.Releases)}. Default: that of the agent."),
             Flag.List("config", "path", "Configuration file or directory of an agent to check as well. Can be repeated."),
             Flag.Switch("verbose", $"List all places of a change, not only the first {MaxPlacesShown}."),
             Flag.Switch("json", "Show the result as JSON."),
@@ -40,7 +40,7 @@ internal static class UpgradeCheckCommand
     {
         var given = invocation.Flags.Text("from");
         if (given is not null && !UpgradeRules.Releases.Contains(given))
-            throw new UsageException($"-from: found \"{given}\", expected {string.Join(" or ", UpgradeRules.Releases)}");
+            throw new UsageException($"-from: found \"{given}\", expected one of {string.Join(", ", UpgradeRules.Releases)}");
         var (settings, problems) = ReadConfiguration(invocation);
 
         using var api = new ApiClient(invocation);

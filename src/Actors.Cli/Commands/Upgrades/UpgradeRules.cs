@@ -28,6 +28,7 @@ internal static class UpgradeRules
 {
     private const string First = "fb573ba7";
     private const string Second = "7e0c7016";
+    private const string Third = "7173723f";
 
     private static readonly string[] JsonFunctions =
         ["toJSON", "toJSONPretty", "toUnescapedJSON", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_quote"];
@@ -72,14 +73,14 @@ internal static class UpgradeRules
             region => ((string[])["docker.volumes.selinuxlabel", "podman.volumes.selinuxlabel", "docker.gc.dangling_containers.dry_run"])
                 .Where(key => IneffectiveDriverOptions.IsSet(region.Settings.Client.DriverOptions, key))
                 .Select(key => $"client.drivers.{key}")),
-        new(Second, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
+        new(Third, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
             InJobs(job => JobValidator.Validate(job).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message))),
-        new(Second, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
+        new(Third, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
             region => region.ConfigProblems),
     ];
 
     /// <summary>The releases whose differences are known, the earliest first.</summary>
-    public static string[] Releases { get; } = [First, Second];
+    public static string[] Releases { get; } = [First, Second, Third];
 
     /// <param name="from">One of <see cref="Releases"/>.</param>
     public static IReadOnlyList<UpgradeFinding> Check(UpgradeSubject region, string from) =>
