@@ -15,8 +15,8 @@ public sealed record ApiOptions
     /// <summary>The agent's datacenter.</summary>
     public string Datacenter { get; init; } = "dc1";
 
-    /// <summary>The agent's version, such as <c>0.1.0</c>.</summary>
-    public string Version { get; init; } = "0.1.0";
+    /// <summary>The agent's version, such as <c>0.2.0</c>.</summary>
+    public string Version { get; init; } = "0.2.0";
 
     /// <summary>The revision it was built from, or "".</summary>
     public string Revision { get; init; } = "";
