@@ -45,6 +45,9 @@ public interface IRegion
     /// <summary>What operators should look at although the region works, such as many nodes that are silent at once; null: nothing.</summary>
     string? Warning { get; }
 
+    /// <summary>Nodes are kept from connecting because they know later changes than the region has.</summary>
+    bool IsOlderThanNodes => false;
+
     /// <summary>Whether all servers of the region have a feature. Commands that need one that is missing are refused.</summary>
     bool Supports(string feature) => true;
 

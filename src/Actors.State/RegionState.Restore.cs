@@ -42,13 +42,14 @@ public sealed partial class RegionState
         foreach (var (id, allocation) in saved.AllocationTable)
             allocations.Set(id, allocation with { ModifyIndex = index, AllocModifyIndex = index });
 
+        var operators = restored.KeepsVolumes ? saved.Operator.WithVolumesOf(Operator) : saved.Operator.WithVolumeDataOf(Operator);
         return new RegionState
         {
             Index = index,
             Term = Term,
             RestoredIndex = index,
             SkippedEvents = SkippedEvents,
-            Operator = saved.Operator.WithVolumeDataOf(Operator).WithRequest(restored.RequestId, index, restored.At),
+            Operator = operators.WithRequest(restored.RequestId, index, restored.At),
             JobTable = saved.JobTable,
             VisibleJobs = saved.VisibleJobs,
             NodeTable = saved.NodeTable,

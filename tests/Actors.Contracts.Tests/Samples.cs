@@ -393,6 +393,7 @@ internal static class Samples
         new RestoreRegion(Context, [new SavedChunk("state-header/1", [1, 2, 3])]),
         new ApplyHostVolume(Context, Volume),
         new DeleteHostVolume(Context, Volume.Id),
+        new AddHostVolume(Context, BackedUpVolume),
         new ChangeVolumeData(Context, [BackedUpVolume]),
         new VolumeDataChanged([BackedUpVolume], "request-1", At),
         new AccessPolicyApplied(Policy, "request-1", At),

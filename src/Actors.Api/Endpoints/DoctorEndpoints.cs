@@ -1,6 +1,8 @@
 using Actors.Api.Http;
 using Actors.Scheduling.Health;
+using Actors.Scheduling.Volumes;
 using Actors.State;
+using Actors.State.Access;
 
 namespace Actors.Api.Endpoints;
 
@@ -22,7 +24,8 @@ internal static class DoctorEndpoints
     private static async Task ExamineAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Services);
-        var findings = NodeFindings.Of(state);
+        var ofVolumes = VolumeFindings.Of(state, home => Requirement.InNamespace(home, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights));
+        List<NodeFinding> findings = [.. ofVolumes, .. NodeFindings.Of(state)];
         await request.WriteJsonAsync(new DoctorModel(state.Nodes.Count, [.. findings.Take(MaxFindings)], Math.Max(0, findings.Count - MaxFindings)), index);
     }
 }

@@ -61,6 +61,9 @@ internal static class VolumeEndpoints
         var isNew = said.Id.Length == 0;
         if (!isNew && !state.Operator.HostVolumes.ContainsKey(said.Id)) throw ApiException.NotFound($"cannot update volume {said.Id}: it does not exist");
 
+        if (isNew && request.Region.IsOlderThanNodes)
+            throw new ApiException(409, $"Nodes that cannot connect may have volume {said.Name} already. pbm node status shows how to let them connect");
+
         // A repeated request means the same volume.
         var id = !isNew ? said.Id : Guid.TryParseExact(command.RequestId, "D", out _) ? command.RequestId : Guid.NewGuid().ToString("D");
         var wanted = said with { Id = id, Namespace = said.Namespace.Length == 0 && isNew ? request.SingleNamespace : said.Namespace };
@@ -68,9 +71,8 @@ internal static class VolumeEndpoints
         var volume = request.Region.State.Operator.HostVolumes.GetValueOrDefault(id) ?? throw ApiException.NotFound($"volume {id} was deleted while it was being created");
         try
         {
-            // In use, only the settings of its backups can change. The node would reset permissions that a database has set.
-            if (isNew || (!state.ClaimsOf(volume).Any() && volume.Data?.Operation is null))
-                await AskNodeAsync(request, volume, registers ? StreamMethods.RegisterVolume : StreamMethods.CreateVolume);
+            if (isNew || ConcernsNode(state, state.Operator.HostVolumes[id], said))
+                await AskNodeAsync(request, volume, volume.HostPath.Length > 0 ? StreamMethods.RegisterVolume : StreamMethods.CreateVolume);
         }
         catch (Exception e) when (isNew && e is ClientCallException or ClientUnreachableException)
         {
@@ -80,6 +82,19 @@ internal static class VolumeEndpoints
 
         var after = request.Region.State;
         await request.WriteJsonAsync(new HostVolumeResponse { Volume = VolumeMapping.ToModel(volume, after) }, after.TableIndex(StateTable.Nodes));
+    }
+
+    /// <summary>Whether a node must hear of an update. It creates a directory only for a volume whose creation was interrupted.</summary>
+    private static bool ConcernsNode(RegionState state, HostVolume known, HostVolume said)
+    {
+        if (state.ClaimsOf(known).Any() || known.Data?.Operation is not null) return false;
+        if (said.HostPath.Length > 0) return true;
+        return state.StatusOf(known) switch
+        {
+            HostVolumes.Ready => !said.Parameters.IsEmpty || !said.RequestedCapabilities.IsEmpty,
+            HostVolumes.Pending => known is { Generation: 0, Data: null },
+            _ => false,
+        };
     }
 
     /// <summary>
@@ -93,20 +108,19 @@ internal static class VolumeEndpoints
         if (state.ClaimsOf(volume).FirstOrDefault() is { } claim)
             throw new ApiException(409, $"cannot delete volume {volume.Id}: allocation {claim.Id} uses it");
         if (volume.Data?.Operation is { } operation) throw new ApiException(409, VolumeOperations.Busy(volume, operation));
-        var isLeft = state.NodeOf(volume) is not null && !await IsLetGoAsync(request, volume);
-        request.SetIndex((await request.SendAsync<CommandAccepted>(new DeleteHostVolume(request.NewCommand(), volume.Id, isLeft))).Index);
+        if (state.NodeOf(volume) is not null) await LetGoAsync(request, volume);
+        request.SetIndex((await request.SendAsync<CommandAccepted>(new DeleteHostVolume(request.NewCommand(), volume.Id, IsLeft: true))).Index);
     }
 
-    private static async Task<bool> IsLetGoAsync(ApiRequest request, HostVolume volume)
+    private static async Task LetGoAsync(ApiRequest request, HostVolume volume)
     {
         try
         {
             await AskNodeAsync(request, volume, StreamMethods.DeleteVolume);
-            return true;
         }
         catch (Exception e) when (request.Flag("force") && e is ClientCallException or ClientUnreachableException)
         {
-            return false;
+            // The node is told at its next registration.
         }
     }
 

@@ -167,7 +167,11 @@ internal static class Explanations
         if (allocation.FollowupEvaluation is { } later && state.FindEvaluation(later) is { WaitUntil: { } at, Terminal: false } followUp)
             yield return $"It is {(followUp.TriggeredBy == EvaluationTriggers.MaxDisconnectTimeout ? "marked as lost" : "rescheduled")} at {at:yyyy-MM-dd'T'HH:mm:ss'Z'} (evaluation {later.Short}).";
         if (StartOrder.Blocker(state, allocation) is { } before)
-            yield return $"It replaces allocation {before.Id.Short} on {before.NodeName}, and starts when that one has ended.";
+        {
+            var relation = (before.JobId, before.TaskGroup) == (allocation.JobId, allocation.TaskGroup) ? "replaces" : "shares a volume with";
+            yield return $"It {relation} allocation {before.Id.Short} on {before.NodeName}, and starts when that one has ended.";
+        }
+
         if (RootCause.Of(allocation) is { } cause) yield return $"Problem: {cause}.";
         yield return ReportedStatus(allocation);
         foreach (var (name, task) in allocation.TaskStates.OrderBy(t => t.Key, StringComparer.Ordinal))

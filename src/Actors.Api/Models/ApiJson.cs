@@ -101,6 +101,7 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(List<Volumes.VolumeDataModel>))]
 [JsonSerializable(typeof(Volumes.OperationResponse))]
 [JsonSerializable(typeof(Volumes.RepositoryModel))]
+[JsonSerializable(typeof(Volumes.ForgottenBackupsModel))]
 [JsonSerializable(typeof(Volumes.NodeLossModel))]
 [JsonSerializable(typeof(Contracts.Volumes.VolumeBackup))]
 [JsonSerializable(typeof(VolumeModel))]

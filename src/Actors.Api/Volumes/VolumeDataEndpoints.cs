@@ -1,3 +1,4 @@
+using System.Globalization;
 using Actors.Api.Endpoints;
 using Actors.Api.Explaining;
 using Actors.Api.Http;
@@ -32,6 +33,10 @@ internal static class VolumeDataEndpoints
         routes.Put($"{One}/backup", "Backs up a volume", request => BeginAsync(request, VolumeOperationKind.Backup)).Answers<OperationResponse>();
         routes.Put($"{One}/verify", "Verifies a backup", request => BeginAsync(request, VolumeOperationKind.Verify)).Answers<OperationResponse>();
         routes.Put($"{One}/restore", "Restores a backup", request => BeginAsync(request, VolumeOperationKind.Restore)).Answers<OperationResponse>();
+        routes.Put($"{One}/restore-as", "Restores a backup into a new volume", RestoreAsNewAsync).Answers<OperationResponse>();
+        routes.Put($"{One}/restore-copy", "Restores a copy that a node has", RestoreCopyAsync).Answers<OperationResponse>();
+        routes.Delete($"{One}/copy", "Lets a node delete its copy after some days", DiscardCopyAsync);
+        routes.Put("/v1/operator/backups/reset", "Forgets the backups that the target lacks", ResetAsync).Answers<ForgottenBackupsModel>();
         routes.Put($"{One}/move", "Moves a volume to another node", request => BeginAsync(request, VolumeOperationKind.Move)).Answers<OperationResponse>();
         routes.Delete($"{One}/operation", "Cancels the operation of a volume", CancelAsync);
         routes.Put($"{One}/backup-settings", "Sets how a volume is backed up", ConfigureAsync).Takes<BackupSettings>().Answers<BackupSettings>();
@@ -54,8 +59,90 @@ internal static class VolumeDataEndpoints
     {
         var state = await request.ReadOnceAsync();
         VolumeEndpoints.Find(request, state);
-        if (kind != VolumeOperationKind.Move && !request.Region.HasBackupTarget) throw ApiException.BadRequest(BackupRepositories.NoTarget);
-        var order = ReadOrder(request, state, kind);
+        if (kind != VolumeOperationKind.Move) DemandTarget(request);
+        if (kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify) state = await AuditAsync(request, state);
+        await BeginAsync(request, state, ReadOrder(request, state, kind));
+    }
+
+    private static async Task RestoreCopyAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        VolumeEndpoints.Find(request, state);
+        await BeginAsync(request, state, ReadOrder(request, state, VolumeOperationKind.Restore) with { CopyGeneration = ReadGeneration(request) });
+    }
+
+    // The record and its operation are stored together, and the node first offers the restored files. So no task finds the volume empty.
+    private static async Task RestoreAsNewAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        DemandFiles(request, VolumeEndpoints.Find(request, state), Capabilities.MountReadOnly);
+        DemandTarget(request);
+        state = await AuditAsync(request, state);
+        var order = ReadOrder(request, state, VolumeOperationKind.Restore) with { Source = VolumeEndpoints.Find(request, state) };
+        var wanted = order.NewVolume(Guid.NewGuid(), request.Parameter("name"));
+        if (HostVolumeValidator.Validate(wanted, registers: false) is [var invalid, ..]) throw ApiException.BadRequest(invalid.Message);
+        DemandFiles(request, wanted, Capabilities.MountReadWrite);
+
+        var (volumes, problem) = order.PlanNew(state, wanted, request.Time.GetUtcNow());
+        if (volumes.Count == 0) throw new VolumeException(problem);
+        await new VolumeRecords(request.Region, request.Time).AddAsync(volumes[0], request.Aborted);
+        await AnswerAsync(request, state, volumes);
+    }
+
+    private static async Task DiscardCopyAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        var (volume, generation) = (VolumeEndpoints.Find(request, state), ReadGeneration(request));
+        if (volume.IsDisputed()) throw new VolumeException(VolumeCopies.Problem(state, volume)!);
+        var found = state.CopiesOf(volume).FirstOrDefault(copy => copy.Copy.Generation == generation)
+            ?? throw ApiException.NotFound(VolumeCopies.NoSuchCopy(volume, generation));
+        await request.Region.AskAboutCopyAsync(found.Node.Id, StreamMethods.DiscardVolumeCopy, volume, generation, request.Aborted);
+    }
+
+    private static async Task ResetAsync(ApiRequest request)
+    {
+        DemandTarget(request);
+        await request.ReadOnceAsync();
+        try
+        {
+            var audit = request.Http.RequestServices.GetRequiredService<BackupAudit>();
+            await request.WriteJsonAsync(new ForgottenBackupsModel(await audit.ResetAsync(request.Flag("dry_run"), request.Aborted)));
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException)
+        {
+            throw Unreadable(e);
+        }
+    }
+
+    /// <returns>The state that says which backups of the volume and its companions the target has now.</returns>
+    private static async Task<RegionState> AuditAsync(ApiRequest request, RegionState state)
+    {
+        if (request.Http.RequestServices.GetService<BackupAudit>() is not { } audit) return state;
+        try
+        {
+            await audit.RunAsync(state.WithCompanions(VolumeEndpoints.Find(request, state)), request.Aborted);
+            return request.Region.State;
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException)
+        {
+            throw Unreadable(e);
+        }
+    }
+
+    private static VolumeException Unreadable(Exception cause) => new($"Cannot read the target of backups. {cause.Message}", cause);
+
+    private static void DemandTarget(ApiRequest request)
+    {
+        if (!request.Region.HasBackupTarget) throw ApiException.BadRequest(BackupRepositories.NoTarget);
+    }
+
+    private static long ReadGeneration(ApiRequest request) =>
+        long.TryParse(request.Parameter("generation"), NumberStyles.None, CultureInfo.InvariantCulture, out var generation)
+            ? generation
+            : throw ApiException.BadRequest($"generation: found \"{request.Parameter("generation")}\", expected the number of a copy");
+
+    private static async Task BeginAsync(ApiRequest request, RegionState state, VolumeOrder order)
+    {
         var volumes = request.Flag("dry_run") ? Plan(request, state, order) : await ChangeAsync(request, current => Plan(request, current, order));
         await AnswerAsync(request, state, volumes);
     }
@@ -90,21 +177,17 @@ internal static class VolumeDataEndpoints
 
     private static Task AnswerAsync(ApiRequest request, RegionState state, IReadOnlyList<HostVolume> volumes)
     {
-        var (operation, now) = (volumes[0].Data!.Operation!, request.Time.GetUtcNow());
-        List<string> text = [$"Volumes: {string.Join(", ", volumes.Select(volume => volume.Name))}"];
-        if (operation.Backup is { } backup) text.Add($"Backup:  {backup.Id} from {VolumeTexts.Time(backup.At, now)}");
-        var users = string.Join(", ", volumes.SelectMany(state.ClaimsOf).Select(claim => claim.Name).Distinct());
-        if (users.Length > 0 && operation.Kind is not (VolumeOperationKind.Backup or VolumeOperationKind.Verify)) text.Add($"Stops:   {users}");
-        if (operation.IsMachineOff)
-            text.Add($"Node {state.NodeNameOf(volumes[0])} does not answer. Its machine must be off, or its tasks may go on writing to the old data.");
-        return request.WriteJsonAsync(new OperationResponse(operation.Id, operation.Backup?.Id, operation.IsMachineOff, text), request.Region.State.Index);
+        var operation = volumes[0].Data!.Operation!;
+        var text = VolumeTexts.DescribeOperation(state, volumes, request.Time.GetUtcNow());
+        var response = new OperationResponse(operation.Id, operation.Backup?.Id, operation.IsMachineOff, text) { VolumeId = volumes[0].Id };
+        return request.WriteJsonAsync(response, request.Region.State.Index);
     }
 
     private static Task CancelAsync(ApiRequest request) => ChangeAsync(request, state =>
     {
         var volume = VolumeEndpoints.Find(request, state);
         var operation = volume.Data?.Operation ?? throw new VolumeException($"Nothing is being done with volume {volume.Name}");
-        return VolumeRecords.Of(state, operation.Id).Select(member => member.End("It was cancelled", request.Time.GetUtcNow()));
+        return VolumeRecords.Of(state, operation.Id).Select(member => member.End("It was cancelled", request.Time.GetUtcNow()).WithoutRecovery());
     });
 
     private static async Task ConfigureAsync(ApiRequest request)
@@ -164,7 +247,7 @@ internal static class VolumeDataEndpoints
     private static Task RepositoryAsync(ApiRequest request)
     {
         if (!Guid.TryParseExact(request.Id, "D", out _)) throw ApiException.NotFound("volume not found");
-        if (!request.Region.HasBackupTarget) throw ApiException.BadRequest(BackupRepositories.NoTarget);
+        DemandTarget(request);
         var (address, password) = request.Http.RequestServices.GetRequiredService<BackupRepositories>().Describe(request.Id);
         return request.WriteJsonAsync(new RepositoryModel(address, password));
     }

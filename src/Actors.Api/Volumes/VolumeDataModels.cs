@@ -43,6 +43,11 @@ internal sealed record VolumeDataModel
     /// <summary>Why its data might not survive its node, or "".</summary>
     public required string BackupProblem { get; init; }
 
+    /// <summary>What a person must decide about its data, or "".</summary>
+    public required string DataProblem { get; init; }
+
+    public required IReadOnlyList<VolumeCopyModel> Copies { get; init; }
+
     public static VolumeDataModel Of(RegionState state, HostVolume volume, bool hasTarget, DateTimeOffset now) => new()
     {
         Id = volume.Id,
@@ -59,8 +64,19 @@ internal sealed record VolumeDataModel
         Progress = VolumeTexts.Progress(state, volume) ?? "",
         Obstacle = VolumeTexts.WhyUnusable(state, volume, now) ?? "",
         BackupProblem = BackupRules.Problem(volume, hasTarget, now) ?? "",
+        DataProblem = VolumeCopies.Problem(state, volume) ?? "",
+        Copies = [.. state.CopiesOf(volume).Select(VolumeCopyModel.Of)],
     };
 }
+
+/// <summary>See <see cref="VolumeCopy"/>.</summary>
+internal sealed record VolumeCopyModel(long Generation, string NodeName, string Path, DateTimeOffset? At, bool IsKept)
+{
+    public static VolumeCopyModel Of(NodeCopy found) => new(found.Copy.Generation, found.Node.Name, found.Copy.Path, found.Copy.At, found.Copy.IsKept);
+}
+
+/// <param name="Text">The backups that were forgotten, or would be, for people.</param>
+internal sealed record ForgottenBackupsModel(IReadOnlyList<string> Text);
 
 /// <summary>An operation that has begun, or would.</summary>
 /// <param name="Text">What it does, for people.</param>
@@ -68,7 +84,11 @@ internal sealed record OperationResponse(
     [property: JsonPropertyName("OperationID")] string OperationId,
     [property: JsonPropertyName("BackupID")] string? BackupId,
     bool IsMachineOff,
-    IReadOnlyList<string> Text);
+    IReadOnlyList<string> Text)
+{
+    [JsonPropertyName("VolumeID")]
+    public required string VolumeId { get; init; }
+}
 
 /// <summary>What restic needs to read the backups of a volume by itself.</summary>
 internal sealed record RepositoryModel(string Repository, string Password);

@@ -91,6 +91,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<FingerprintDeadline>(_ => Compose(waitForDrivers: false));
         Receive<FingerprintDue>(_ => { LookAtHost(); LookAtVolumes(); AskVault(); });
         Receive<VolumesChanged>(_ => Compose());
+        Receive<WritersMayStart>(_ => ReleaseWriters());
         Receive<MetadataChanged>(_ => Compose());
         Receive<LinkUp>(_ => SayHello());
         Receive<LinkDown>(_ => { Restore(); _connected = false; _status.ConnectedServer = ""; _reports.Tell(new ServersReachable(false)); CountSilence(); });
@@ -146,8 +147,8 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         var (volumes, mayRemove) = (_context.Volumes, _connected);
         _volumeLook = Task.Run(() =>
         {
-            volumes.FindMissing();
             if (mayRemove) volumes.Directories.RemoveExpired();
+            volumes.Survey();
         });
         _volumeLook.PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
     }
@@ -197,9 +198,16 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         }
 
         _remembered = [];
+        Timers.StartSingleTimer(nameof(WritersMayStart), new WritersMayStart(), _context.Options.VolumeStartWait);
 
         // The first look did not wait for their files to be counted.
         LookAtHost();
+    }
+
+    private void ReleaseWriters()
+    {
+        Timers.Cancel(nameof(WritersMayStart));
+        foreach (var entry in _allocations.Values) entry.Runner.Tell(new WritersMayStart());
     }
 
     private void SayHello()
@@ -291,8 +299,9 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     {
         foreach (var id in _deletedVolumes)
         {
-            _log.Info("Removing volume {VolumeId}, which was deleted while this node could not remove it", id);
-            _context.Volumes.DeleteAsync(id, _life.Token).PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
+            _log.Info("Volume {VolumeId} was deleted while this node could not remove it. Its files are kept for 7 days", id);
+            _context.Volumes.DeleteAsync(id, erased: null, _life.Token)
+                .PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
         }
     }
 
@@ -314,7 +323,9 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
             foreach (var (allocation, trace) in changes.Take.Select(wanted => (JsonSerializer.Deserialize(wanted.AllocationJson.Span, ContractsJson.Default.Allocation)!, wanted.Traceparent)).OrderByDescending(a => a.Item1.ServerTerminal))
                 Take(allocation, trace);
             if (desired.Full || desired.Removed.Count > 0) ForgetJobs();
-            if (first) Timers.StartSingleTimer(nameof(FirstLeftovers), new LeftoversDue(), FirstLeftovers);
+            if (!first) return;
+            ReleaseWriters();
+            Timers.StartSingleTimer(nameof(FirstLeftovers), new LeftoversDue(), FirstLeftovers);
         }
         catch (Exception e) when (e is JsonException or FormatException)
         {

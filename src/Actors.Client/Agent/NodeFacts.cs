@@ -76,7 +76,12 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         if (missing.Count > 0) attributes = attributes.Append(KeyValuePair.Create(VolumeData.MissingAttribute, string.Join(',', missing)));
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
-        var node = NodeComposer.Compose(id, secret, options, host, _drivers) with { HostVolumes = offered, Meta = metadata.Current };
+        var node = NodeComposer.Compose(id, secret, options, host, _drivers) with
+        {
+            HostVolumes = offered,
+            VolumeCopies = volumes.Copies is { Count: > 0 } copies ? [.. copies] : null,
+            Meta = metadata.Current,
+        };
         if (Node is not null && Json(Node).AsSpan().SequenceEqual(Json(node))) return false;
         Node = node;
         return true;

@@ -18,6 +18,9 @@ internal sealed record AllocationOrigin(Allocation Allocation, Job Job, Node Nod
     public string Traceparent { get; init; } = "";
 }
 
+/// <summary>The servers have told a restarted agent which allocations they still want, or have not answered in time.</summary>
+internal sealed record WritersMayStart;
+
 /// <summary>The servers want something else of the allocation.</summary>
 /// <param name="Allocation">As it should be.</param>
 /// <param name="Job">The version of the job it runs.</param>

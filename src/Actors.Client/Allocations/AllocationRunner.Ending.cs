@@ -60,6 +60,7 @@ internal sealed partial class AllocationRunner
     {
         if (_stopping is not null) return;
         (_stopping, _restart) = (kill, null);
+        _context.Claims.Leave(Allocation.Id);
         Tell();
         StopNextWave();
     }

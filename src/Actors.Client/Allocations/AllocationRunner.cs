@@ -4,6 +4,7 @@ using Actors.Client.State;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Drivers;
 using Akka.Actor;
 using Akka.Event;
@@ -28,6 +29,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
     private readonly Dictionary<string, IActorRef> _runners = [];
     private readonly Dictionary<string, TaskState> _states = [];
     private readonly HashSet<string> _lookedFor = [];
+    private readonly HashSet<string> _heldTasks = [];
     private readonly RegisteredAllocation _registered;
     private readonly AllocationHealth _health;
     private readonly AllocationServices _services;
@@ -45,6 +47,9 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
     private readonly CheckRestarts _checkRestarts = new();
     private CheckMonitor? _checks;
     private bool _isToldUnhealthy;
+
+    /// <summary>Its volume may have been restored on another node while the agent was away, so no task starts before <see cref="WritersMayStart"/>.</summary>
+    private bool _awaitsServers;
 
     public AllocationRunner(ClientContext context, AllocationOrigin origin)
     {
@@ -64,8 +69,10 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         _health = new AllocationHealth(Group, origin.Remembered?.Acknowledged?.Health, context.Time.GetUtcNow());
         _services = new AllocationServices(_scope.Facts, origin.Remembered?.Acknowledged?.Services);
         _isToldUnhealthy = origin.Remembered?.Tasks.Values.Any(task => task.State.Events.LastOrDefault(e => e.Type is TaskEventTypes.AllocUnhealthy or TaskEventTypes.ChecksPass)?.Type == TaskEventTypes.AllocUnhealthy) == true;
+        _awaitsServers = origin.Remembered is not null && Group.VolumesWrittenBy(Allocation.NameIndex).Any(context.Volumes.IsManaged);
         context.Registry.Set(Allocation.Id, _registered);
 
+        Receive<WritersMayStart>(_ => StopAwaitingServers());
         Receive<AllocationReady>(_ => Ready());
         Receive<AllocationNotReady>(NotReady);
         Receive<AllocationWaits>(waits => Wait(waits.Reason));
@@ -279,13 +286,27 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         // Nothing starts while it is not known what runs, nor in the middle of a restart.
         if (_restart is not null || !Group.Tasks.All(t => _lookedFor.Contains(t.Name))) return;
         foreach (var task in TaskCoordinator.MayStart(Group, _states, stopping: _stopping is not null || _stopAsked))
-            _runners[task].Tell(new StartTask());
+        {
+            if (!_awaitsServers) _runners[task].Tell(new StartTask());
+            else if (_heldTasks.Add(task)) _runners[task].Tell(new HookTold(Waiting, DescribeWaitForServers(), null));
+        }
+
         if (_checks is null && IsRunning && !IsIdle && CheckMonitor.For(_scope) is { Count: > 0 } checks)
         {
             var self = Self;
             _checks = new CheckMonitor(checks, _registered.Running, allPass => self.Tell(new ChecksChanged(allPass)), problem => self.Tell(new CheckFails(problem)), (check, answer) => self.Tell(new CheckProbed(check, answer)), _context.Time);
             _registered.Checks = _checks;
         }
+    }
+
+    private string DescribeWaitForServers() =>
+        $"Waiting up to {GoDuration.Format(_context.Options.VolumeStartWait)} for a server to confirm that this node still has the volume's data";
+
+    private void StopAwaitingServers()
+    {
+        if (!_awaitsServers) return;
+        _awaitsServers = false;
+        Advance();
     }
 
     private void Update(UpdateAllocation update)

@@ -5,8 +5,8 @@ using Actors.Contracts.Volumes;
 
 namespace Actors.Client.Allocations;
 
-/// <summary>What an allocation needs for itself alone on this node.</summary>
-/// <param name="Exclusive">Host ports, reserved cores, device instances and volumes with a single writer, in words for people.</param>
+/// <summary>What an allocation on this node shares with none that is ending.</summary>
+/// <param name="Exclusive">Host ports, reserved cores, device instances and the volumes that it writes, in words for people.</param>
 /// <param name="Started">Its tasks may run: it holds what it needs until it has ended completely.</param>
 /// <param name="Leaving">It is being stopped, or its tasks have ended.</param>
 internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string> Exclusive, bool Started, bool Leaving)
@@ -42,7 +42,7 @@ internal sealed record ResourceClaim(Allocation Allocation, IReadOnlySet<string>
         var ports = allocation.Resources.Ports.Where(p => p.Task is not null || !shareable.Contains(p.Label)).Select(p => $"port {Text(p.Value)} of {p.HostIp}");
         var cores = allocation.Resources.Tasks.Values.SelectMany(t => t.Cores ?? []).Select(core => $"core {Text(core)}");
         var devices = allocation.Resources.Tasks.Values.SelectMany(t => t.Devices ?? []).SelectMany(d => d.Ids.Select(id => $"device {d.Vendor}/{d.Type}/{d.Name} {id}"));
-        var volumes = group?.Volumes.Values.Where(v => v.IsHost() && v.AccessMode == VolumeModes.SingleWriter).Select(v => $"volume {v.SourceFor(allocation.NameIndex)}") ?? [];
+        var volumes = group?.VolumesWrittenBy(allocation.NameIndex).Select(name => $"volume {name}") ?? [];
         return [.. ports, .. cores, .. devices, .. volumes];
     }
 

@@ -111,6 +111,9 @@ public sealed record ClientOptions
     /// <summary>Where host volumes are made that are asked for while the client runs. "": <c>host_volumes</c> in <see cref="DataDir"/>.</summary>
     public string HostVolumesDir { get; init; } = "";
 
+    /// <summary>How long a restarted agent waits for a server before it starts tasks that write to such volumes.</summary>
+    public TimeSpan VolumeStartWait { get; init; } = TimeSpan.FromMinutes(1);
+
     /// <summary>The longest time that a task's <c>kill_timeout</c> may ask for.</summary>
     public TimeSpan MaxKillTimeout { get; init; } = TimeSpan.FromSeconds(30);
 

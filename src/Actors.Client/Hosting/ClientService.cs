@@ -70,7 +70,7 @@ internal sealed class ClientService(
         var volumesRoot = options.HostVolumesDir.Length > 0 ? Path.GetFullPath(options.HostVolumesDir) : Path.Combine(data, "host_volumes");
         var volumes = new NodeVolumes(options, new VolumeDirectories(volumesRoot, time), _store, registry, new RememberedUsers(remembered));
         volumes.RemoveUnremembered();
-        volumes.FindMissing();
+        volumes.Survey();
         var freezer = new Freezer(Path.Combine(data, "client", "frozen"));
         freezer.Thaw();
         var services = new ServiceTable(Path.Combine(data, "client", "services"));

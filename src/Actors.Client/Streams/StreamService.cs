@@ -54,9 +54,12 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         StreamMethods.CollectAll => CollectAsync(null, write, cancellationToken),
         StreamMethods.Snapshot => SnapshotAsync(Read(arguments, StreamJson.Default.AllocationArguments).AllocationId, write, cancellationToken),
         StreamMethods.KeptLogs => KeptLogsAsync(Read(arguments, StreamJson.Default.AllocationArguments).AllocationId, write, cancellationToken),
-        StreamMethods.CreateVolume => VolumeAsync(context.Volumes.CreateAsync, Read(arguments, StreamJson.Default.VolumeArguments).Volume, write, cancellationToken),
-        StreamMethods.RegisterVolume => VolumeAsync(context.Volumes.RegisterAsync, Read(arguments, StreamJson.Default.VolumeArguments).Volume, write, cancellationToken),
-        StreamMethods.DeleteVolume => VolumeAsync((volume, cancelled) => context.Volumes.DeleteAsync(volume.Id, cancelled), Read(arguments, StreamJson.Default.VolumeArguments).Volume, write, cancellationToken),
+        StreamMethods.CreateVolume => VolumeAsync(context.Volumes.CreateAsync, arguments, write, cancellationToken),
+        StreamMethods.RegisterVolume => VolumeAsync(context.Volumes.RegisterAsync, arguments, write, cancellationToken),
+        StreamMethods.DeleteVolume =>
+            VolumeAsync((volume, token) => context.Volumes.DeleteAsync(volume.Id, erased: volume.Generation, token), arguments, write, cancellationToken),
+        StreamMethods.ReserveVolumeCopy => VolumeAsync(context.Volumes.ReserveCopyAsync, arguments, write, cancellationToken),
+        StreamMethods.DiscardVolumeCopy => VolumeAsync(context.Volumes.DiscardCopyAsync, arguments, write, cancellationToken),
         StreamMethods.IngressStats => write(context.Proxy?.Status is { } proxy ? JsonSerializer.SerializeToUtf8Bytes(proxy, ProxyJson.Default.ProxyStatus) : "{}"u8.ToArray(), cancellationToken),
         StreamMethods.Monitor => MonitorAsync(Read(arguments, StreamJson.Default.MonitorArguments), write, cancellationToken),
         StreamMethods.NodeMetadata => MetadataAsync(Read(arguments, StreamJson.Default.NodeMetadataArguments).Changes, write, cancellationToken),
@@ -283,9 +286,10 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
         }
     }
 
-    private async Task VolumeAsync(Func<HostVolume, CancellationToken, Task> change, HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)
+    private async Task VolumeAsync(
+        Func<HostVolume, CancellationToken, Task> change, ReadOnlyMemory<byte> arguments, AnswerWriter write, CancellationToken cancellationToken)
     {
-        await change(volume, cancellationToken).ConfigureAwait(false);
+        await change(Read(arguments, StreamJson.Default.VolumeArguments).Volume, cancellationToken).ConfigureAwait(false);
         Agent.Tell(new Agent.VolumesChanged());
         await write(Nothing, cancellationToken).ConfigureAwait(false);
     }

@@ -17,7 +17,11 @@ namespace Actors.Client.Volumes;
 internal sealed class NodeVolumes(
     ClientOptions options, VolumeDirectories directories, ClientStore store, AllocationRegistry allocations, RememberedUsers remembered)
 {
+    /// <summary>They are part of the node's registration.</summary>
+    private const int MostCopiesShown = 100;
+
     private readonly SemaphoreSlim _oneByOne = new(1, 1);
+    private readonly Lock _surveying = new();
     private ImmutableDictionary<string, HostVolume> _made = store.ReadVolumes().ToImmutableDictionary(v => v.Id);
 
     /// <summary>All of them, by name, as the node shows them.</summary>
@@ -34,7 +38,8 @@ internal sealed class NodeVolumes(
                     Namespace = volume.Namespace,
                     Capabilities = volume.RequestedCapabilities,
                     Generation = volume.Generation,
-                    IsSealed = volume.Data?.Operation is not null,
+                    IsSealed = IsSealed(volume),
+                    Parameters = volume.Parameters.IsEmpty ? null : volume.Parameters,
                 };
             }
 
@@ -49,9 +54,19 @@ internal sealed class NodeVolumes(
     /// <summary>The IDs of the volumes that had no directory at the last look, as when a disk is not mounted.</summary>
     public IReadOnlyList<string> Missing { get; private set; } = [];
 
-    /// <summary>Renews <see cref="Missing"/>. Blocks.</summary>
-    public void FindMissing() =>
-        Missing = [.. Volatile.Read(ref _made).Values.Where(v => !Directory.Exists(directories.PathOf(v))).Select(v => v.Id).Order(StringComparer.Ordinal)];
+    /// <summary>The data that was beside the volumes at the last look.</summary>
+    public IReadOnlyList<VolumeCopy> Copies { get; private set; } = [];
+
+    /// <summary>Renews <see cref="Missing"/> and <see cref="Copies"/>. Blocks.</summary>
+    public void Survey()
+    {
+        lock (_surveying)
+        {
+            var made = Volatile.Read(ref _made).Values;
+            Missing = [.. made.Where(v => !Directory.Exists(directories.PathOf(v))).Select(v => v.Id).Order(StringComparer.Ordinal)];
+            Copies = [.. FindCopies().OrderByDescending(copy => (copy.IsKept, copy.Generation, copy.VolumeId)).Take(MostCopiesShown)];
+        }
+    }
 
     /// <summary>The directory of the generation that the servers mean.</summary>
     /// <exception cref="StreamException">This node has another generation, or none.</exception>
@@ -79,29 +94,47 @@ internal sealed class NodeVolumes(
             if (own?.Generation > volume.Generation) throw new StreamException(409, $"This node has later data of volume {volume.Name}");
             if (own is not null) ThrowIfUsed(own);
             directories.Install(volume);
-            if (own is not null) directories.SetAside(own);
+            if (own is not null) SetAside(own);
         },
         cancellationToken);
 
-    /// <summary>Gives up a volume that has a later generation on another node, and keeps its files for some days.</summary>
+    /// <summary>Gives up a volume that has a later generation on another node, and keeps its files as a copy.</summary>
     public async Task RetireAsync(HostVolume volume, CancellationToken cancellationToken)
     {
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
         if (!_made.TryGetValue(volume.Id, out var own) || own.Generation >= volume.Generation) return;
         ThrowIfUsed(own);
-        await OnDiskAsync(() => directories.SetAside(own), cancellationToken).ConfigureAwait(false);
+        await OnDiskAsync(() => SetAside(own), cancellationToken).ConfigureAwait(false);
         await ForgetAsync(own.Id).ConfigureAwait(false);
     }
 
-    /// <summary>Makes a volume, or gives one that is there the permissions and owner that it now says.</summary>
+    /// <summary>Checks that a restore can take the copy with the volume's generation, and keeps that from expiring meanwhile.</summary>
+    public Task ReserveCopyAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeCopyAsync(
+        volume,
+        copy =>
+        {
+            if (DirectoryUsers.Find(Path.GetFileName(directories.PathOf(volume))) is { } process)
+                throw new StreamException(409, $"Process {process} of this node still uses {copy.Path}. End it or its container, or reboot the machine");
+            directories.Reserve(copy);
+        },
+        cancellationToken);
+
+    /// <summary>Lets the copy with the volume's generation be deleted after some days.</summary>
+    public Task DiscardCopyAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeCopyAsync(volume, directories.Discard, cancellationToken);
+
+    /// <summary>Makes a volume, or changes its permissions and owner. A directory that was made once is never made again.</summary>
     /// <exception cref="StreamException">It can't be made.</exception>
     public Task CreateAsync(HostVolume volume, CancellationToken cancellationToken) => ChangeAsync(
         volume,
         () =>
         {
-            if (volume.Generation != (_made.GetValueOrDefault(volume.Id)?.Generation ?? 0))
-                throw new StreamException(409, $"Volume {volume.Name} is just arriving on this node. Try again");
-            Make(directories.PathOf(volume), volume);
+            var (own, path) = (_made.GetValueOrDefault(volume.Id), directories.PathOf(volume));
+            if (volume.Generation != (own?.Generation ?? 0)) throw new StreamException(409, $"Volume {volume.Name} is just arriving on this node. Try again");
+            if (own is not null && !Directory.Exists(path))
+                throw new StreamException(409, $"The directory {path} of volume {volume.Name} is missing. Mount its disk again, or restore a backup");
+
+            // A database may have set its own permissions.
+            if (own?.Parameters != volume.Parameters) Make(path, volume);
         },
         cancellationToken);
 
@@ -118,16 +151,22 @@ internal sealed class NodeVolumes(
         },
         cancellationToken);
 
-    /// <summary>Forgets a volume, and removes it if it was made here. One that is not known is gone.</summary>
+    /// <summary>Forgets a volume. Its directories are deleted after some days, except for a registered one. One that is not known is gone.</summary>
+    /// <param name="erased">The generation that a person has seen and deleted, which is removed at once; null: none.</param>
     /// <exception cref="StreamException">It can't be removed, or an allocation uses it.</exception>
-    public async Task DeleteAsync(string id, CancellationToken cancellationToken)
+    public async Task DeleteAsync(string id, long? erased, CancellationToken cancellationToken)
     {
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
-        if (!_made.TryGetValue(id, out var volume)) return;
-        ThrowIfUsed(volume);
-        if (volume.HostPath.Length == 0)
-            await OnDiskAsync(() => VolumeDirectories.Remove(directories.PathOf(volume)), cancellationToken).ConfigureAwait(false);
+        var own = _made.GetValueOrDefault(id);
+        if (own is not null) ThrowIfUsed(own);
+        await OnDiskAsync(RemoveFiles, cancellationToken).ConfigureAwait(false);
         await ForgetAsync(id).ConfigureAwait(false);
+
+        void RemoveFiles()
+        {
+            if (own is { HostPath: "" } && own.Generation == erased) VolumeDirectories.Remove(directories.PathOf(own));
+            foreach (var copy in directories.FindCopies(offered: []).Where(copy => copy.VolumeId == id)) directories.Discard(copy);
+        }
     }
 
     /// <summary>Removes the directories that an agent made and did not live to remember: nobody was shown them, so they are empty.</summary>
@@ -149,6 +188,28 @@ internal sealed class NodeVolumes(
         }
     }
 
+    private static bool IsSealed(HostVolume own) => own.Data?.Operation is not null;
+
+    // Without a seal, tasks may have written to it after the servers had given the volume other data.
+    private void SetAside(HostVolume own) => directories.SetAside(own.Id, own.Generation, isKept: !IsSealed(own));
+
+    private List<VolumeCopy> FindCopies() => directories.FindCopies([.. Volatile.Read(ref _made).Values.Select(directories.PathOf)]);
+
+    // The generation that the node offers needs no change: the servers stop its tasks, and retire it.
+    private async Task ChangeCopyAsync(HostVolume volume, Action<VolumeCopy> change, CancellationToken cancellationToken)
+    {
+        using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
+        if (_made.GetValueOrDefault(volume.Id)?.Generation == volume.Generation) return;
+        await OnDiskAsync(
+            () =>
+            {
+                change(FindCopies().Find(copy => copy.VolumeId == volume.Id && copy.Generation == volume.Generation)
+                    ?? throw new StreamException(404, $"This node has no copy {volume.Generation} of volume {volume.Name}"));
+                Survey();
+            },
+            cancellationToken).ConfigureAwait(false);
+    }
+
     private async Task ChangeAsync(HostVolume volume, Action change, CancellationToken cancellationToken)
     {
         if (!Guid.TryParseExact(volume.Id, "D", out _)) throw new StreamException(400, $"volume.ID: expected a UUID, found \"{volume.Id}\"");
@@ -164,14 +225,14 @@ internal sealed class NodeVolumes(
     {
         await store.SaveVolumeAsync(volume).ConfigureAwait(false);
         Volatile.Write(ref _made, _made.SetItem(volume.Id, volume));
-        FindMissing();
+        Survey();
     }
 
     private async Task ForgetAsync(string id)
     {
         await store.DeleteVolumeAsync(id).ConfigureAwait(false);
         Volatile.Write(ref _made, _made.Remove(id));
-        FindMissing();
+        Survey();
     }
 
     private void ThrowIfUsed(HostVolume volume)

@@ -13,7 +13,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     private const UnixFileMode Passable =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
-    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
+    private ReplacedData Replaced { get; } = new(Path.Combine(root, "replaced"), time);
 
     public string Root => root;
 
@@ -21,11 +21,9 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
 
     private string Stages => Path.Combine(root, "staged");
 
-    private string Replaced => Path.Combine(root, "replaced");
+    public string PathOf(HostVolume volume) => volume.HostPath.Length > 0 ? volume.HostPath : Path.Combine(root, NameOf(volume.Id, volume.Generation));
 
-    public string PathOf(HostVolume volume) => volume.HostPath.Length > 0 ? volume.HostPath : Path.Combine(root, NameOf(volume, volume.Generation));
-
-    public string StageOf(HostVolume volume, long generation) => Path.Combine(Stages, NameOf(volume, generation));
+    public string StageOf(HostVolume volume, long generation) => Path.Combine(Stages, NameOf(volume.Id, generation));
 
     public void CreateRoot()
     {
@@ -45,30 +43,53 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         return path;
     }
 
-    /// <summary>Moves a volume's staged generation to its place. It may be there already.</summary>
+    /// <summary>Moves a volume's generation to its place, from its stage or from the copy that its operation names. It may be there already.</summary>
     public void Install(HostVolume volume)
     {
         var (path, stage) = (PathOf(volume), StageOf(volume, volume.Generation));
-        if (!Directory.Exists(path)) Directory.Move(Path.Combine(stage, Content), path);
+        var copy = volume.Data?.Operation?.CopyGeneration is { } generation ? NameOf(volume.Id, generation) : null;
+        if (!Directory.Exists(path)) Directory.Move(copy is null ? Path.Combine(stage, Content) : PathOfCopy(copy), path);
         ThisMachine.Files.FlushDirectory(root);
         Remove(stage);
+        if (copy is not null) Replaced.Remove(copy);
     }
 
-    /// <summary>Moves data that is no longer the volume's to where it is kept for some days.</summary>
-    public void SetAside(HostVolume volume)
+    /// <summary>Moves data that is no longer the volume's to <see cref="Replaced"/>.</summary>
+    /// <param name="isKept">See <see cref="VolumeCopy.IsKept"/>.</param>
+    public void SetAside(string id, long generation, bool isKept)
     {
-        if (!Directory.Exists(PathOf(volume))) return;
-        var kept = Path.Combine(Replaced, NameOf(volume, volume.Generation));
-        PrivateFiles.CreateDirectory(kept);
-        Directory.Move(PathOf(volume), Path.Combine(kept, Content));
+        var name = NameOf(id, generation);
+        if (!Directory.Exists(Path.Combine(root, name))) return;
+        Replaced.Add(name, Path.Combine(root, name), isKept);
+        ThisMachine.Files.FlushDirectory(root);
+    }
+
+    /// <summary>Lets a copy be deleted after some days.</summary>
+    public void Discard(VolumeCopy copy)
+    {
+        SetAside(copy.VolumeId, copy.Generation, isKept: false);
+        Replaced.Release(NameOf(copy.VolumeId, copy.Generation));
+    }
+
+    /// <summary>Starts the days of a copy anew.</summary>
+    public void Reserve(VolumeCopy copy) => Replaced.Renew(NameOf(copy.VolumeId, copy.Generation));
+
+    /// <summary>Replaced data, and the directories of volumes that the agent does not remember, as after the loss of its state.</summary>
+    /// <param name="offered">The paths of the volumes that it remembers.</param>
+    public List<VolumeCopy> FindCopies(IReadOnlyCollection<string> offered)
+    {
+        var forgotten = Folders(root).Except(offered).Select(path => Parse(path, path)).OfType<VolumeCopy>().Select(copy => copy with { IsKept = true });
+        var replaced = Replaced.Folders().Select(folder => Parse(folder, Path.Combine(folder, Content)) is { } copy ? ReplacedData.Describe(folder, copy) : null);
+        return [.. forgotten.Concat(replaced.OfType<VolumeCopy>()).Where(copy => Directory.Exists(copy.Path))];
     }
 
     /// <summary>Deletes replaced data and abandoned stages after their time.</summary>
     public void RemoveExpired()
     {
-        var all = ((string[])[Replaced, Stages]).Where(Directory.Exists).SelectMany(Directory.GetDirectories);
-        foreach (var path in all.Where(path => Directory.GetLastWriteTimeUtc(path) < time.GetUtcNow() - KeptFor)) Remove(path);
+        foreach (var path in Replaced.Folders().Concat(Folders(Stages)).Where(Replaced.IsExpired)) Remove(path);
     }
+
+    public static string[] Folders(string parent) => Directory.Exists(parent) ? Directory.GetDirectories(parent) : [];
 
     // What a task mounted in it is let go of, so that nothing of that is removed.
     public static void Remove(string path)
@@ -77,6 +98,15 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
     }
 
-    private static string NameOf(HostVolume volume, long generation) =>
-        generation == 0 ? volume.Id : string.Create(CultureInfo.InvariantCulture, $"{volume.Id}.{generation}");
+    private string PathOfCopy(string name) => Directory.Exists(Path.Combine(root, name)) ? Path.Combine(root, name) : Replaced.ContentOf(name);
+
+    private static string NameOf(string id, long generation) => generation == 0 ? id : string.Create(CultureInfo.InvariantCulture, $"{id}.{generation}");
+
+    private static VolumeCopy? Parse(string folder, string content)
+    {
+        var name = Path.GetFileName(folder);
+        var parts = name.Split('.', 2);
+        _ = long.TryParse(parts.ElementAtOrDefault(1), NumberStyles.None, CultureInfo.InvariantCulture, out var generation);
+        return Guid.TryParseExact(parts[0], "D", out _) && NameOf(parts[0], generation) == name ? new VolumeCopy(parts[0], generation, content) : null;
+    }
 }

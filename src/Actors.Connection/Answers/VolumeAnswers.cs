@@ -32,7 +32,9 @@ public sealed class ApiVolumeChange : ApiObject
 public sealed class ApiVolumeStatus : ApiVolume
 {
     public string BackupProblem => Json.Text("BackupProblem");
+    public IReadOnlyList<ApiVolumeCopy> Copies => List<ApiVolumeCopy>("Copies");
     public ApiVolumeData Data => Child<ApiVolumeData>("Data") ?? new();
+    public string DataProblem => Json.Text("DataProblem");
     public IReadOnlyList<string> Jobs => Texts("Jobs");
     public string NodeName => Json.Text("NodeName");
     public string Obstacle => Json.Text("Obstacle");
@@ -46,6 +48,16 @@ public sealed class ApiVolumeData : ApiObject
     public IReadOnlyList<ApiVolumeBackup> Backups => List<ApiVolumeBackup>("Backups");
     public IReadOnlyList<ApiVolumeOperation> Ended => List<ApiVolumeOperation>("Ended");
     public ApiVolumeOperation? Operation => Child<ApiVolumeOperation>("Operation");
+    public long UnlistedBackups => Json.Number("UnlistedBackups");
+}
+
+public sealed class ApiVolumeCopy : ApiObject
+{
+    public DateTimeOffset? At => Json.Time("At");
+    public long Generation => Json.Number("Generation");
+    public bool IsKept => Json.Flag("IsKept");
+    public string NodeName => Json.Text("NodeName");
+    public string Path => Json.Text("Path");
 }
 
 public sealed class ApiVolumeBackup : ApiObject
@@ -54,6 +66,7 @@ public sealed class ApiVolumeBackup : ApiObject
     public long Bytes => Json.Number("Bytes");
     public string Id => Json.Text("ID");
     public bool IsDump => Json.Flag("IsDump");
+    public bool IsMissing => Json.Flag("IsMissing");
     public TimeSpan Pause => TimeSpan.Parse(Json.Text("Pause"), CultureInfo.InvariantCulture);
 }
 
@@ -73,6 +86,12 @@ public sealed class ApiVolumePlan : ApiObject
     public string BackupId => Json.Text("BackupID");
     public bool IsMachineOff => Json.Flag("IsMachineOff");
     public string OperationId => Json.Text("OperationID");
+    public IReadOnlyList<string> Text => Texts("Text");
+    public string VolumeId => Json.Text("VolumeID");
+}
+
+public sealed class ApiForgottenBackups : ApiObject
+{
     public IReadOnlyList<string> Text => Texts("Text");
 }
 

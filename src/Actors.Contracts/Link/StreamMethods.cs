@@ -78,6 +78,12 @@ public static class StreamMethods
     /// <summary>Removes a host volume with all that is in it (<see cref="VolumeArguments"/>), or lets a registered one be: answered with <c>{}</c> when it is gone; 409 while an allocation uses it.</summary>
     public const string DeleteVolume = "host_volume.delete";
 
+    /// <summary>Keeps the copy with the generation in <see cref="VolumeArguments"/> for a restore; 404 without one, and 409 while a process uses it.</summary>
+    public const string ReserveVolumeCopy = "host_volume.reserve_copy";
+
+    /// <summary>Lets the copy with the generation in <see cref="VolumeArguments"/> be deleted after some days.</summary>
+    public const string DiscardVolumeCopy = "host_volume.discard_copy";
+
     /// <summary>What the client's agent logs from now on (<see cref="MonitorArguments"/>), until the caller leaves.</summary>
     public const string Monitor = "agent.monitor";
 

@@ -35,7 +35,7 @@ public static class VolumeMethods
     /// <summary>Offers the given generation of the volumes to tasks.</summary>
     public const string Activate = Prefix + "activate";
 
-    /// <summary>Gives up volumes of which another node has a later generation. Their files are kept for some days.</summary>
+    /// <summary>Gives up volumes of which another node has a later generation. Their files become a <see cref="VolumeCopy"/>.</summary>
     public const string Retire = Prefix + "retire";
 
     /// <summary>Deletes what was staged.</summary>

@@ -42,6 +42,10 @@ public sealed record Node
     /// <summary>Directories of the host that jobs may ask for, by name.</summary>
     public IReadOnlyDictionary<string, HostVolumeInfo> HostVolumes { get; init; } = new Dictionary<string, HostVolumeInfo>();
 
+    /// <summary>The data of volumes that it has and does not offer; null: none.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableList<VolumeCopy>? VolumeCopies { get; init; }
+
     /// <summary>What it has.</summary>
     public required NodeResources Resources { get; init; }
 
@@ -192,6 +196,10 @@ public sealed record HostVolumeInfo(string Path, bool ReadOnly)
     /// <summary>The node starts no task on it, because its data is about to be moved or replaced.</summary>
     [Feature(VolumeData.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSealed { get; init; }
+
+    /// <summary>The <see cref="HostVolume.Parameters"/>, for a region that has lost its record; null: none.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableMap<string>? Parameters { get; init; }
 }
 
 /// <summary>Something that happened to a node, for people.</summary>

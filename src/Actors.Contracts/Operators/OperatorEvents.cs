@@ -58,4 +58,9 @@ public sealed record AutopilotConfigured(AutopilotConfiguration Configuration, s
 /// <param name="State">All pieces of the saved state.</param>
 /// <param name="RequestId">The request that made it.</param>
 /// <param name="At">When.</param>
-public sealed record RegionRestored(IReadOnlyList<SavedChunk> State, string RequestId, DateTimeOffset At) : IOperatorEvent;
+public sealed record RegionRestored(IReadOnlyList<SavedChunk> State, string RequestId, DateTimeOffset At) : IOperatorEvent
+{
+    /// <summary>All present volumes stay, and deleted ones stay deleted. Otherwise only those with owners or backups stay.</summary>
+    [Feature(Volumes.VolumeCopy.Feature)]
+    public bool KeepsVolumes { get; init; }
+}

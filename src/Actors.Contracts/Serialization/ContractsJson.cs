@@ -67,6 +67,8 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(ApplyHostVolume))]
 [JsonSerializable(typeof(DeleteHostVolume))]
 [JsonSerializable(typeof(VolumeBackup))]
+[JsonSerializable(typeof(VolumeCopy))]
+[JsonSerializable(typeof(AddHostVolume))]
 [JsonSerializable(typeof(ChangeVolumeData))]
 [JsonSerializable(typeof(VolumeDataChanged))]
 [JsonSerializable(typeof(AccessRule))]

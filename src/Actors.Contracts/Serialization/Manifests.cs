@@ -56,6 +56,7 @@ public static class Manifests
         ("restore-region/1", typeof(RestoreRegion)),
         ("apply-host-volume/1", typeof(ApplyHostVolume)),
         ("delete-host-volume/1", typeof(DeleteHostVolume)),
+        ("add-host-volume/1", typeof(AddHostVolume)),
         ("change-volume-data/1", typeof(ChangeVolumeData)),
         ("volume-data-changed/1", typeof(VolumeDataChanged)),
         ("access-policy-applied/1", typeof(AccessPolicyApplied)),

@@ -18,9 +18,15 @@ public sealed record ApplyHostVolume(CommandContext Context, HostVolume Volume) 
 /// <summary>Forget a host volume that no allocation uses. Answered with <see cref="CommandAccepted"/>.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>
 /// <param name="Id">Its id.</param>
-/// <param name="IsLeft">Its node did not let go of it first: what is there is removed when the node says that it still has it.</param>
+/// <param name="IsLeft">The deletion is remembered. A node that still has the volume gives it up, and restored state does not bring it back.</param>
 public sealed record DeleteHostVolume(
     CommandContext Context, string Id, [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)] bool IsLeft = false) : IOperatorCommand;
+
+/// <summary>Record a volume that its node shows already, or that an operation will fill. Answered with <see cref="CommandAccepted"/>.</summary>
+/// <param name="Context">Request id, deadline, trace.</param>
+/// <param name="Volume">The volume, with its generation and its data.</param>
+[Feature(VolumeCopy.Feature)]
+public sealed record AddHostVolume(CommandContext Context, HostVolume Volume) : IOperatorCommand;
 
 /// <summary>A step of the servers' work on volumes: all of them change, or none. Answered with <see cref="CommandAccepted"/>.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -26,6 +27,22 @@ public sealed record VolumeData
 
     /// <summary>The last operation of each kind that has ended.</summary>
     public EquatableList<VolumeOperation> Ended { get; init => field = value ?? []; } = [];
+
+    /// <summary>The IDs of expired backups that the target still has; null: none.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableList<string>? Expired { get; init; }
+
+    /// <summary>How many backups the target has beside the listed and the expired ones. They are never deleted.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int UnlistedBackups { get; init; }
+
+    /// <summary>A later generation that another node has shown. Nothing runs on the volume until a person chooses one of the two; 0: none.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long LaterGeneration { get; init; }
+
+    /// <summary>The record was made from what a node showed, because the region's state was older than the volume.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsAdopted { get; init; }
 }
 
 /// <summary>A complete backup.</summary>
@@ -34,7 +51,12 @@ public sealed record VolumeData
 /// <param name="Bytes">The size of its files.</param>
 /// <param name="Pause">How long tasks were frozen.</param>
 /// <param name="IsDump">It has the output of a command instead of the volume's files.</param>
-public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, DateTimeOffset At, long Bytes, TimeSpan Pause, bool IsDump);
+public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, DateTimeOffset At, long Bytes, TimeSpan Pause, bool IsDump)
+{
+    /// <summary>The target did not have it at the last check.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsMissing { get; init; }
+}
 
 /// <summary>What can be done with the content of a volume.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<VolumeOperationKind>))]
@@ -46,7 +68,7 @@ public enum VolumeOperationKind
     /// <summary>Restore a backup to a temporary directory, and compare its hashes.</summary>
     Verify,
 
-    /// <summary>Replace it by a backup.</summary>
+    /// <summary>Replace it by a backup, or by a copy that a node has.</summary>
     Restore,
 
     /// <summary>Replace it by uploaded files.</summary>
@@ -75,6 +97,10 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     /// <summary>The volume to which <see cref="Backup"/> belongs; null: this one.</summary>
     [JsonPropertyName("SourceID")]
     public string? SourceId { get; init; }
+
+    /// <summary>The <see cref="VolumeCopy"/> on <see cref="NodeId"/> that a restore takes instead of a backup, or null.</summary>
+    [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long? CopyGeneration { get; init; }
 
     /// <summary>The region began it, and repeats it if it fails.</summary>
     public bool IsAutomatic { get; init; }

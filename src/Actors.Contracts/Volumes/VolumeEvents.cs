@@ -17,7 +17,7 @@ public sealed record HostVolumeApplied(HostVolume Volume, string RequestId, Date
 /// <param name="At">When.</param>
 public sealed record HostVolumeDeleted(string Id, string RequestId, DateTimeOffset At) : IOperatorEvent
 {
-    /// <summary>Its node did not let go of it first.</summary>
+    /// <summary>See <see cref="DeleteHostVolume.IsLeft"/>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsLeft { get; init; }
 }

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.State;
@@ -34,7 +35,18 @@ public static class VolumeHealth
             .. recorded.Select(volume => VolumeTexts.WhyUnusable(state, volume, now)),
             .. configured.Select(node => WhyUnusable(node, name)),
         ];
+        if (reasons.Count == 0 && home is not null) reasons.Add(WhyElsewhere(state, ns, name, NodeId.Parse(home), now));
         return reasons is [{ } first, ..] && !reasons.Contains(null) ? new HealthCause(CauseKind.Node, first) : null;
+    }
+
+    // A restore of a dead node's volumes leaves behind those without a backup.
+    private static string? WhyElsewhere(RegionState state, string ns, string name, NodeId home, DateTimeOffset? now)
+    {
+        var named = state.Operator.HostVolumes.Values.Where(volume => volume.Name == name && volume.Namespace == ns).ToList();
+        if (named is not [var left] || state.FindNode(home) is not { } node) return null;
+        return VolumeTexts.WhyUnusable(state, left, now)
+            ?? $"Volume {name} is on node {state.NodeNameOf(left)}, but is used together with a volume on node {node.Name}. "
+            + $"Move it there (pbm volume move -node {node.Name} {VolumeTexts.Argument(left)})";
     }
 
     private static string? WhyUnusable(Node node, string name)

@@ -2,11 +2,21 @@ using Actors.State.Volumes;
 
 namespace Actors.Server.Alerts;
 
-/// <summary>Backups that failed, are overdue, or cannot be restored. A region without a target is shown by its status, and raises no alert.</summary>
+/// <summary>
+/// Backups that failed, are overdue, or cannot be restored, and copies of volumes that wait for a person. A region without a target is shown by its
+/// status, and raises no alert.
+/// </summary>
 internal static class BackupAlerts
 {
     public static IEnumerable<Finding> Find(AlertFacts facts)
     {
+        foreach (var volume in facts.State.Operator.HostVolumes.Values)
+        {
+            if (VolumeCopies.Problem(facts.State, volume) is not { } problem) continue;
+            var title = $"The data of volume {volume.Name}{AlertRules.In(volume.Namespace)} needs a decision";
+            yield return Of($"data {volume.Id}", new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, $"{problem}."));
+        }
+
         if (!facts.HasBackupTarget) yield break;
         if (facts.RegionBackupProblem is { } failure)
             yield return Of("backup region", new Alert(AlertKind.BackupFailed, "region", "", "The backup of the region failed", failure));

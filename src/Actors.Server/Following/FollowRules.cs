@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Contracts.Queries;
 using Actors.JobSpec;
 using Actors.Scheduling.Explaining;
@@ -52,10 +53,21 @@ public static class FollowRules
 
         return status.Jobs.FirstOrDefault(job => job.Phase is JobPhase.Pending or JobPhase.Deploying or JobPhase.Failed) switch
         {
+            { Phase: JobPhase.Pending } next when source.Prune && FindOldWriter(status, state, files[next.Id]) is { } old => new FollowStep(status, Stop: old),
             { Phase: JobPhase.Pending } next => new FollowStep(status, Register: files[next.Id]),
             null when source.Prune => new FollowStep(status, Stop: status.Jobs.LastOrDefault(job => job.Phase == JobPhase.Orphaned)?.Id),
             _ => new FollowStep(status),
         };
+    }
+
+    // A renamed job must not run beside its successor on a volume, so it is stopped first.
+    private static JobId? FindOldWriter(FollowStatus status, RegionState state, PlannedJob next)
+    {
+        var volumes = WrittenBy(next.Admitted).ToHashSet();
+        var orphans = status.Jobs.Where(job => job.Phase == JobPhase.Orphaned && job.Id.Namespace == next.Id.Namespace);
+        return orphans.FirstOrDefault(orphan => WrittenBy(state.FindJob(orphan.Id)!.Job).Any(volumes.Contains))?.Id;
+
+        static IEnumerable<string> WrittenBy(Job job) => job.TaskGroups.SelectMany(group => group.VolumesWrittenBy(nameIndex: 0));
     }
 
     /// <summary>The status after the region answered a registration.</summary>

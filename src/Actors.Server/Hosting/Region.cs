@@ -54,6 +54,8 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
 
     public IRegionUsage Usage => server.Usage;
 
+    public bool IsOlderThanNodes => server.Current?.Link?.Losses.Problem is not null;
+
     public bool Supports(string feature) => !server.Directory.MissingFeatures.ContainsKey(feature);
 
     public async Task<ICommandReply> SendAsync(IRegionCommand command, CancellationToken cancellationToken)

@@ -81,6 +81,7 @@ public static class ServerHosting
             .AddSingleton<RepositoryProtocol>()
             .AddSingleton<RegionBackup>()
             .AddSingleton<VolumeRecords>()
+            .AddSingleton<BackupAudit>()
             .AddSingleton<VolumeServices>()
             .AddSingleton(provider => new Lazy<VolumeServices>(provider.GetRequiredService<VolumeServices>))
             .AddHostedService<RecoveryStart>()

@@ -26,6 +26,7 @@ internal static class NodeCompletion
         Meta = Texts(node.Meta),
         Drivers = Entries(node.Drivers, (_, driver) => driver with { HealthDescription = driver.HealthDescription ?? "", Attributes = Texts(driver.Attributes) }),
         HostVolumes = Entries(node.HostVolumes, (name, volume) => volume with { Path = Required(volume.Path, $"HostVolumes.{name}.Path") }),
+        VolumeCopies = node.VolumeCopies?.Where(copy => copy is { VolumeId: not null, Path: not null }).ToEquatableList(),
         Resources = Complete(Required(node.Resources, "Resources")),
         Reserved = node.Reserved is { } reserved ? reserved with { Ports = reserved.Ports ?? "" } : Defaults.Reserved,
         StatusDescription = "",

@@ -15,7 +15,8 @@ namespace Actors.Server.Volumes;
 
 /// <summary>What the leader's work on volumes needs of its host.</summary>
 internal sealed record VolumeServices(
-    IRegion Region, VolumeRecords Records, BackupRepositories Repositories, RegionBackup RegionBackup, TimeProvider Time, ILogger<VolumeServices> Log);
+    IRegion Region, VolumeRecords Records, BackupRepositories Repositories, BackupAudit Audit, RegionBackup RegionBackup,
+    TimeProvider Time, ILogger<VolumeServices> Log);
 
 /// <summary>
 /// Carries out one operation. New data is staged first, then the writers are stopped, and one event switches the generation. Whatever fails before
@@ -97,39 +98,55 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
 
     private async Task BackUpAsync()
     {
-        var (before, store, opened) = (_volumes, services.Repositories.Store, new Restic[_volumes.Count]);
+        var (before, opened) = (_volumes, new Restic[_volumes.Count]);
+        await services.Audit.RunAsync(before, cancellationToken).ConfigureAwait(false);
         var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, opened.Length, options, async (i, _) =>
-        {
-            var repository = RepositoryPath.OfVolume(before[i].Id);
-            opened[i] = await services.Repositories.OpenAsync(repository, term, before[i].LastBackup() is not null, cancellationToken).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+        await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
 
         var answer = await AskWithRepositoriesAsync(VolumeMethods.Backup).ConfigureAwait(false);
         var made = before.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
-        await ChangeAsync((state, volume, _) =>
-        {
-            var mayDelete = store.IsComplete && !state.Operator.HostVolumes.Values.Any(other => other.Data?.Operation?.SourceId == volume.Id);
-            var kept = mayDelete ? BackupRules.Keep(volume, made[volume.Id]) : [made[volume.Id], .. volume.Data!.Backups];
-            return volume with { Data = volume.Data! with { Backups = kept } };
-        }).ConfigureAwait(false);
+        await ChangeAsync((state, volume, _) => BackupInventory.Add(volume, made[volume.Id], MayDelete(state, volume))).ConfigureAwait(false);
 
-        foreach (var (old, volume, restic) in before.Zip(_volumes, opened))
-            await MaintainAsync(volume, restic, [.. old.Data!.Backups.Except(volume.Data!.Backups).Select(backup => backup.Id)]).ConfigureAwait(false);
-        await ChangeAsync((_, volume, _) => volume.End(null, Now)).ConfigureAwait(false);
+        var pruned = new HashSet<string>();
+        foreach (var (volume, restic) in _volumes.Zip(opened))
+        {
+            var prunes = volume.Data!.Expired is not null && MayDelete(_region.State, volume);
+            await MaintainAsync(volume, restic, prunes).ConfigureAwait(false);
+            if (prunes) pruned.Add(volume.Id);
+        }
+
+        await ChangeAsync((_, volume, _) => (pruned.Contains(volume.Id) ? BackupInventory.WithoutExpired(volume) : volume).End(null, Now)).ConfigureAwait(false);
     }
 
-    private async Task MaintainAsync(HostVolume volume, Restic restic, List<string> expired)
+    // The first backup of a new volume must not begin on the wrong disk either.
+    private async Task<Restic> OpenAsync(HostVolume volume)
+    {
+        var mustExist = volume.Data!.Backups.Count > 0 || await services.Audit.LacksRegionAsync(cancellationToken).ConfigureAwait(false);
+        return await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
+    }
+
+    private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete && _region.Supports(VolumeCopy.Feature)
+        && !state.Operator.HostVolumes.Values.Any(other => other.Data?.Operation?.SourceId == volume.Id);
+
+    private async Task MaintainAsync(HostVolume volume, Restic restic, bool prunes)
     {
         try
         {
-            if (expired.Count > 0) await restic.RunAsync(["forget", "--prune", "--", .. expired], cancellationToken).ConfigureAwait(false);
+            if (prunes) await PruneAsync(volume, restic).ConfigureAwait(false);
             await services.Repositories.Store.RepairAsync(RepositoryPath.OfVolume(volume.Id), cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
             throw new VolumeException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message}", e);
         }
+    }
+
+    // An earlier attempt may have removed the snapshots, and not their data.
+    private async Task PruneAsync(HostVolume volume, Restic restic)
+    {
+        var snapshots = await services.Audit.ListSnapshotsAsync(volume, cancellationToken).ConfigureAwait(false);
+        var left = volume.Data!.Expired!.Where(expired => BackupInventory.Has(snapshots, expired)).ToList();
+        await restic.RunAsync(left.Count > 0 ? ["forget", "--prune", "--", .. left] : ["prune"], cancellationToken).ConfigureAwait(false);
     }
 
     private async Task VerifyAsync()
@@ -142,7 +159,13 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
     // The files of an import were staged while they were uploaded.
     private async Task ReplaceAsync()
     {
-        if (Operation.Kind == VolumeOperationKind.Restore) await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        if (Operation.Backup is not null) await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        foreach (var volume in _volumes)
+        {
+            if (volume.Data!.Operation!.CopyGeneration is not { } copy) continue;
+            await _region.AskAboutCopyAsync(Worker, StreamMethods.ReserveVolumeCopy, volume, copy, cancellationToken).ConfigureAwait(false);
+        }
+
         await StopWritersAsync().ConfigureAwait(false);
         await SwitchAsync().ConfigureAwait(false);
     }
@@ -185,7 +208,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
             var state = _region.State;
             var claims = _volumes.SelectMany(state.ClaimsOf).DistinctBy(claim => claim.Id).ToList();
             foreach (var claim in claims.Where(claim => claim is { ServerTerminal: false, StopRequested: false }))
-                await services.Records.SendAsync(context => new StopAllocation(context, claim.NodeId, claim.Id), cancellationToken).ConfigureAwait(false);
+                await services.Records.StopAsync(claim, cancellationToken).ConfigureAwait(false);
             if (Operation.IsMachineOff || (claims.Count == 0 && await TrySealAsync().ConfigureAwait(false))) return;
             await _region.Replica.WaitForChangeAsync(WatchTarget.Allocations, state.Index, LookInterval, cancellationToken).ConfigureAwait(false);
         }

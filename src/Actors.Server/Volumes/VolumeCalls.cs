@@ -24,6 +24,16 @@ public static class VolumeCalls
         return await call.FinishAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Calls one of the <see cref="StreamMethods"/> for a copy.</summary>
+    public static async Task AskAboutCopyAsync(
+        this IRegion region, NodeId node, string method, HostVolume volume, long generation, CancellationToken cancellationToken)
+    {
+        var copy = new VolumeArguments { Volume = volume with { Generation = generation, Backup = null, Data = null } };
+        var arguments = JsonSerializer.SerializeToUtf8Bytes(copy, StreamJson.Default.VolumeArguments);
+        await using var call = await region.CallClientAsync(node, method, arguments, cancellationToken).ConfigureAwait(false);
+        await call.FinishAsync(cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Ends the input, and waits for the whole answer.</summary>
     public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken)
     {

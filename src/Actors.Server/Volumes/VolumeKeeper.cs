@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
@@ -10,17 +11,19 @@ using Akka.Event;
 
 namespace Actors.Server.Volumes;
 
-/// <summary>Begins and runs the operations on volumes, makes nodes offer the generations that the log names, and backs up the region.</summary>
+/// <summary>Begins and runs the operations on volumes, keeps their records and the nodes in agreement, and backs up the region.</summary>
 internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : LeaderWorker(term)
 {
     /// <summary>Scheduled backups and verifications at a time. What people and drains ask for does not wait for them.</summary>
     private const int MostScheduled = 2;
 
     private const string RegionKey = "region";
+    private const string AuditKey = "audit";
 
     private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan StepWithin = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan AuditInterval = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan OperationWithin = TimeSpan.FromHours(24);
 
     /// <summary>By the ID of an operation or a volume.</summary>
@@ -42,9 +45,11 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
 
     protected override void Follow(ReplicaUpdate update)
     {
-        if (State.Operator.HostVolumes.IsEmpty || Timers.IsTimerActive("soon")) return;
-        var matters = update.Changes is not { } changes || changes.Nodes.Any()
-            || changes.Allocations.Any(change => State.FindNode(change.NodeId) is { HostVolumes.Count: > 0 });
+        if (Timers.IsTimerActive("soon")) return;
+        var hasVolumes = !State.Operator.HostVolumes.IsEmpty;
+        var matters = update.Changes is not { } changes
+            || changes.Nodes.Any(node => hasVolumes || ShowsVolumes(node))
+            || (hasVolumes && changes.Allocations.Any(change => ShowsVolumes(change.NodeId)));
         if (matters) Timers.StartSingleTimer("soon", Look.Instance, Gather);
     }
 
@@ -54,7 +59,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
         {
             work.Cancellation.Dispose();
             if (finished.Problem is not null) Log.Warning("Cannot {Work}: {Problem}. Retrying", work.Description, finished.Problem);
-            _resting[finished.Key] = Now + (finished.Problem is null ? Gather : finished.Key == RegionKey ? StepWithin : LookInterval);
+            _resting[finished.Key] = Now + RestAfter(finished);
             Timers.StartSingleTimer("rested", Look.Instance, 2 * Gather);
         }
         else if (IsCurrent && services.Region.Supports(VolumeData.Feature))
@@ -62,9 +67,20 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             foreach (var (key, _) in _resting.Where(rest => rest.Value <= Now).ToList()) _resting.Remove(key);
             var state = Term.Replica.State;
             if (!state.Operator.HostVolumes.IsEmpty) LookAtVolumes(state);
+            if (services.Region.Supports(VolumeCopy.Feature)) Adopt(state);
             LookAtRegion(state);
         }
     }
+
+    private bool ShowsVolumes(NodeId node) => State.FindNode(node) is { HostVolumes.Count: > 0 };
+
+    private TimeSpan RestAfter(Finished finished) => finished switch
+    {
+        { Key: AuditKey, Problem: null } when !State.Operator.HostVolumes.Values.Any(volume => BackupInventory.CountMissing(volume) > 0) => AuditInterval,
+        { Key: AuditKey } or { Key: RegionKey, Problem: not null } => StepWithin,
+        { Problem: not null } => LookInterval,
+        _ => Gather,
+    };
 
     private void LookAtVolumes(RegionState state)
     {
@@ -73,21 +89,32 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             if (!VolumeRecords.Of(state, id).Any()) _ = work.Cancellation.CancelAsync();
         }
 
-        var copies = (from node in state.Nodes
-                      where node is { Status: NodeStatus.Ready, HostVolumes.Count: > 0 }
-                      from shown in node.HostVolumes.Values
-                      select (Node: node, Shown: shown)).ToLookup(copy => copy.Shown.Id);
+        var holders = VolumeRepairs.HoldersOf(state);
         var volumes = state.Operator.HostVolumes.Values;
         var room = MostScheduled - volumes.Select(volume => volume.Data?.Operation).Where(IsScheduled).DistinctBy(operation => operation!.Id).Count();
         foreach (var volume in volumes)
         {
-            if (state.NewOwnersOf(volume).Any())
-                Change(volume, "record the owners", (current, known) => [known.WithOwners(current.NewOwnersOf(known))]);
-            else if (volume.Data?.Operation is { } operation)
-                Continue(state, volume, operation);
-            else if (!IsBusy(volume.Id) && !Converge(state, volume, copies[volume.Id]) && Due(state, volume) is [var due, ..])
-                if (!IsScheduled(due.Data!.Operation) || room-- > 0) Change(volume, "begin an operation", Due);
+            if (!IsIdleAfterUpkeep(state, volume, holders[volume.Id])) continue;
+            if (Due(state, volume) is not [var due, ..]) continue;
+
+            var isScheduled = IsScheduled(due.Data!.Operation);
+            if (isScheduled && room <= 0) continue;
+            if (isScheduled) room--;
+            Change(volume, "begin an operation", Due);
         }
+    }
+
+    /// <summary>Starts the work that must be done before a new operation.</summary>
+    /// <returns>Whether there was none.</returns>
+    private bool IsIdleAfterUpkeep(RegionState state, HostVolume volume, IEnumerable<Node> holders)
+    {
+        if (state.NewOwnersOf(volume).Any())
+            Change(volume, "record the owners", (current, known) => [known.WithOwners(current.NewOwnersOf(known))]);
+        else if (volume.Data?.Operation is { } operation)
+            Continue(state, volume, operation);
+        else if (!IsBusy(volume.Id))
+            return !TryRepair(volume, VolumeRepairs.Next(state, volume, holders));
+        return false;
     }
 
     private static bool IsScheduled(VolumeOperation? operation) =>
@@ -106,28 +133,36 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             Start(operation.Id, $"finish {name}", OperationWithin, token => new OperationRun(services, operation.Id, Term.Number, token).RunAsync(), ids);
     }
 
-    /// <summary>Takes the next step toward the volume's node offering its generation, and no other node offering any.</summary>
     /// <returns>Whether a step was begun.</returns>
-    private bool Converge(RegionState state, HostVolume volume, IEnumerable<(Node Node, HostVolumeInfo Shown)> copies)
+    private bool TryRepair(HostVolume volume, VolumeRepair? repair) => repair switch
     {
-        if (state.StatusOf(volume) == HostVolumes.Ready)
+        VolumeRepair.Store store => Change(volume, store.Purpose, Repaired),
+        VolumeRepair.Call call => Tell(call.Node, call.Method, call.Volume),
+        VolumeRepair.Stop stop => Start(
+            volume.Id, $"stop {stop.Allocation.Name} on outdated data", StepWithin, token => services.Records.StopAsync(stop.Allocation, token)),
+        _ => false,
+    };
+
+    private static IEnumerable<HostVolume> Repaired(RegionState state, HostVolume volume)
+    {
+        if (volume.Data?.Operation is not null) return [];
+        return VolumeRepairs.Next(state, volume, VolumeRepairs.HoldersOf(state)[volume.Id]) is VolumeRepair.Store store ? [store.Volume] : [];
+    }
+
+    private void Adopt(RegionState state)
+    {
+        foreach (var volume in VolumeAdoption.Unrecorded(state))
         {
-            var outdated = copies.FirstOrDefault(copy => copy.Shown.Generation < volume.Generation).Node;
-            return outdated is not null && Tell(outdated, VolumeMethods.Retire, volume);
+            var description = $"adopt volume {volume.Name} of node {state.NodeNameOf(volume)}";
+            if (Start(volume.Id, description, StepWithin, token => services.Records.AddAsync(volume, token)))
+                Log.Warning("Node {Node} has volume {Volume}, which the region does not know. Adopting it", state.NodeNameOf(volume), volume.Name);
         }
-
-        // The log was restored from a time before a move or a restore.
-        if (copies.FirstOrDefault(copy => copy.Shown.Generation > volume.Generation) is ({ } holder, { } later))
-            return Change(volume, "adopt the later data", (_, known) => known.Data?.Operation is null ? [known.SwitchTo(holder, later.Generation)] : []);
-
-        return state.NodeOf(volume) is { Status: NodeStatus.Ready } node
-            && (volume.Generation > 0 || HostVolumes.ShownBy(node, volume) is { IsSealed: true })
-            && Tell(node, VolumeMethods.Activate, volume);
     }
 
     private void LookAtRegion(RegionState state)
     {
         if (!services.Region.HasBackupTarget) return;
+        Start(AuditKey, "compare the backups with the target", AuditInterval, token => services.Audit.RunAsync(state.Operator.HostVolumes.Values, token));
         try
         {
             if (services.RegionBackup.IsDue(state, Now))

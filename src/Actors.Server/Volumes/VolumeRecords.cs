@@ -1,4 +1,6 @@
 using Actors.Contracts;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
 
@@ -29,11 +31,18 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
         }
     }
 
+    /// <inheritdoc cref="AddHostVolume"/>
+    /// <exception cref="VolumeException">The region refuses it.</exception>
+    public Task AddAsync(HostVolume volume, CancellationToken cancellationToken) => SendAsync(context => new AddHostVolume(context, volume), cancellationToken);
+
+    internal Task StopAsync(Allocation claim, CancellationToken cancellationToken) =>
+        SendAsync(context => new StopAllocation(context, claim.NodeId, claim.Id), cancellationToken);
+
     /// <summary>The volumes of an operation that has not ended.</summary>
     public static IEnumerable<HostVolume> Of(RegionState state, string operationId) =>
         state.Operator.HostVolumes.Values.Where(volume => volume.Data?.Operation?.Id == operationId);
 
-    /// <summary>Sends a command that ends or removes something. It does not matter if that is gone already.</summary>
+    /// <summary>Sends a command. It does not matter if what it ends or removes is gone already.</summary>
     internal async Task SendAsync(Func<CommandContext, IRegionCommand> command, CancellationToken cancellationToken)
     {
         var reply = await region.SendAsync(command(NewContext()), cancellationToken).ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
+using Actors.State.Volumes;
 
 namespace Actors.State.Jobs;
 
@@ -16,7 +17,9 @@ public static class StartOrder
     /// </remarks>
     public static Allocation? Blocker(RegionState state, Allocation allocation)
     {
-        if (!IsWaiting(allocation) || allocation.PreviousAllocation is null) return null;
+        if (!IsWaiting(allocation)) return null;
+        if (WriterOrder.Leaving(state, allocation) is { } writer) return writer;
+        if (allocation.PreviousAllocation is null) return null;
         foreach (var before in Predecessors(state, allocation))
         {
             var isLeftToClient = before.Id == allocation.PreviousAllocation && before.NodeId == allocation.NodeId;
@@ -31,6 +34,8 @@ public static class StartOrder
     /// <summary>The allocations that may have waited for something that a change has ended, or whose node stopped to answer.</summary>
     public static IEnumerable<Allocation> Freed(RegionState state, StateChanges changes)
     {
+        foreach (var waiting in WriterOrder.BesideChanged(state, changes).Where(IsWaiting)) yield return waiting;
+
         var ended = changes.Allocations.Where(a => a.Ended).Select(a => a.Allocation);
         var silent = changes.Nodes.Where(id => state.FindNode(id) is not { Status: NodeStatus.Ready }).SelectMany(state.AllocationsOfNode).Where(IsStopping);
         HashSet<JobId>? jobs = null;

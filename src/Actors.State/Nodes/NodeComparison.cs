@@ -19,6 +19,7 @@ public static class NodeComparison
         && Same(one.Meta, other.Meta, (a, b) => a == b)
         && Same(one.Drivers, other.Drivers, Same)
         && Same(one.HostVolumes, other.HostVolumes, (a, b) => a == b)
+        && one.VolumeCopies == other.VolumeCopies
         && SameResources(one.Resources, other.Resources)
         && one.Reserved == other.Reserved;
 

@@ -33,7 +33,7 @@ public static partial class OperatorDecisions
             ConfigureAutopilot configure => Configure(state, configure, now),
             RestoreRegion restore => restore.State.Sum(chunk => (long)chunk.Payload.Length) > RestoreRegion.MaxBytes
                 ? Decision.Refuse(RefusalKind.Invalid, $"The snapshot is larger than {RestoreRegion.MaxBytes >> 20} MiB. Stop the servers and restore it to a new data directory.")
-                : Done(new RegionRestored(restore.State, request, now)),
+                : Done(new RegionRestored(restore.State, request, now) { KeepsVolumes = true }),
             ApplyNamespace { Namespace: var applied } => NotAName(applied.Name, "namespace") ?? TooLong(applied.Description)
                 ?? (applied.Quota is { } named && !state.Quotas.ContainsKey(named) ? Decision.Refuse(RefusalKind.Invalid, $"quota \"{named}\" not found") : null)
                 ?? Done(new NamespaceApplied(applied, request, now)),
@@ -57,6 +57,7 @@ public static partial class OperatorDecisions
                 ?? Delete(region, new NodePoolDeleted(name, request, now)),
             CopySharedObjects copy => SharedObjectDecisions.Copy(region, copy, now),
             ApplyHostVolume apply => HostVolumeDecisions.Apply(region, apply, now),
+            AddHostVolume add => HostVolumeDecisions.Add(region, add, now),
             ChangeVolumeData change => HostVolumeDecisions.Change(region, change, now),
             DeleteHostVolume delete => HostVolumeDecisions.Delete(region, delete, now),
             _ => AccessDecisions.Decide(state.Access, command, now) ?? VariableDecisions.Decide(state, command, now) ?? ImageDecisions.Decide(region, command, now) ?? throw new ArgumentException($"{command.GetType().Name} is no command of operators", nameof(command)),

@@ -38,7 +38,7 @@ public sealed record OperatorState
     /// <summary>The host volumes that someone made or registered, by id.</summary>
     public EquatableMap<HostVolume> HostVolumes { get; init => field = value ?? EquatableMap<HostVolume>.Empty; } = EquatableMap<HostVolume>.Empty;
 
-    /// <summary>The ids of host volumes that were deleted without their nodes, the oldest first: a node that still has one removes it.</summary>
+    /// <summary>The IDs of deleted host volumes, the oldest first. A node that still has one gives it up.</summary>
     public EquatableList<string> LeftVolumes { get; init => field = value ?? []; } = [];
 
     /// <summary>By name.</summary>
@@ -130,6 +130,16 @@ public sealed record OperatorState
     }
 
     /// <summary>A saved state with the present records of volumes. Restoring it changes neither the nodes' disks nor the backups.</summary>
+    internal OperatorState WithVolumesOf(OperatorState present)
+    {
+        var places = present.HostVolumes.Values.Select(volume => (volume.NodeId, volume.Name)).ToHashSet();
+        var saved = HostVolumes.Where(entry => !present.LeftVolumes.Contains(entry.Key) && !places.Contains((entry.Value.NodeId, entry.Value.Name)));
+        var volumes = present.HostVolumes.Concat(saved).DistinctBy(entry => entry.Key).ToEquatableMap();
+        var deleted = LeftVolumes.Union(present.LeftVolumes).Where(id => !volumes.ContainsKey(id));
+        return this with { HostVolumes = volumes, LeftVolumes = [.. deleted.TakeLast(RememberedVolumes)] };
+    }
+
+    /// <summary>Applies the stored restores without <see cref="RegionRestored.KeepsVolumes"/>.</summary>
     internal OperatorState WithVolumeDataOf(OperatorState present) => this with
     {
         HostVolumes = present.HostVolumes.Values.Where(volume => volume.Data is not null && FindNamespace(volume.Namespace) is not null)

@@ -25,6 +25,7 @@ namespace Actors.State.Snapshots;
 [JsonSerializable(typeof(Contracts.Volumes.HostVolume))]
 [JsonSerializable(typeof(Contracts.Volumes.HostVolumeCapability))]
 [JsonSerializable(typeof(Contracts.Volumes.VolumeBackup))]
+[JsonSerializable(typeof(Contracts.Volumes.VolumeCopy))]
 [JsonSerializable(typeof(EvaluationId))]
 [JsonSerializable(typeof(EvaluationRow))]
 [JsonSerializable(typeof(Deployment))]

@@ -7,6 +7,9 @@ namespace Actors.State.Volumes;
 /// <summary>When volumes are backed up and verified, which backups are kept, and when that is a problem.</summary>
 public static class BackupRules
 {
+    /// <summary>What to do about backups that the target lacks.</summary>
+    public const string WhenMissing = "Mount its disk, or correct server.backups.target. If the backups are lost for good: pbm operator reset-backups";
+
     /// <summary>The list of backups is in the log, so short intervals must not make it long.</summary>
     private const int MostOfLastDay = 48;
 
@@ -28,7 +31,8 @@ public static class BackupRules
 
     public static bool WantsBackups(this HostVolume volume) => volume.Backup is { } settings ? !settings.Disabled : volume.HostPath.Length == 0;
 
-    public static VolumeBackup? LastBackup(this HostVolume volume) => volume.Data?.Backups is [var last, ..] ? last : null;
+    /// <summary>The newest backup that the target has.</summary>
+    public static VolumeBackup? LastBackup(this HostVolume volume) => volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing);
 
     /// <summary>The interval and retention that apply, with their defaults.</summary>
     public static string DescribeSchedule(HostVolume volume) => $"Every {GoDuration.Format(volume.Backup?.Interval ?? Day)}, "
@@ -38,9 +42,9 @@ public static class BackupRules
         volume.WantsBackups() && (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed ? RetryAt(failed) : DueAt(volume, now)) <= now;
 
     public static bool IsVerificationDue(HostVolume volume, DateTimeOffset now) =>
-        volume.WantsBackups() && volume.Data?.Backups is [.., var oldest] && now >= volume.Last(VolumeOperationKind.Verify) switch
+        volume.WantsBackups() && volume.LastBackup() is not null && now >= volume.Last(VolumeOperationKind.Verify) switch
         {
-            null => oldest.At + FirstVerificationAfter,
+            null => volume.Data!.Backups[^1].At + FirstVerificationAfter,
             { Problem: null } passed => passed.StartedAt + VerificationInterval,
             var failed => failed.EndedAt + (failed.Failures == 1 ? LongestBackoff : Day),
         };
@@ -55,12 +59,13 @@ public static class BackupRules
     /// <summary>The backups to keep with a new one. Only days and weeks that have a backup count, so a long outage deletes nothing.</summary>
     public static EquatableList<VolumeBackup> Keep(HostVolume volume, VolumeBackup added)
     {
-        List<VolumeBackup> all = [added, .. volume.Data?.Backups ?? []];
+        List<VolumeBackup> listed = [added, .. volume.Data?.Backups ?? []];
+        var all = listed.FindAll(backup => !backup.IsMissing);
         var kept = all.Where(backup => added.At - backup.At < Day).Take(volume.Backup?.KeepDaily == 0 ? 1 : MostOfLastDay)
             .Concat(all.DistinctBy(DayOf).Take(volume.Backup?.KeepDaily ?? DaysKept))
             .Concat(all.DistinctBy(backup => DayOf(backup) / 7).Take(volume.Backup?.KeepWeekly ?? WeeksKept))
             .ToHashSet();
-        return [.. all.Where(kept.Contains)];
+        return [.. listed.Where(backup => backup.IsMissing || kept.Contains(backup))];
 
         static int DayOf(VolumeBackup backup) => DateOnly.FromDateTime(backup.At.UtcDateTime).DayNumber;
     }
@@ -68,6 +73,7 @@ public static class BackupRules
     /// <summary>Why the data of a volume might not survive its node; null: nothing is wrong, or it needs no backups.</summary>
     public static string? Problem(HostVolume volume, bool hasTarget, DateTimeOffset now)
     {
+        if (hasTarget && BackupInventory.Problem(volume) is { } missing) return missing;
         if (!volume.WantsBackups()) return null;
         if (!hasTarget) return "No backups are made. Set server.backups.target in the configuration of the servers";
         if (volume.Last(VolumeOperationKind.Backup)?.Problem is { } failure) return $"The last backup failed. {failure}";

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 
@@ -17,6 +18,23 @@ internal static class HostVolumeDecisions
         return Problem(region, volume, known) is { } refusal
             ? refusal
             : Decision.Of(new HostVolumeApplied(volume, command.Context.RequestId, now), index => new CommandAccepted(index));
+    }
+
+    /// <summary>Records a volume with its data. A node has one volume of a name, so what it shows takes the place of an outdated record.</summary>
+    public static Decision Add(RegionState region, AddHostVolume command, DateTimeOffset now)
+    {
+        var (said, request) = (command.Volume, command.Context.RequestId);
+        if (region.Operator.HostVolumes.ContainsKey(said.Id) || region.Operator.LeftVolumes.Contains(said.Id))
+            return Decision.Refuse(RefusalKind.Conflict, $"Volume {said.Id} exists already, or was deleted");
+
+        var volume = Completed(region, said, known: null, now) with { Generation = said.Generation, Data = said.Data };
+        var added = new HostVolumeApplied(volume, request, now);
+        if (region.NodeOf(volume) is not { } node || HostVolumes.ShownBy(node, volume) is null)
+            return Problem(region, volume, known: null) ?? Decision.Of(added, index => new CommandAccepted(index));
+
+        // These deletions are not remembered: such a volume may have moved to another node, from which it is then adopted.
+        var outdated = region.VolumesOn(node.Id).Where(other => other.Name == volume.Name).Select(other => new HostVolumeDeleted(other.Id, request, now));
+        return new Decision([.. outdated, added], index => new CommandAccepted(index));
     }
 
     /// <summary>Forgets a volume that nothing uses.</summary>
@@ -45,16 +63,22 @@ internal static class HostVolumeDecisions
         return Decision.Of(new VolumeDataChanged(command.Volumes, command.Context.RequestId, now), index => new CommandAccepted(index));
     }
 
-    private static bool ChangesOnlyBackups(HostVolume known, HostVolume volume) => known.Backup != volume.Backup
-        && volume == known with { Backup = volume.Backup, ModifyTime = volume.ModifyTime, CreateIndex = 0, ModifyIndex = 0 };
+    private static bool ChangesOnlyBackups(HostVolume known, HostVolume volume) =>
+        volume == known with { Backup = volume.Backup, ModifyTime = volume.ModifyTime, CreateIndex = 0, ModifyIndex = 0 };
 
+    // What an update leaves out stays as it is.
     private static HostVolume Completed(RegionState region, HostVolume said, HostVolume? known, DateTimeOffset now)
     {
         var at = (now - DateTimeOffset.UnixEpoch).Ticks * 100;
         return said with
         {
             PluginId = said.PluginId.Length > 0 ? said.PluginId : known?.PluginId ?? (said.HostPath.Length > 0 ? "" : HostVolume.Mkdir),
-            NodePool = said.NodePool.Length > 0 ? said.NodePool : region.NodeOf(said)?.NodePool ?? "",
+            NodePool = said.NodePool.Length > 0 ? said.NodePool : PoolOf(region, said, known),
+            HostPath = said.HostPath.Length > 0 ? said.HostPath : known?.HostPath ?? "",
+            Parameters = known is null ? said.Parameters : said.Parameters.Concat(known.Parameters).DistinctBy(entry => entry.Key).ToEquatableMap(),
+            RequestedCapacityMinBytes = said.RequestedCapacityMinBytes > 0 ? said.RequestedCapacityMinBytes : known?.RequestedCapacityMinBytes ?? 0,
+            RequestedCapacityMaxBytes = said.RequestedCapacityMaxBytes > 0 ? said.RequestedCapacityMaxBytes : known?.RequestedCapacityMaxBytes ?? 0,
+            CapacityBytes = said.CapacityBytes > 0 ? said.CapacityBytes : known?.CapacityBytes ?? 0,
             Constraints = known?.Constraints ?? said.Constraints,
             RequestedCapabilities = said.RequestedCapabilities.IsEmpty ? known?.RequestedCapabilities ?? [Usual] : said.RequestedCapabilities,
             Backup = said.Backup ?? known?.Backup,
@@ -66,6 +90,9 @@ internal static class HostVolumeDecisions
             ModifyIndex = 0,
         };
     }
+
+    private static string PoolOf(RegionState region, HostVolume said, HostVolume? known) =>
+        known?.NodePool == NodePool.All ? NodePool.All : region.NodeOf(said)?.NodePool ?? known?.NodePool ?? "";
 
     private static Decision? Problem(RegionState region, HostVolume volume, HostVolume? known)
     {
@@ -81,6 +108,15 @@ internal static class HostVolumeDecisions
                 return Invalid($"volume {known.Id} is \"{known.Name}\" of namespace \"{known.Namespace}\" and can't become \"{volume.Name}\" of \"{volume.Namespace}\"");
             if (volume.RequestedCapacityMaxBytes > 0 && volume.RequestedCapacityMaxBytes < known.CapacityBytes)
                 return Invalid(string.Create(CultureInfo.InvariantCulture, $"capacity_max ({volume.RequestedCapacityMaxBytes}) is less than what the volume has ({known.CapacityBytes})"));
+            if (known.HostPath.Length == 0 && volume.HostPath.Length > 0)
+                return Invalid($"Volume {known.Name} has a directory that its node created, and cannot get another one. Register a new volume");
+            if (region.NodeOf(known) is { } home && HostVolumes.LacksDirectory(home, known) && known.HostPath.Length == 0)
+                return Invalid($"The directory of volume {known.Name} is missing on node {home.Name}. Only its backup settings can change meanwhile");
+        }
+        else if (VolumeAdoption.Unrecorded(region).FirstOrDefault(found => (found.Name, found.Namespace) == (volume.Name, volume.Namespace)) is { } found)
+        {
+            var holder = region.NodeNameOf(found);
+            return Decision.Refuse(RefusalKind.Conflict, $"Node {holder} has a volume {volume.Name}, which the region is adopting. Try again in a moment");
         }
 
         if (region.NodeOf(volume) is not { } node) return Invalid($"node \"{volume.NodeId}\" does not exist");

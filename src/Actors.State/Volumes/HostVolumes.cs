@@ -48,7 +48,7 @@ public static class HostVolumes
         return node with { HostVolumes = node.HostVolumes.Where(volume => IsUsable(volume.Value)).ToDictionary() };
 
         bool IsUsable(HostVolumeInfo shown) => !shown.IsSealed && region.IsCurrent(node, shown)
-            && region.Operator.HostVolumes.GetValueOrDefault(shown.Id ?? "") is not { Data.Operation.IsExclusive: true };
+            && region.Operator.HostVolumes.GetValueOrDefault(shown.Id ?? "") is not ({ Data.Operation.IsExclusive: true } or { Data.LaterGeneration: > 0 });
     }
 
     public static IEnumerable<HostVolume> VolumesOn(this RegionState region, NodeId node)
@@ -61,17 +61,23 @@ public static class HostVolumes
     public static string NodeNameOf(this RegionState region, HostVolume volume) => region.NodeOf(volume)?.Name ?? NodeId.Parse(volume.NodeId).Short;
 
     /// <summary>The allocations that use a volume, or may still.</summary>
-    public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume) => NodeId.TryParse(volume.NodeId, out var node)
-        ? region.AllocationsOfNode(node).Where(a => !a.ClientTerminal && a.JobId.Namespace == volume.Namespace && Uses(region, a, volume.Name))
-        : [];
+    public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume) =>
+        NodeId.TryParse(volume.NodeId, out var node) ? region.ClaimsOf(volume, node) : [];
+
+    /// <summary>The same for what a node has of the volume, in whatever generation.</summary>
+    public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume, NodeId node) =>
+        region.AllocationsOfNode(node).Where(a => !a.ClientTerminal && a.JobId.Namespace == volume.Namespace && Uses(region, a, volume.Name));
 
     /// <summary>A volume's node, or null when there is none any more.</summary>
     public static Node? NodeOf(this RegionState region, HostVolume volume) => NodeId.TryParse(volume.NodeId, out var node) ? region.FindNode(node) : null;
 
-    /// <summary>The ids of volumes that a node shows, and that were deleted without it.</summary>
+    /// <summary>The ids of volumes that a node shows or keeps a copy of, and that were deleted without it.</summary>
     /// <param name="node">The node, as it says it is.</param>
-    public static IEnumerable<string> LeftVolumesOf(this RegionState region, Node node) =>
-        node.HostVolumes.Values.Select(v => v.Id).OfType<string>().Where(region.Operator.LeftVolumes.Contains);
+    public static IEnumerable<string> LeftVolumesOf(this RegionState region, Node node)
+    {
+        var kept = (node.VolumeCopies ?? []).Where(copy => copy.IsKept).Select(copy => copy.VolumeId);
+        return node.HostVolumes.Values.Select(v => v.Id).OfType<string>().Union(kept).Where(region.Operator.LeftVolumes.Contains);
+    }
 
     private static bool Uses(RegionState region, Allocation allocation, string volume) =>
         region.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(g => g.Name == allocation.TaskGroup) is { } group

@@ -42,6 +42,10 @@ public static class VolumeDuties
     {
         if (NodeId.TryParse(operation.NodeId, out var id) && region.FindNode(id) is var worker and not { Status: NodeStatus.Ready or NodeStatus.Initializing })
             return $"Node {worker?.Name ?? id.Short} was lost meanwhile";
+
+        // Restored state may have an operation that has ended long ago.
+        if (region.Nodes.FirstOrDefault(node => HostVolumes.ShownBy(node, volume)?.Generation > volume.LatestGeneration()) is { } holder)
+            return $"Node {holder.Name} has later data than the region knew, which was kept";
         return (operation, region.NodeOf(volume)) switch
         {
             ({ Kind: VolumeOperationKind.Move }, null or { Status: NodeStatus.Down or NodeStatus.Disconnected }) =>
@@ -55,14 +59,21 @@ public static class VolumeDuties
     private static VolumeOperationKind? DueKind(RegionState region, HostVolume volume, bool hasTarget, DateTimeOffset now)
     {
         var node = region.NodeOf(volume);
-        if (node is null && volume.Last(VolumeOperationKind.Restore) is { IsAutomatic: true, Problem: not null } recovery)
-            return now >= (recovery.NodeId is null ? recovery.EndedAt + RecoveryRetry : BackupRules.RetryAt(recovery)) ? VolumeOperationKind.Restore : null;
-        if (node is not { Status: NodeStatus.Ready } || region.StatusOf(volume) != HostVolumes.Ready) return null;
+        if (node is null) return IsRecoveryDue(region, volume, now) ? VolumeOperationKind.Restore : null;
+        if (node.Status != NodeStatus.Ready || volume.IsDisputed() || region.StatusOf(volume) != HostVolumes.Ready) return null;
         if (MustLeave(region, node, volume, now)) return VolumeOperationKind.Move;
         if (!hasTarget) return null;
         return BackupRules.IsBackupDue(volume, now) ? VolumeOperationKind.Backup
             : BackupRules.IsVerificationDue(volume, now) ? VolumeOperationKind.Verify
             : null;
+    }
+
+    private static bool IsRecoveryDue(RegionState region, HostVolume volume, DateTimeOffset now)
+    {
+        // A machine that has joined under a new ID may still have the present data.
+        if (!volume.AwaitsRecovery() || region.CopiesOf(volume).Any(found => found.Copy.Generation >= volume.Generation)) return false;
+        var failed = volume.Last(VolumeOperationKind.Restore)!;
+        return now >= (failed.NodeId is null ? failed.EndedAt + RecoveryRetry : BackupRules.RetryAt(failed));
     }
 
     private static bool MustLeave(RegionState region, Node node, HostVolume volume, DateTimeOffset now)

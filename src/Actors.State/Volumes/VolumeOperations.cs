@@ -14,7 +14,18 @@ public static class VolumeOperations
 
     /// <summary>The generation comes from the clock, so that no attempt finds the directory of an earlier one, even after the log was restored.</summary>
     public static VolumeOperation New(Guid id, VolumeOperationKind kind, IEnumerable<HostVolume> volumes, DateTimeOffset now) =>
-        new(id.ToString("D"), kind, now) { Generation = Math.Max(now.ToUnixTimeMilliseconds(), volumes.Max(volume => volume.Generation) + 1) };
+        new(id.ToString("D"), kind, now) { Generation = Math.Max(now.ToUnixTimeMilliseconds(), volumes.Max(LatestGeneration) + 1) };
+
+    /// <summary>The latest generation of which the region knows.</summary>
+    public static long LatestGeneration(this HostVolume volume) => Math.Max(volume.Generation, volume.Data?.LaterGeneration ?? 0);
+
+    /// <summary>The recovery of the region could not restore the volume yet, and tries again.</summary>
+    public static bool AwaitsRecovery(this HostVolume volume) => volume.Last(VolumeOperationKind.Restore) is { IsAutomatic: true, Problem: not null };
+
+    /// <summary>Afterwards, only a person restores the volume.</summary>
+    public static HostVolume WithoutRecovery(this HostVolume volume) => volume.AwaitsRecovery()
+        ? volume with { Data = volume.Data! with { Ended = volume.Data.Ended.Map(NotRepeated) } }
+        : volume;
 
     /// <summary>The operation as the leader of a term runs it. What an earlier leader began starts again, in a directory of its own.</summary>
     /// <returns>Null: it must fail. Stopped groups would wait for a whole copy, and only the caller has the files of an import.</returns>
@@ -41,8 +52,12 @@ public static class VolumeOperations
     {
         var (kind, name, nodeName) = (operation.Kind, volume.Name, region.NodeNameOf(volume));
         if (volume.Data?.Operation is { } other && other.Id != operation.Id) return Busy(volume, other);
-        if (kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify && operation.Backup is null) return $"Volume {name} has no backup";
+        var readsBackup = kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify && operation.CopyGeneration is null;
+        if (readsBackup && operation.Backup is null) return $"Volume {name} has no backup";
+        if (operation.Backup is { IsMissing: true } lost) return $"The target lacks backup {lost.Id}. {BackupRules.WhenMissing}";
         if (kind == VolumeOperationKind.Verify) return null;
+        var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move;
+        if (readsFiles && volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
         if (kind != VolumeOperationKind.Backup && volume.HostPath.Length > 0)
             return $"Volume {name} is the registered directory {volume.HostPath}, which is never moved or replaced. Restore a backup with -as instead";
         if (operation is { Backup.IsDump: true, SourceId: null })
@@ -57,7 +72,6 @@ public static class VolumeOperations
 
         if (WhyTooOld(node) is { } tooOld) return tooOld;
         if (kind == VolumeOperationKind.Move && operation.NodeId == volume.NodeId) return $"Volume {name} is on node {nodeName} already";
-        var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move;
         return readsFiles && region.StatusOf(volume) != HostVolumes.Ready ? $"Volume {name} is {region.StatusOf(volume)} on node {nodeName}" : null;
     }
 
@@ -81,6 +95,14 @@ public static class VolumeOperations
     }
 
     /// <summary>Makes a directory of a node the volume's data. No other is mounted or backed up afterwards.</summary>
-    public static HostVolume SwitchTo(this HostVolume volume, Node node, long generation) =>
-        volume with { NodeId = node.Id.ToString(), NodePool = node.NodePool, Generation = generation };
+    public static HostVolume SwitchTo(this HostVolume volume, Node node, long generation) => volume with
+    {
+        NodeId = node.Id.ToString(),
+        NodePool = node.NodePool,
+        Generation = generation,
+        Data = volume.Data is { } data ? data with { LaterGeneration = 0 } : null,
+    };
+
+    private static VolumeOperation NotRepeated(VolumeOperation ended) =>
+        ended.Kind == VolumeOperationKind.Restore ? ended with { IsAutomatic = false } : ended;
 }

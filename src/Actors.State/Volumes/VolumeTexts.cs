@@ -12,8 +12,11 @@ public static class VolumeTexts
     public static string Argument(HostVolume volume) => ShellWord.InNamespace(volume.Namespace, volume.Name);
 
     /// <param name="now">Null: without the backup's age.</param>
-    public static string LastBackup(HostVolume volume, DateTimeOffset? now) =>
-        volume.LastBackup() is { } last ? $"Its last backup is from {Time(last.At, now)}" : "It has no backup";
+    public static string LastBackup(HostVolume volume, DateTimeOffset? now)
+    {
+        if (volume.LastBackup() is { } last) return $"Its last backup is from {Time(last.At, now)}";
+        return BackupInventory.CountMissing(volume) > 0 ? "The target lacks its backups" : "It has no backup";
+    }
 
     public static string Time(DateTimeOffset at, DateTimeOffset? now)
     {
@@ -25,6 +28,25 @@ public static class VolumeTexts
             { } span => $" ({span.Days} days ago)",
         };
         return string.Create(CultureInfo.InvariantCulture, $"{at.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC{age}");
+    }
+
+    /// <summary>The lines that tell a person what an operation is about to do.</summary>
+    public static IReadOnlyList<string> DescribeOperation(RegionState region, IReadOnlyList<HostVolume> volumes, DateTimeOffset now)
+    {
+        var (first, operation) = (volumes[0], volumes[0].Data!.Operation!);
+        List<string> lines = [$"Volumes: {string.Join(", ", volumes.Select(volume => volume.Name))}"];
+        if (operation.Backup is { } backup) lines.Add($"Backup:  {backup.Id} from {Time(backup.At, now)}");
+        if (region.CopiesOf(first).FirstOrDefault(found => found.Copy.Generation == operation.CopyGeneration) is { } copy)
+            lines.Add($"Copy:    {copy.Copy.Path} on node {copy.Node.Name}{(copy.Copy.At is { } at ? $" from {Time(at, now)}" : "")}");
+
+        var users = string.Join(", ", volumes.SelectMany(region.ClaimsOf).Select(claim => claim.Name).Distinct());
+        if (users.Length > 0 && operation.Kind is not (VolumeOperationKind.Backup or VolumeOperationKind.Verify)) lines.Add($"Stops:   {users}");
+        if (!operation.IsMachineOff) return lines;
+
+        lines.Add($"Node {region.NodeNameOf(first)} does not answer. Its machine must be off, or its tasks may go on writing to the old data.");
+        foreach (var left in region.WithCompanions(first).Where(other => volumes.All(volume => volume.Id != other.Id)))
+            lines.Add($"Volume {left.Name} stays on that node, and the groups that use it keep waiting. pbm why shows what helps then.");
+        return lines;
     }
 
     /// <summary>What is being done with a volume; null: nothing.</summary>
@@ -44,18 +66,24 @@ public static class VolumeTexts
     public static string? WhyUnusable(RegionState region, HostVolume volume, DateTimeOffset? now)
     {
         var (node, name) = (region.NodeOf(volume), region.NodeNameOf(volume));
-        var isAway = node is not { Status: NodeStatus.Ready };
         if (volume.Data?.Operation is { IsExclusive: true } or { Kind: VolumeOperationKind.Move } or { IsMachineOff: true }) return Progress(region, volume);
-        if (isAway)
+        if (volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
+        if (node is not { Status: NodeStatus.Ready })
         {
             var status = node is null ? "was removed" : Absence(node);
             return $"Node {name} {status}, and the data of volume {volume.Name} is on that node. A volume on another node would be empty. "
-                + Recovery(volume, "Start the node again", now);
+                + Recovery(region, volume, node?.Status == NodeStatus.Initializing ? "Wait for the node" : "Start the node again", now);
         }
 
-        if (HostVolumes.LacksDirectory(node!, volume))
-            return $"The directory of volume {volume.Name} is missing on node {name}. {Recovery(volume, "Mount its disk again", now)}";
-        if (node!.AcceptsAllocations) return null;
+        if (HostVolumes.LacksDirectory(node, volume))
+            return $"The directory of volume {volume.Name} is missing on node {name}. {Recovery(region, volume, "Mount its disk again", now)}";
+        if (volume.Data is not null && HostVolumes.ShownBy(node, volume) is null)
+        {
+            return Progress(region, volume)
+                ?? $"Node {name} does not offer volume {volume.Name}. {Recovery(region, volume, "Wait if it was just moved or restored", now)}";
+        }
+
+        if (node.AcceptsAllocations) return null;
 
         var (state, reopen) = node.Drain is null ? ("is not eligible", "eligibility -enable") : ("is being drained", "drain -disable");
         var failure = volume.Last(VolumeOperationKind.Move)?.Problem is { } problem ? $" The last move failed. {problem}." : "";
@@ -70,12 +98,31 @@ public static class VolumeTexts
         _ => "has not been heard from",
     };
 
-    private static string Recovery(HostVolume volume, string repair, DateTimeOffset? now)
+    private static string Recovery(RegionState region, HostVolume volume, string repair, DateTimeOffset? now)
     {
-        var otherwise = volume.LastBackup() is null
-            ? $"give up the data (pbm volume delete -force {Argument(volume)})"
-            : $"restore the backup and lose later changes (pbm volume restore {Argument(volume)})";
-        var failure = volume.Last(VolumeOperationKind.Restore)?.Problem is { } problem ? $". The last restore failed. {problem}" : "";
-        return $"{LastBackup(volume, now)}. {repair}, or {otherwise}{failure}";
+        var (backup, copy) = (volume.LastBackup(), region.CopiesOf(volume) is [var latest, ..] ? latest : null);
+        List<string> sentences = [LastBackup(volume, now)];
+        if (copy is not null && !(copy.Copy.At < backup?.At))
+        {
+            var files = copy.Copy.At is { } at ? $"its files of {Time(at, now)}" : "a copy of its files";
+            sentences.Add($"Node {copy.Node.Name} ({copy.Node.Id.Short}) has {files}");
+            sentences.Add($"{repair}, or continue with these files ({VolumeCopies.Command("restore", volume, copy.Copy.Generation)})");
+        }
+        else
+        {
+            sentences.Add(backup is null ? repair : $"{repair}, or restore the backup and lose later changes (pbm volume restore {Argument(volume)})");
+        }
+
+        if (copy is null && volume.Data?.Backups is null or [] && LastResort(region.NodeOf(volume), volume) is { } step) sentences.Add(step);
+        if (volume.Last(VolumeOperationKind.Restore)?.Problem is { } problem) sentences.Add($"The last restore failed. {problem}");
+        return string.Join(". ", sentences);
     }
+
+    // A node that is away still has the data, so the deletion is named only after the node was removed.
+    private static string? LastResort(Node? node, HostVolume volume) => node?.Status switch
+    {
+        NodeStatus.Initializing => null,
+        NodeStatus.Down or NodeStatus.Disconnected => $"If its machine is lost for good, remove it (pbm node purge {node.Id.Short})",
+        _ => $"If its disk is lost for good, delete the volume and create it again (pbm volume delete {Argument(volume)})",
+    };
 }

@@ -18,8 +18,18 @@ public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
         .. (may.SeesNodes ? state.Nodes.ToArray() : []).SelectMany(n => n.HostVolumes.Where(v => v.Value.Id is null && (v.Value.Namespace is not { Length: > 0 } home || may.SeesVolumes(home))).Select(v => new VolumeRow($"{n.Id}-{v.Key}", v.Key, v.Value.Namespace ?? "", HostVolumes.Ready, n.Id, n.Name, v.Value.Path, null))),
     ]);
 
-    /// <summary>The volumes whose data might not survive their node. Those with the same problem are combined.</summary>
     public static IEnumerable<Need> NeedsOf(RegionState state, PageAccess may, bool hasTarget, DateTimeOffset now) =>
+        DecisionsOf(state, may).Concat(BackupNeedsOf(state, may, hasTarget, now));
+
+    private static IEnumerable<Need> DecisionsOf(RegionState state, PageAccess may) =>
+        from volume in state.Operator.HostVolumes.Values
+        where may.SeesVolumes(volume.Namespace)
+        let problem = VolumeCopies.Problem(state, volume)
+        where problem is not null
+        select new Need(NeedKind.NoBackup, "Other data", Tone.Bad, volume.Name, "storage/volumes", "needs a decision", $"{problem}.", []);
+
+    /// <summary>The volumes whose data might not survive their node. Those with the same problem are combined.</summary>
+    private static IEnumerable<Need> BackupNeedsOf(RegionState state, PageAccess may, bool hasTarget, DateTimeOffset now) =>
         from volume in state.Operator.HostVolumes.Values
         where may.SeesVolumes(volume.Namespace)
         group volume.Name by BackupRules.Problem(volume, hasTarget, now) into alike
@@ -33,7 +43,8 @@ public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
         return new VolumeRow(volume.Id, volume.Name, volume.Namespace, state.StatusOf(volume), node?.Id, node?.Name ?? "", volume.HostPath, users)
         {
             Backup = volume.LastBackup() is { } last ? VolumeTexts.Time(last.At, now: null) : volume.WantsBackups() ? "None" : "Off",
-            Remark = VolumeTexts.Progress(state, volume) ?? VolumeTexts.WhyUnusable(state, volume, now) ?? BackupRules.Problem(volume, hasTarget, now) ?? "",
+            Remark = VolumeTexts.Progress(state, volume) ?? VolumeTexts.WhyUnusable(state, volume, now)
+                ?? VolumeCopies.Problem(state, volume) ?? BackupRules.Problem(volume, hasTarget, now) ?? "",
         };
     }
 }

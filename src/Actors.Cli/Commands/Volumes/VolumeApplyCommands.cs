@@ -16,7 +16,10 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
 
     /// <summary><c>create</c>.</summary>
-    public static readonly VolumeApplyCommands Create = new("create", "Created", "Create a host volume from a file, on the given node or on a suitable one. With -id, update an existing volume.");
+    public static readonly VolumeApplyCommands Create = new(
+        "create",
+        "Created",
+        "Create a host volume from a file, on the given node or on a suitable one. With -id, update an existing volume; what the file leaves out stays as it is.");
 
     /// <summary><c>register</c>.</summary>
     public static readonly VolumeApplyCommands Register = new("register", "Registered", "Register an existing directory of a node as a host volume. The file must contain node_id and host_path.");
@@ -42,16 +45,20 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
         VolumeTypes.Check(invocation);
         var volume = await LoadAsync(invocation).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
+        var waits = !invocation.Flags.IsOn("detach");
         if (invocation.Flags.Text("id") is { } prefix)
         {
             var known = await VolumeLookup.OneAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false);
             volume = volume with { Id = known.Id, Namespace = known.Namespace };
+
+            // An update does not fill a volume that waits for its data.
+            waits &= known.State != "pending";
         }
 
-        var made = await ApplyAsync(api, volume, waits: !invocation.Flags.IsOn("detach"), invocation.Cancellation).ConfigureAwait(false);
+        var made = await ApplyAsync(api, volume, waits, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, made))
             return 0;
-        await invocation.Cli.Out.WriteLineAsync($"{Past} host volume {made.Name} with ID {made.Id}").ConfigureAwait(false);
+        await invocation.Cli.Out.WriteLineAsync($"{(volume.Id.Length > 0 ? "Updated" : Past)} host volume {made.Name} with ID {made.Id}").ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, made)).ConfigureAwait(false);
         return made.State == "unavailable" ? 1 : 0;
     }

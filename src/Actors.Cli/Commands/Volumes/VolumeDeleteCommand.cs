@@ -13,7 +13,7 @@ internal static class VolumeDeleteCommand
         "Delete a host volume and its files. It must not be in use. The directory of a registered volume is kept.",
         [
             VolumeTypes.Flag,
-            Flag.Switch("force", "Delete the volume even if its node is unreachable. The files are deleted when the node returns."),
+            Flag.Switch("force", "Delete the volume even if its node is unreachable. The files are deleted 7 days after the node returns."),
             Flag.Switch("yes", "Skip the confirmation on a terminal."),
         ],
         1,
@@ -24,7 +24,7 @@ internal static class VolumeDeleteCommand
     {
         VolumeTypes.Check(invocation);
         using var api = new ApiClient(invocation);
-        var volume = await VolumeLookup.OneAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        var volume = await VolumeLookup.ExactAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (invocation.Cli.IsInteractive) await ConfirmAsync(invocation, api, volume).ConfigureAwait(false);
         try
         {
@@ -35,7 +35,7 @@ internal static class VolumeDeleteCommand
         catch (ApiException e) when (e.Body.StartsWith("No path to node", StringComparison.Ordinal))
         {
             throw new CommandFailedException(
-                $"{e.Body}. To delete the volume without its node, use -force. Its files are then erased if the node returns.", 1, e);
+                $"{e.Body}. To delete the volume without its node, use -force. Its files are then erased 7 days after the node returns.", 1, e);
         }
 
         await invocation.Cli.Out.WriteLineAsync($"Successfully deleted volume \"{volume.Id}\"!").ConfigureAwait(false);
@@ -49,6 +49,7 @@ internal static class VolumeDeleteCommand
             var backup = VolumeDataView.LastBackup(data, invocation.Cli.Time);
             invocation.Cli.Out.WriteLine(
                 Columns.Pairs([("Node", data.NodeName), ("Used by jobs", VolumeDataView.Jobs(data)), ("Last backup", backup)]));
+            invocation.Cli.Out.Write(VolumeDataView.Copies(invocation, data));
         }
 
         Confirmation.Demand(invocation, $"Delete volume {volume.Name}{(volume.PluginId.Length > 0 ? " and its files" : "")}?");

@@ -18,7 +18,8 @@ internal static class VolumeFileCommands
         "<volume> <file>",
         "Replace the files of a volume by those of a tar archive, and restart the groups that use it. The replaced files are kept for 7 days.",
         [Confirmation.Yes, VolumeSession.Detach],
-        ImportAsync);
+        ImportAsync,
+        replacesData: true);
 
     private static async Task ExportAsync(VolumeSession session)
     {

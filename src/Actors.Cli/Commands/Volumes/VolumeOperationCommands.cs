@@ -1,16 +1,13 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
-using Actors.Contracts.Serialization;
 using Actors.Contracts.Text;
-using Actors.Contracts.Volumes;
 
 namespace Actors.Cli.Commands.Volumes;
 
-/// <summary><c>pbm volume backup</c>, <c>verify</c>, <c>restore</c>, <c>move</c>, <c>cancel</c> and <c>repository</c>.</summary>
+/// <summary><c>pbm volume backup</c>, <c>verify</c>, <c>move</c>, <c>cancel</c> and <c>repository</c>.</summary>
 internal static class VolumeOperationCommands
 {
-    private static readonly Flag At = Flag.Text("at", "point", "ID of a backup, an age such as 2h, or a time in UTC. Default: the newest backup.");
+    public static readonly Flag At = Flag.Text("at", "point", "ID of a backup, an age such as 2h, or a time in UTC. Default: the newest backup.");
 
     public static Command MakeBackup() => VolumeSession.Make(
         "backup",
@@ -25,21 +22,6 @@ internal static class VolumeOperationCommands
         "Restore a backup to a temporary directory, on another node if there is one, and compare the hashes of its files.",
         [At, VolumeSession.Detach],
         session => session.RunAsync("verify", ("at", session.Invocation.Flags.Text("at"))));
-
-    public static Command MakeRestore() => VolumeSession.Make(
-        "restore",
-        "<volume>",
-        "Replace the files of a volume by a backup, and restart the groups that use it. The replaced files are kept for 7 days.\n\n"
-        + "If the volume's node does not answer, another node gets the volume. Switch the old machine off first.",
-        [
-            At,
-            Flag.Text("node", "node", "Node that gets the data. Default: the volume's node, or a suitable one."),
-            Flag.Text("as", "name", "Create a new volume with this name, and leave the original as it is."),
-            Flag.Switch("only", "Do not restore the volumes that are used together with this one."),
-            Confirmation.Yes,
-            VolumeSession.Detach,
-        ],
-        session => session.Invocation.Flags.Text("as") is { } name ? CopyAsync(session, name) : RestoreAsync(session));
 
     public static Command MakeMove() => VolumeSession.Make(
         "move",
@@ -84,51 +66,4 @@ internal static class VolumeOperationCommands
             invocation.Cli.Out.WriteLine($"export RESTIC_PASSWORD={found.Password}");
             return 0;
         });
-
-    private static async Task RestoreAsync(VolumeSession session)
-    {
-        var flags = session.Invocation.Flags;
-        (string, string?)[] query = [("node_id", await session.FindNodeAsync().ConfigureAwait(false)), ("only", flags.IsOn("only") ? "true" : null)];
-        var plan = await session.RequestAsync("restore", [.. query, ("at", flags.Text("at")), ("machine_is_off", "true"), ("dry_run", "true")])
-            .ConfigureAwait(false);
-        session.Describe(plan);
-        var isOff = plan.IsMachineOff;
-        Confirmation.Demand(session.Invocation, $"{(isOff ? "Is the machine off, and do" : "Do")} you want to lose the changes since that backup?");
-
-        // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
-        query = [.. query, ("at", plan.BackupId), ("machine_is_off", isOff ? "true" : null)];
-        await session.FollowAsync(await session.RequestAsync("restore", query).ConfigureAwait(false)).ConfigureAwait(false);
-    }
-
-    private static async Task CopyAsync(VolumeSession session, string name)
-    {
-        var (api, cancellation) = (session.Api, session.Invocation.Cancellation);
-        if ((await VolumeDataView.ReadAsync(api, cancellation, session.Namespace).ConfigureAwait(false)).Exists(volume => volume.Name == name))
-            throw new CommandFailedException($"A volume named {name} exists already. Delete it, or choose another name.");
-
-        var original = (await api.GetAsync(VolumeLookup.Path(session.Volume), cancellation, session.Namespace).ConfigureAwait(false)).As<ApiVolume>();
-        var node = await session.FindNodeAsync().ConfigureAwait(false);
-        var wanted = original.Json.Deserialize(ContractsJson.Default.HostVolume)! with
-        {
-            Id = "",
-            Name = name,
-            HostPath = "",
-            NodeId = node ?? "",
-            NodePool = node is null ? original.NodePool : "",
-            Constraints = [],
-            Backup = new BackupSettings { Disabled = true },
-        };
-        var copy = session with { Volume = await VolumeApplyCommands.Create.ApplyAsync(api, wanted, waits: true, cancellation).ConfigureAwait(false) };
-        try
-        {
-            await copy.RunAsync("restore", ("source_id", original.Id), ("at", session.Invocation.Flags.Text("at"))).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is ApiException or CommandFailedException)
-        {
-            // An empty volume must not pass for the copy. The first error is the one to report.
-            Task deletion = api.DeleteAsync(VolumeLookup.Path(copy.Volume), cancellation, copy.Namespace);
-            await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            throw;
-        }
-    }
 }

@@ -13,19 +13,24 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
 
     public static Flag Detach { get; } = Flag.Switch("detach", "Exit without waiting for the result.");
 
+    /// <summary>The operation creates the volume.</summary>
+    public bool IsNew { get; init; }
+
     public string Name => Volume.Name;
 
     public (string, string?) Namespace => ("namespace", Volume.Namespace);
 
     /// <summary>A command whose first argument is a volume.</summary>
-    public static Command Make(string verb, string arguments, string help, IReadOnlyList<Flag> flags, Func<VolumeSession, Task> run)
+    /// <param name="replacesData">The beginning of a name is not enough.</param>
+    public static Command Make(string verb, string arguments, string help, IReadOnlyList<Flag> flags, Func<VolumeSession, Task> run, bool replacesData = false)
     {
         var count = arguments.Split(' ').Length;
         return new Command($"volume {verb}", arguments, help, flags, count, count, async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var volume = await VolumeLookup.OneAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-            await run(new VolumeSession(invocation, api, volume)).ConfigureAwait(false);
+            var (given, cancellation) = (invocation.Arguments[0], invocation.Cancellation);
+            var lookup = replacesData ? VolumeLookup.ExactAsync(api, given, cancellation) : VolumeLookup.OneAsync(api, given, cancellation);
+            await run(new VolumeSession(invocation, api, await lookup.ConfigureAwait(false))).ConfigureAwait(false);
             return 0;
         });
     }
@@ -85,6 +90,7 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
             "Backup" when volume.Data.Backups[0] is var made =>
                 $"Backup {made.Id} has {VolumeDataView.Size(made)}. Tasks were frozen for {VolumeDataView.Pause(made)}",
             "Verify" => "The backup was restored, and all files have the right hashes",
+            _ when volume.State == "ready" && IsNew => $"Volume {Name} is ready on node {volume.NodeName}",
             _ when volume.State == "ready" => $"Volume {Name} is ready on node {volume.NodeName}. Its earlier files are kept for 7 days",
             _ when Invocation.Cli.Time.GetUtcNow() - (_switchedAt ??= Invocation.Cli.Time.GetUtcNow()) < OfferedWithin => null,
             _ => throw new CommandFailedException(

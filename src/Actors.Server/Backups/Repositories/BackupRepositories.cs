@@ -12,6 +12,7 @@ using Actors.Server.Hosting;
 using Actors.Server.Images;
 using Actors.Server.Variables;
 using Actors.State;
+using Actors.State.Volumes;
 
 namespace Actors.Server.Backups.Repositories;
 
@@ -72,8 +73,8 @@ public sealed class BackupRepositories
     internal RepositoryAccess AccessFor(HostVolume volume) =>
         AccessFor(RepositoryPath.OfVolume(volume.Data!.Operation!.SourceId ?? volume.Id), volume.Data.Operation.Id);
 
-    /// <summary>Opens a repository for the leader, and creates it if it does not exist.</summary>
-    /// <param name="hadBackups">It should exist, perhaps on a server that is away.</param>
+    /// <summary>Opens a repository for the leader, and creates it if it never existed.</summary>
+    /// <param name="hadBackups">The region lists backups in it, so an empty target is the wrong one.</param>
     internal async Task<Restic> OpenAsync(string repository, long term, bool hadBackups, CancellationToken cancellationToken)
     {
         await _keyring.CheckMasterAsync(_region, cancellationToken).ConfigureAwait(false);
@@ -84,6 +85,7 @@ public sealed class BackupRepositories
         if (hadBackups && !Store.IsComplete) throw new IOException("The earlier backups are on no server that answers. Start the others, or remove them");
         if (files.Exists(name => RepositoryPath.Parse(name) is { Kind: not "keys" }))
             throw new IOException($"The file {repository}config is missing in the target. Put it back, or move that folder away to begin anew");
+        if (hadBackups) throw new IOException($"The target {_options.Backups.Target} lacks the earlier backups. {BackupRules.WhenMissing}");
 
         // The creation was interrupted before.
         foreach (var key in files) await Store.DeleteAsync(key, cancellationToken).ConfigureAwait(false);

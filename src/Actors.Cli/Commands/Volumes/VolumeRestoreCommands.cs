@@ -1,0 +1,117 @@
+using Actors.Cli.CommandLine;
+using Actors.Cli.Http;
+
+namespace Actors.Cli.Commands.Volumes;
+
+/// <summary><c>pbm volume restore</c>, <c>pbm volume discard</c> and <c>pbm operator reset-backups</c>.</summary>
+internal static class VolumeRestoreCommands
+{
+    public static Command MakeRestore() => VolumeSession.Make(
+        "restore",
+        "<volume>",
+        "Replace the files of a volume by a backup, and restart the groups that use it. The replaced files are kept for 7 days.\n\n"
+        + "If the volume's node does not answer, another node gets the volume. Switch the old machine off first.",
+        [
+            VolumeOperationCommands.At,
+            Flag.Text("copy", "number", "Take this copy instead of a backup. pbm volume status lists the copies that nodes have."),
+            Flag.Text("node", "node", "Node that gets the data. Default: the volume's node, or a suitable one."),
+            Flag.Text("as", "name", "Create a new volume with this name and without backups, and leave the original as it is."),
+            Flag.Switch("only", "Do not restore the volumes that are used together with this one."),
+            Confirmation.Yes,
+            VolumeSession.Detach,
+        ],
+        RestoreAsync,
+        replacesData: true);
+
+    public static Command MakeDiscard() => VolumeSession.Make(
+        "discard",
+        "<volume>",
+        "Let a node delete its copy of a volume after 7 days. The volume itself stays as it is.",
+        [Flag.Text("copy", "number", "The copy, as pbm volume status lists it. Required.")],
+        async session =>
+        {
+            var (invocation, path) = (session.Invocation, session.PathOf("copy"));
+            var copy = invocation.Flags.Text("copy") ?? throw new UsageException("-copy is required. pbm volume status lists the copies");
+            await session.Api.DeleteAsync(path, invocation.Cancellation, session.Namespace, ("generation", copy)).ConfigureAwait(false);
+            invocation.Cli.Out.WriteLine($"Copy {copy} of volume {session.Name} will be deleted in 7 days");
+        },
+        replacesData: true);
+
+    public static Command MakeReset() => new(
+        "operator reset-backups",
+        "",
+        "Forget the backups that the target lacks, so that new ones can begin. Use it after you have lost or changed the target. It deletes no files.",
+        [Confirmation.Yes],
+        0,
+        0,
+        ResetAsync);
+
+    private static Task RestoreAsync(VolumeSession session)
+    {
+        var flags = session.Invocation.Flags;
+        if (flags.Has("copy") && (flags.Has("at") || flags.Has("node") || flags.Has("as")))
+            throw new UsageException("-copy cannot be combined with -at, -node or -as. The volume moves to the node that has the copy");
+        return flags.Text("as") is { } name ? RestoreAsNewAsync(session, name) : ReplaceAsync(session);
+    }
+
+    private static async Task ReplaceAsync(VolumeSession session)
+    {
+        var flags = session.Invocation.Flags;
+        var (action, source) = flags.Has("copy") ? ("restore-copy", "copy") : ("restore", "backup");
+        var node = await session.FindNodeAsync().ConfigureAwait(false);
+        (string, string?)[] query = [("node_id", node), ("generation", flags.Text("copy")), ("only", flags.IsOn("only") ? "true" : null)];
+        var plan = await session.RequestAsync(action, [.. query, ("at", flags.Text("at")), ("machine_is_off", "true"), ("dry_run", "true")])
+            .ConfigureAwait(false);
+        session.Describe(plan);
+        var isOff = plan.IsMachineOff;
+        Confirmation.Demand(session.Invocation, $"{(isOff ? "Is the machine off, and do" : "Do")} you want to lose the changes since that {source}?");
+
+        // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
+        query = [.. query, ("at", plan.BackupId), ("machine_is_off", isOff ? "true" : null)];
+        await session.FollowAsync(await session.RequestAsync(action, query).ConfigureAwait(false)).ConfigureAwait(false);
+    }
+
+    private static async Task RestoreAsNewAsync(VolumeSession session, string name)
+    {
+        var (api, invocation) = (session.Api, session.Invocation);
+        var node = await session.FindNodeAsync().ConfigureAwait(false);
+        var begun = await session.RequestAsync("restore-as", ("name", name), ("node_id", node), ("at", invocation.Flags.Text("at"))).ConfigureAwait(false);
+        session.Describe(begun);
+        invocation.Cli.Out.WriteLine($"Volume {name} is not backed up. To change that, give it a backup block: pbm volume create -id {name} <file>");
+
+        var path = $"/v1/volume/host/{begun.VolumeId}";
+        var created = (await api.GetAsync(path, invocation.Cancellation, session.Namespace).ConfigureAwait(false)).As<ApiVolume>();
+        try
+        {
+            await (session with { Volume = created, IsNew = true }).FollowAsync(begun).ConfigureAwait(false);
+        }
+        catch (CommandFailedException)
+        {
+            // The name must be free for another attempt. The first error is the one to report.
+            Task deletion = api.DeleteAsync(path, invocation.Cancellation, session.Namespace);
+            await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private static async Task<int> ResetAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var missing = await SendAsync(("dry_run", "true")).ConfigureAwait(false);
+        if (missing.Count == 0)
+        {
+            invocation.Cli.Out.WriteLine("The target has all backups that the region lists");
+            return 0;
+        }
+
+        invocation.Cli.Out.WriteLine($"The target lacks:\n  {string.Join("\n  ", missing)}");
+        Confirmation.Demand(invocation, "Are these backups lost for good, and do you want to begin new ones?");
+        await SendAsync().ConfigureAwait(false);
+        invocation.Cli.Out.WriteLine("Forgot these backups. New ones begin in the present target");
+        return 0;
+
+        async Task<IReadOnlyList<string>> SendAsync(params (string, string?)[] query) =>
+            (await api.PutAsync("/v1/operator/backups/reset", "{}"u8.ToArray(), invocation.Cancellation, query).ConfigureAwait(false))
+            .As<ApiForgottenBackups>().Text;
+    }
+}

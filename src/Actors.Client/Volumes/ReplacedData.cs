@@ -1,0 +1,66 @@
+using Actors.Contracts.Volumes;
+using Actors.Machine;
+
+namespace Actors.Client.Volumes;
+
+/// <summary>The folder with data that volumes had before. An entry is deleted 7 days after its last change, unless it is marked as kept.</summary>
+internal sealed class ReplacedData(string root, TimeProvider time)
+{
+    private const string KeptMark = "kept";
+
+    /// <summary>An empty file with the time of the data.</summary>
+    private const string TimeMark = "time";
+
+    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
+
+    private static readonly EnumerationOptions WithoutLinks = new() { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint };
+
+    private DateTime Now => time.GetUtcNow().UtcDateTime;
+
+    public string[] Folders() => VolumeDirectories.Folders(root);
+
+    public string ContentOf(string name) => Path.Combine(root, name, VolumeDirectories.Content);
+
+    /// <summary>Moves a directory here. The marks are stored first, so that a crash cannot leave kept data without them.</summary>
+    public void Add(string name, string directory, bool isKept)
+    {
+        var folder = Path.Combine(root, name);
+        PrivateFiles.CreateDirectory(folder);
+        if (isKept) File.WriteAllBytes(Path.Combine(folder, KeptMark), []);
+        File.WriteAllBytes(Path.Combine(folder, TimeMark), []);
+        File.SetLastWriteTimeUtc(Path.Combine(folder, TimeMark), isKept ? FindLastChange(directory) : Now);
+        ThisMachine.Files.FlushDirectory(folder);
+        Directory.Move(directory, ContentOf(name));
+    }
+
+    public void Release(string name)
+    {
+        if (File.Exists(Path.Combine(root, name, KeptMark))) File.Delete(Path.Combine(root, name, KeptMark));
+    }
+
+    public void Renew(string name)
+    {
+        if (Directory.Exists(Path.Combine(root, name))) Directory.SetLastWriteTimeUtc(Path.Combine(root, name), Now);
+    }
+
+    /// <summary>Removes an entry whose data was moved back.</summary>
+    public void Remove(string name)
+    {
+        if (!Directory.Exists(ContentOf(name))) VolumeDirectories.Remove(Path.Combine(root, name));
+    }
+
+    public bool IsExpired(string folder) => Directory.GetLastWriteTimeUtc(folder) < Now - KeptFor && !File.Exists(Path.Combine(folder, KeptMark));
+
+    public static VolumeCopy Describe(string folder, VolumeCopy copy)
+    {
+        var mark = new FileInfo(Path.Combine(folder, TimeMark));
+        return copy with { IsKept = File.Exists(Path.Combine(folder, KeptMark)), At = mark.Exists ? mark.LastWriteTimeUtc : Directory.GetLastWriteTimeUtc(folder) };
+    }
+
+    // Tasks choose the times of their files, so those in the future say nothing.
+    private DateTime FindLastChange(string directory)
+    {
+        var (top, now) = (new DirectoryInfo(directory), Now);
+        return top.EnumerateFileSystemInfos("*", WithoutLinks).Append(top).Select(entry => entry.LastWriteTimeUtc).Where(at => at <= now).DefaultIfEmpty(now).Max();
+    }
+}

@@ -1,0 +1,52 @@
+using Actors.Contracts.Volumes;
+
+namespace Actors.State.Volumes;
+
+/// <summary>Compares the backups that the region lists with the snapshots that the target has. An ID may be the beginning of a snapshot's name.</summary>
+public static class BackupInventory
+{
+    /// <summary>Marks the backups that the target lacks, and those that are back.</summary>
+    /// <param name="before">The volume before the target was asked. Later backups are not judged.</param>
+    public static HostVolume Compare(HostVolume volume, HostVolume before, IReadOnlyCollection<string> snapshots)
+    {
+        if (volume.Data is not { } data) return volume;
+        var judged = (before.Data?.Backups ?? []).Select(backup => backup.Id).ToHashSet();
+        var backups = data.Backups.Map(backup => judged.Contains(backup.Id) ? backup with { IsMissing = !Has(snapshots, backup.Id) } : backup);
+
+        // A running backup stores its snapshot before the region lists it.
+        var known = data.Backups.Select(backup => backup.Id).Concat(data.Expired ?? []).Union(judged).ToList();
+        var unlisted = data.Operation is { Kind: VolumeOperationKind.Backup }
+            ? data.UnlistedBackups
+            : snapshots.Count(name => !known.Exists(id => name.StartsWith(id, StringComparison.Ordinal)));
+        return volume with { Data = data with { Backups = backups, UnlistedBackups = unlisted } };
+    }
+
+    public static bool Has(IEnumerable<string> snapshots, string id) => snapshots.Any(name => name.StartsWith(id, StringComparison.Ordinal));
+
+    /// <summary>Lists a new backup. Those that expire with it are remembered until they are deleted.</summary>
+    public static HostVolume Add(HostVolume volume, VolumeBackup added, bool mayExpire)
+    {
+        var data = volume.Data!;
+        var kept = mayExpire ? BackupRules.Keep(volume, added) : [added, .. data.Backups];
+        List<string> expired = [.. data.Expired ?? [], .. data.Backups.Except(kept).Select(backup => backup.Id)];
+        return volume with { Data = data with { Backups = kept, Expired = expired.Count > 0 ? [.. expired] : null } };
+    }
+
+    public static HostVolume WithoutExpired(HostVolume volume) => volume with { Data = volume.Data! with { Expired = null } };
+
+    /// <summary>Forgets the missing backups. If none is left, the next one is due at once, whatever failed before.</summary>
+    public static HostVolume WithoutMissing(HostVolume volume)
+    {
+        if (volume.Data is not { } data) return volume;
+        var failed = data.Ended.Where(ended => ended is { Kind: VolumeOperationKind.Backup or VolumeOperationKind.Verify, Problem: not null });
+        var ended = volume.LastBackup() is null ? [.. data.Ended.Except(failed)] : data.Ended;
+        return volume with { Data = data with { Backups = [.. data.Backups.Where(backup => !backup.IsMissing)], Ended = ended } };
+    }
+
+    public static int CountMissing(HostVolume volume) => volume.Data?.Backups.Count(backup => backup.IsMissing) ?? 0;
+
+    /// <returns>Null: the target has all backups.</returns>
+    public static string? Problem(HostVolume volume) => CountMissing(volume) is > 0 and var missing
+        ? $"The target lacks {missing} of {volume.Data!.Backups.Count} listed backups. {BackupRules.WhenMissing}"
+        : null;
+}
