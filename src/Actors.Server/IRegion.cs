@@ -45,7 +45,7 @@ public interface IRegion
     /// <summary>What operators should look at although the region works, such as many nodes that are silent at once; null: nothing.</summary>
     string? Warning { get; }
 
-    /// <summary>Nodes are kept from connecting because they know later changes than the region has.</summary>
+    /// <summary>The region has lost changes, and the nodes that know them have not all connected yet.</summary>
     bool IsOlderThanNodes => false;
 
     /// <summary>Whether all servers of the region have a feature. Commands that need one that is missing are refused.</summary>

@@ -221,6 +221,9 @@ public sealed class AccessTests : IAsyncLifetime
     [Theory]
     [InlineData("PUT", "create", """{"Volume": {"Name": "v", "Backup": {"Before": ["id"]}}}""", "alloc-exec")]
     [InlineData("PUT", "v/restore", "{}", "host-volume-write")]
+    [InlineData("PUT", "v/restore-as", "{}", "host-volume-write")]
+    [InlineData("PUT", "v/restore-copy", "{}", "host-volume-write")]
+    [InlineData("DELETE", "v/copy", null, "host-volume-write")]
     [InlineData("GET", "v/files", null, "host-volume-write")]
     [InlineData("GET", "v/repository", null, "management")]
     public async Task Creating_volumes_gives_no_access_to_their_data(string method, string path, string? body, string missing)

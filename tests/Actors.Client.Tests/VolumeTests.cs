@@ -1,11 +1,14 @@
+using System.Diagnostics;
 using Actors.Client.Hosting;
 using Actors.Client.State;
+using Actors.Client.Volumes;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.Machine;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -34,7 +37,8 @@ public sealed class VolumeTests
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.CreateVolume, Volume));
 
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupRead | UnixFileMode.GroupExecute, File.GetUnixFileMode(path));
-        await TestClient.Until(() => Shown(client) == new HostVolumeInfo(path, false) { Id = Volume.Id, Namespace = "default", Capabilities = Volume.RequestedCapabilities }, "the node shows the volume");
+        var shown = new HostVolumeInfo(path, false) { Id = Volume.Id, Namespace = "default", Capabilities = Volume.RequestedCapabilities };
+        await TestClient.Until(() => Shown(client) == shown with { Parameters = Volume.Parameters }, "the node shows the volume");
 
         await client.DropAsync();
         client.Server.Registered.Clear();
@@ -71,6 +75,7 @@ public sealed class VolumeTests
         client.Server.Stop(allocation.Id);
 
         await TestClient.Until(() => !Directory.Exists(path) && client.Server.Registered.Last().HostVolumes.Count == 0, "the volume to go when its allocation has ended");
+        Assert.True(File.Exists(Path.Combine(client.Data, "host_volumes", "replaced", Volume.Id, "data", "x")));
         Assert.True(Directory.Exists(directory));
         Directory.Delete(directory);
     }
@@ -175,9 +180,124 @@ public sealed class VolumeTests
         Assert.Contains(reason, answer.Error, StringComparison.Ordinal);
     }
 
-    private static (Allocation Allocation, Job Job) Uses(string volume, bool perAllocation = false)
+    [Fact]
+    public async Task An_update_neither_resets_the_mode_nor_creates_a_missing_directory()
     {
-        var job = Given.Batch(Given.Shell("main", "echo kept >srv/x; sleep 600") with { VolumeMounts = [new VolumeMount { Volume = "data", Destination = "/srv" }] });
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var path = Path.Combine(client.Data, "host_volumes", Volume.Id);
+        File.SetUnixFileMode(path, UnixFileMode.UserRead);
+
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        Assert.Equal(UnixFileMode.UserRead, File.GetUnixFileMode(path));
+
+        Directory.Delete(path);
+        Assert.Equal(409, (await AskAsync(client, StreamMethods.CreateVolume, Volume)).Status);
+        Assert.False(Directory.Exists(path));
+    }
+
+    [Fact]
+    public async Task A_writer_waits_for_a_stopping_writer_of_another_job()
+    {
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var folder = Path.Combine(client.Data, "host_volumes", Volume.Id);
+        var (old, oldJob) = Uses(Volume.Name, script: "trap '' TERM INT; touch srv/x; until [ -e srv/release ]; do sleep 0.1; done");
+        client.Server.Want(old, oldJob.With(group => group with { Tasks = [group.Tasks[0] with { KillTimeout = TestClient.Patience }] }));
+        await TestClient.Until(() => File.Exists(Path.Combine(folder, "x")), "the first writer runs");
+        var job = Uses(Volume.Name).Job with { Id = "renamed" };
+        var next = Given.Allocation(job);
+
+        client.Server.Stop(old.Id);
+        client.Server.Want(next, job);
+
+        var waiting = await client.UntilReport(next.Id, report => report.TaskStates["main"].Events.Count > 1, "the second event");
+        Assert.EndsWith("to end, which uses volume database", waiting.TaskStates["main"].Events[1].DisplayMessage);
+        File.WriteAllText(Path.Combine(folder, "release"), "");
+        await client.Until(next.Id, AllocationClientStatus.Running);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task After_a_power_cut_a_writer_waits_for_a_server_but_not_for_ever(bool isServerBack)
+    {
+        await using var client = await TestClient.StartAsync(o => o with { VolumeStartWait = TimeSpan.FromSeconds(isServerBack ? 600 : 1) });
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var starts = Path.Combine(client.Data, "host_volumes", Volume.Id, "starts");
+        var (allocation, job) = Uses(Volume.Name, script: "echo >>srv/starts; exec sleep 600");
+        client.Server.Want(allocation, job);
+        await client.Until(allocation.Id, AllocationClientStatus.Running);
+        await TestClient.Until(() => File.Exists(starts), "the writer runs");
+        using var supervisor = Process.GetProcessById(ProcessTable.Find(client.PidOf(allocation.Id, "main"))!.Parent);
+        await client.DropAsync();
+        supervisor.Kill(entireProcessTree: true);
+        client.Server.IsAway = true;
+
+        await client.StartAgainAsync();
+        if (isServerBack)
+        {
+            await TestClient.Until(() => client.Status.Allocations == 1, "the allocation is restored");
+            client.Server.Stop(allocation.Id);
+            client.Server.IsAway = false;
+            var ended = await client.Until(allocation.Id, AllocationClientStatus.Complete);
+            Assert.Single(ended.TaskStates["main"].Events, happened => happened.Type == TaskEventTypes.Started);
+        }
+
+        await TestClient.Until(() => File.ReadAllLines(starts).Length == (isServerBack ? 1 : 2), "the writer has started as often as it may");
+        client.Server.IsAway = false;
+    }
+
+    [Fact]
+    public async Task Data_that_was_not_handed_over_is_kept_until_it_is_restored_or_discarded()
+    {
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        File.WriteAllText(Path.Combine(client.Data, "host_volumes", Volume.Id, "rows"), "newest");
+
+        await client.Server.AskAsync(VolumeMethods.Retire, new VolumeWork([Volume with { Generation = 5 }]));
+        var copy = await TestClient.Until(() => client.Server.Registered.Last().VolumeCopies?.Single(), "the node reports its copy");
+        Assert.Equal((0, true), (copy.Generation, copy.IsKept));
+        Directory.SetLastWriteTimeUtc(Path.GetDirectoryName(copy.Path)!, DateTime.UtcNow.AddDays(-8));
+        new VolumeDirectories(Path.Combine(client.Data, "host_volumes"), TimeProvider.System).RemoveExpired();
+
+        Assert.Equal((200, ""), await AskAsync(client, StreamMethods.DiscardVolumeCopy, Volume));
+        await TestClient.Until(() => client.Server.Registered.Last().VolumeCopies is [{ IsKept: false }], "the copy will expire");
+
+        Assert.Equal((200, ""), await AskAsync(client, StreamMethods.ReserveVolumeCopy, Volume));
+        var restore = new VolumeOperation("restore", VolumeOperationKind.Restore, DateTimeOffset.UtcNow) { CopyGeneration = 0 };
+        await client.Server.AskAsync(VolumeMethods.Activate, new VolumeWork([Volume with { Generation = 6, Data = new VolumeData { Operation = restore } }]));
+        var shown = await TestClient.Until(() => Shown(client), "the node offers the copy");
+        Assert.Equal("newest", File.ReadAllText(Path.Combine(shown.Path, "rows")));
+        Assert.Null(client.Server.Registered.Last().VolumeCopies);
+    }
+
+    [Fact]
+    public async Task A_directory_that_the_agent_does_not_remember_is_reported_and_not_taken_while_a_process_uses_it()
+    {
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await client.DropAsync();
+        var found = Volume with { Id = Guid.NewGuid().ToString(), Generation = 7 };
+        var path = Directory.CreateDirectory(Path.Combine(client.Data, "host_volumes", $"{found.Id}.7")).FullName;
+        await using var open = File.Create(Path.Combine(path, "rows"));
+
+        await client.StartAgainAsync();
+
+        var copy = await TestClient.Until(() => client.Server.Registered.Last().VolumeCopies?.Single(), "the node reports the directory");
+        Assert.Equal(new VolumeCopy(found.Id, 7, path) { IsKept = true }, copy);
+        Assert.StartsWith($"Process {Environment.ProcessId} ", (await AskAsync(client, StreamMethods.ReserveVolumeCopy, found)).Error);
+        open.Close();
+        Assert.Equal((200, ""), await AskAsync(client, StreamMethods.ReserveVolumeCopy, found));
+    }
+
+    private static (Allocation Allocation, Job Job) Uses(string volume, bool perAllocation = false, string script = "echo kept >srv/x; sleep 600")
+    {
+        var job = Given.Batch(Given.Shell("main", script) with { VolumeMounts = [new VolumeMount { Volume = "data", Destination = "/srv" }] });
         var group = job.TaskGroups[0] with { Volumes = EquatableMap.Of(("data", new VolumeRequest { Type = "host", Source = volume, PerAlloc = perAllocation })) };
         job = job with { TaskGroups = [group] };
         return (Given.Allocation(job), job);

@@ -1,3 +1,4 @@
+using Actors.Testing;
 using Actors.Testing.Faults;
 using Xunit.Abstractions;
 
@@ -9,7 +10,7 @@ public sealed class FaultTests(ITestOutputHelper output)
     [Fact]
     public async Task Nothing_is_lost_doubled_or_out_of_date_after_any_fault()
     {
-        var options = new FaultOptions(Rounds: 5, Seeds.Draw(output)) { LongestFault = TimeSpan.FromSeconds(8), Tell = output.WriteLine };
+        var options = new FaultOptions(Rounds: 5, Seeds.Draw(output.WriteLine)) { LongestFault = TimeSpan.FromSeconds(8), Tell = output.WriteLine };
         var outcome = await FaultTest.RunAsync(options, CancellationToken.None);
 
         Assert.True(outcome.Problems.Count == 0, $"seed {options.Seed}:\n{string.Join("\n", outcome.Problems)}");

@@ -1,3 +1,4 @@
+using Actors.Testing;
 using Actors.Testing.Soak;
 using Xunit.Abstractions;
 
@@ -9,7 +10,7 @@ public sealed class SoakTests(ITestOutputHelper output)
     [Fact]
     public async Task After_random_kills_pauses_and_network_cuts_the_actual_state_is_the_desired_state()
     {
-        var options = new SoakOptions(TimeSpan.FromSeconds(60), Seeds.Draw(output)) { SimulatedClients = 60, Tell = output.WriteLine };
+        var options = new SoakOptions(TimeSpan.FromSeconds(60), Seeds.Draw(output.WriteLine)) { SimulatedClients = 60, Tell = output.WriteLine };
         var outcome = await SoakTest.RunAsync(options, CancellationToken.None);
 
         Assert.True(outcome.Problems.Count == 0, $"seed {options.Seed}, logs in {outcome.Logs}:\n{string.Join("\n", outcome.Problems)}");

@@ -1,3 +1,4 @@
+using Actors.Testing;
 using Actors.Testing.Torture;
 using Xunit.Abstractions;
 
@@ -9,7 +10,7 @@ public sealed class TortureTests(ITestOutputHelper output)
     [Fact]
     public async Task After_random_kills_desired_is_actual_and_in_the_end_nothing_is_left()
     {
-        var outcome = await ClientTorture.RunAsync(new TortureOptions(TimeSpan.FromSeconds(40), Allocations: 24, Seed: Seeds.Draw(output)));
+        var outcome = await ClientTorture.RunAsync(new TortureOptions(TimeSpan.FromSeconds(40), Allocations: 24, Seed: Seeds.Draw(output.WriteLine)));
 
         Assert.True(outcome.Problems.Count == 0, string.Join("\n", outcome.Problems));
         Assert.True(outcome.TasksKilled > 0 && outcome.Changes > 0, outcome.ToString());

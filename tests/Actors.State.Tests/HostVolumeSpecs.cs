@@ -3,6 +3,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.State.Volumes;
 using Xunit;
@@ -58,10 +59,11 @@ public sealed class HostVolumeSpecs
         var allocation = region.Run(job with { TaskGroups = [group with { Count = 1 }] }, node.Id).Single();
 
         Assert.Contains(allocation.Id.ToString(), Refused(new DeleteHostVolume(region.Context(), Wanted().Id), RefusalKind.Conflict), StringComparison.Ordinal);
-        Assert.Contains(allocation.Id.ToString(), Refused(new ApplyHostVolume(region.Context(), Wanted()), RefusalKind.Conflict), StringComparison.Ordinal);
+        var changed = Wanted() with { Parameters = EquatableMap.Of(("mode", "0700")) };
+        Assert.Contains(allocation.Id.ToString(), Refused(new ApplyHostVolume(region.Context(), changed), RefusalKind.Conflict), StringComparison.Ordinal);
 
         region.Report(region.State.FindAllocation(allocation.Id)!, AllocationClientStatus.Complete);
-        Assert.IsType<CommandAccepted>(region.Send(new ApplyHostVolume(region.Context(), Wanted() with { Parameters = EquatableMap.Of(("mode", "0700")) })));
+        Assert.IsType<CommandAccepted>(region.Send(new ApplyHostVolume(region.Context(), changed)));
         Assert.Equal("0700", region.State.Operator.HostVolumes.Values.Single().Parameters["mode"]);
         Assert.IsType<CommandAccepted>(region.Send(new DeleteHostVolume(region.Context(), Wanted().Id)));
         Assert.Empty(region.State.Operator.HostVolumes);
@@ -122,10 +124,67 @@ public sealed class HostVolumeSpecs
         Refused(new ChangeVolumeData(region.Context(), [read]), RefusalKind.Conflict);
         region.Send(new ApplyHostVolume(region.Context(), Wanted()));
         Assert.Equal(region.State.Operator, RegionState.FromChunks(region.State.ToChunks()).Operator);
-        region.Send(new Contracts.Operators.RestoreRegion(
-            region.Context(), [.. saved.Select(c => new Contracts.Operators.SavedChunk(c.Manifest, c.Payload))]));
+        region.Send(new RestoreRegion(region.Context(), [.. saved.Select(c => new SavedChunk(c.Manifest, c.Payload))]));
 
         Assert.Equal(5, region.State.Operator.HostVolumes.Values.Single().Generation);
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("/srv/database")]
+    public void Backup_settings_change_nothing_else_while_the_volume_is_used(string path)
+    {
+        var wanted = Wanted() with { HostPath = path, Parameters = EquatableMap.Of(("mode", "0777")), RequestedCapacityMinBytes = 5, NodePool = "all" };
+        region.Send(new ApplyHostVolume(region.Context(), wanted));
+        var job = TestRegion.NewJob(count: 1);
+        var request = new VolumeRequest { Type = "host", Source = "database" };
+        region.Run(job with { TaskGroups = [job.TaskGroups[0] with { Volumes = EquatableMap.Of(("data", request)) }] }, node.Id);
+        var (before, settings) = (region.State.Operator.HostVolumes.Values.Single(), new BackupSettings { KeepDaily = 2 });
+
+        for (var attempt = 0; attempt < 2; attempt++)
+            Assert.IsType<CommandAccepted>(region.Send(new ApplyHostVolume(region.Context(), Wanted() with { Backup = settings })));
+
+        var after = region.State.Operator.HostVolumes.Values.Single();
+        Assert.Equal(before with { Backup = settings, ModifyIndex = after.ModifyIndex, ModifyTime = after.ModifyTime }, after);
+    }
+
+    [Fact]
+    public void A_restored_state_keeps_newer_volumes_and_brings_back_no_deleted_one()
+    {
+        region.Send(new ApplyHostVolume(region.Context(), Wanted()));
+        var saved = region.State.ToChunks();
+        region.Send(new DeleteHostVolume(region.Context(), Wanted().Id, IsLeft: true));
+        region.Send(new ApplyNamespace(region.Context(), new Namespace { Name = "prod" }));
+        var newer = Wanted() with { Id = region.NewId().ToString(), Name = "uploads", Namespace = "prod" };
+        region.Send(new ApplyHostVolume(region.Context(), newer));
+
+        region.Send(new RestoreRegion(region.Context(), [.. saved.Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload))]));
+
+        var kept = Assert.Single(region.State.Operator.HostVolumes.Values);
+        Assert.Equal(newer.Id, kept.Id);
+        Assert.Equal([Wanted().Id], region.State.Operator.LeftVolumes);
+        Assert.EndsWith("pbm namespace apply prod", VolumeCopies.Problem(region.State, kept));
+    }
+
+    [Fact]
+    public void A_volume_that_a_node_shows_is_adopted_in_place_of_an_outdated_record()
+    {
+        var shown = region.NewId().ToString();
+        region.Send(new ApplyHostVolume(region.Context(), Wanted()));
+        var info = new HostVolumeInfo($"/data/{shown}.7", false) { Id = shown, Generation = 7, Parameters = EquatableMap.Of(("mode", "0777")) };
+        region.Send(new RegisterNode(region.Context(), node with { HostVolumes = new Dictionary<string, HostVolumeInfo> { ["database"] = info } }));
+        var empty = Wanted() with { Id = region.NewId().ToString(), NodeId = region.AddNode("n2").ToString() };
+        Assert.Contains("is adopting", Refused(new ApplyHostVolume(region.Context(), empty), RefusalKind.Conflict), StringComparison.Ordinal);
+
+        region.Send(new AddHostVolume(region.Context(), VolumeAdoption.Unrecorded(region.State).Single()));
+
+        var adopted = Assert.Single(region.State.Operator.HostVolumes.Values);
+        Assert.Equal((shown, 7, "", "0777", HostVolumes.Ready), (adopted.Id, adopted.Generation, adopted.HostPath, adopted.Parameters["mode"], Status()));
+        Assert.Empty(region.State.Operator.LeftVolumes);
+        Assert.Equal(region.State.Operator, RegionState.FromChunks(region.State.ToChunks()).Operator);
+
+        region.Send(new DeleteHostVolume(region.Context(), shown, IsLeft: true));
+        Assert.Empty(VolumeAdoption.Unrecorded(region.State));
     }
 
     private HostVolume Wanted() => new() { Id = "0d3a1f2e-6f0c-4a7e-9d0a-3b7d4c1f5e22", Name = "database", Namespace = "default", NodeId = node.Id.ToString() };

@@ -1,6 +1,8 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.State.Collection;
 using Actors.State.Jobs;
@@ -34,6 +36,29 @@ public class StartOrderSpecs
 
         Assert.Null(StartOrder.Blocker(region.State, replacement));
         Assert.Contains(replacement.Id, StartOrder.Freed(region.State, region.Changes).Select(allocation => allocation.Id));
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void A_writer_waits_for_the_writer_of_a_stopped_job_before_the_plan_that_ends_it(bool purge)
+    {
+        var node = region.AddNode("n1");
+        var volumes = new Dictionary<string, HostVolumeInfo> { ["data"] = new("/data", ReadOnly: false) };
+        region.Send(new RegisterNode(region.Context(), region.State.FindNode(node)! with { HostVolumes = volumes }));
+        var job = TestRegion.NewJob(count: 1);
+        job = job with { TaskGroups = [job.TaskGroups[0] with { Volumes = EquatableMap.Of(("data", new VolumeRequest { Type = "host", Source = "data" })) }] };
+        var old = Assert.Single(region.Run(job, node));
+        region.Report(old, AllocationClientStatus.Running);
+        var renamed = Assert.Single(region.Run(job with { Id = "renamed", Name = "renamed" }, node));
+        Assert.Null(StartOrder.Blocker(region.State, renamed));
+
+        region.Send(new DeregisterJob(region.Context(), old.JobId, purge));
+        Assert.Equal(old.Id, StartOrder.Blocker(region.State, renamed)?.Id);
+
+        region.Report(old, AllocationClientStatus.Complete);
+        Assert.Null(StartOrder.Blocker(region.State, renamed));
+        Assert.Contains(renamed.Id, StartOrder.Freed(region.State, region.Changes).Select(allocation => allocation.Id));
     }
 
     [Fact]

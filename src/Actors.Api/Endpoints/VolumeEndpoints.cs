@@ -62,7 +62,10 @@ internal static class VolumeEndpoints
         if (!isNew && !state.Operator.HostVolumes.ContainsKey(said.Id)) throw ApiException.NotFound($"cannot update volume {said.Id}: it does not exist");
 
         if (isNew && request.Region.IsOlderThanNodes)
-            throw new ApiException(409, $"Nodes that cannot connect may have volume {said.Name} already. pbm node status shows how to let them connect");
+        {
+            const string Advice = "Let them connect as pbm node status says, and try again a minute later";
+            throw new ApiException(409, $"The region's state is older than its nodes, which may have a volume {said.Name} already. {Advice}");
+        }
 
         // A repeated request means the same volume.
         var id = !isNew ? said.Id : Guid.TryParseExact(command.RequestId, "D", out _) ? command.RequestId : Guid.NewGuid().ToString("D");

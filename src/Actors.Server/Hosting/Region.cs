@@ -17,6 +17,11 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
     /// <summary>A call to a client that follows something goes on for as long as its caller wants, but not for ever.</summary>
     private static readonly TimeSpan LongestCall = TimeSpan.FromHours(24);
 
+    /// <summary>Clients try to connect at least every 30 s.</summary>
+    private static readonly TimeSpan NodesReturnWithin = TimeSpan.FromMinutes(1);
+
+    private readonly long _started = time.GetTimestamp();
+
     private static readonly TimeSpan PlanWithin = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan RejoinInterval = TimeSpan.FromMilliseconds(100);
@@ -54,7 +59,8 @@ internal sealed class Region(ServerNode server, TimeProvider time) : IRegion
 
     public IRegionUsage Usage => server.Usage;
 
-    public bool IsOlderThanNodes => server.Current?.Link?.Losses.Problem is not null;
+    public bool IsOlderThanNodes =>
+        server.Current?.Link?.Losses.Problem is not null || (server.Options.Storage.AcceptDataLoss && time.GetElapsedTime(_started) < NodesReturnWithin);
 
     public bool Supports(string feature) => !server.Directory.MissingFeatures.ContainsKey(feature);
 

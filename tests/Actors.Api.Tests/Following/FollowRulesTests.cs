@@ -149,6 +149,16 @@ public sealed class FollowRulesTests
         Assert.Equal("stop b", await ApplyAsync(File("c")));
     }
 
+    [Fact]
+    public async Task A_renamed_job_is_stopped_before_its_successor_starts_on_its_volume()
+    {
+        const string Volume = "volume \"data\" {\n type = \"host\"\n source = \"data\"\n }\n";
+        Change(source => source with { Prune = true, HostVolumes = ["data"] });
+        await ApplyAsync(File("a", Volume), File("b"));
+
+        Assert.Equal("stop a, run c, stop b", await ApplyAsync(File("c", Volume)));
+    }
+
     [Theory]
     [InlineData(false, "stopped by hand")]
     [InlineData(true, "removed by hand")]

@@ -100,7 +100,7 @@ public class VolumeDataSpecs
     [Fact]
     public void The_volume_of_a_dead_node_is_restored_only_when_a_person_says_that_it_is_off()
     {
-        Change(Volume with { Data = Volume.Data! with { Backups = [new VolumeBackup("5f2e91ab", _region.Now.AddHours(-3), 1, default, false)] } });
+        Change(BackedUp(Volume));
         _region.Set(Any.Node(1), NodeStatus.Down, [_job]);
         _region.Settle();
         var restore = new VolumeOrder(VolumeOperationKind.Restore);
@@ -134,6 +134,124 @@ public class VolumeDataSpecs
         Assert.Equal(("It would wait for volume data", 0, 1), (lost[0].Obstacle, lost[0].Others, lost[1].Others));
         Assert.StartsWith("Not enough cpu", lost[1].Obstacle);
     }
+
+    [Fact]
+    public void A_later_generation_beside_a_ready_volume_stops_it_until_a_person_chooses()
+    {
+        _region.Add(Showing(2, Id, generation: 9));
+        Change(Assert.IsType<VolumeRepair.Store>(Repair()).Volume);
+
+        Assert.Equal(_region.Live(_job).Single().Id, Assert.IsType<VolumeRepair.Stop>(Repair()).Allocation.Id);
+        Restart();
+        Assert.Empty(_region.Live(_job));
+        Assert.Null(Repair());
+        Assert.Contains("later one on node n2 (pbm volume restore -copy 9 data), or the earlier one on node n1 (pbm volume restore -copy 0 data)", Reason);
+        Assert.Contains("two copies", Problem(new VolumeOrder(VolumeOperationKind.Backup)));
+        Assert.All([0L, 9L], copy => Assert.Equal("", Problem(new VolumeOrder(VolumeOperationKind.Restore) { CopyGeneration = copy })));
+    }
+
+    [Fact]
+    public void A_later_generation_is_adopted_when_the_earlier_one_is_gone()
+    {
+        _region.Add(Showing(2, Id, generation: 9));
+        Change(Assert.IsType<VolumeRepair.Store>(Repair()).Volume);
+        _region.Add(Showing(1, null));
+
+        Change(Assert.IsType<VolumeRepair.Store>(Repair()).Volume);
+        Restart();
+
+        Assert.Equal("n2", _region.Live(_job).Single().NodeName);
+    }
+
+    [Fact]
+    public void An_allocation_that_restored_state_has_on_an_earlier_generation_is_stopped()
+    {
+        _region.Add(Showing(2, Id, generation: 9));
+        Change(Volume.SwitchTo(Any.Node(2), 9));
+
+        Assert.Equal("n1", Assert.IsType<VolumeRepair.Stop>(Repair()).Allocation.NodeName);
+    }
+
+    [Fact]
+    public void A_restore_in_restored_state_does_not_run_again_over_its_own_result()
+    {
+        var restore = new VolumeOperation("restore", VolumeOperationKind.Restore, _region.Now) { Generation = 9 };
+        _region.Add(Showing(1, Id, generation: 9));
+
+        Assert.Contains("has later data", VolumeDuties.Interruption(_region.State, Volume, restore));
+    }
+
+    [Fact]
+    public void The_restore_of_a_recovery_ends_when_the_node_is_back()
+    {
+        Change(BackedUp(Volume));
+        Change(VolumeDuties.Automatic([Volume], VolumeOperationKind.Restore, _region.Now, Guid.NewGuid()).Single().End("No node", _region.Now));
+
+        Change(Assert.IsType<VolumeRepair.Store>(Repair()).Volume);
+        Change(Volume with { NodeId = Any.Node(3).Id.ToString() });
+        _region.Now += TimeSpan.FromDays(1);
+
+        Assert.Empty(Due());
+    }
+
+    [Theory]
+    [InlineData(NodeStatus.Initializing, "It has no backup. Wait for the node")]
+    [InlineData(NodeStatus.Down, "It has no backup. Start the node again. If its machine is lost for good, remove it (pbm node purge <node>)")]
+    public void No_advice_gives_up_the_data_of_a_node_that_is_away(NodeStatus status, string advice)
+    {
+        _region.Set(Any.Node(1), status);
+
+        Assert.EndsWith(advice.Replace("<node>", Any.Node(1).Id.Short), VolumeTexts.WhyUnusable(_region.State, Volume, _region.Now));
+    }
+
+    [Fact]
+    public void A_copy_on_a_living_node_is_named_and_can_be_restored()
+    {
+        _region.Add(Showing(2, null) with { VolumeCopies = [new VolumeCopy(Id, 0, "/volumes/found") { IsKept = true }] });
+        _region.Set(Any.Node(1), NodeStatus.Down, [_job]);
+        _region.Settle();
+
+        Assert.EndsWith("Start the node again, or continue with these files (pbm volume restore -copy 0 data).", Reason);
+        Assert.Contains("/volumes/found", Assert.Single(VolumeFindings.Of(_region.State, _ => true)).Advice);
+        Assert.Empty(VolumeFindings.Of(_region.State, _ => false));
+        Assert.Equal("", Problem(new VolumeOrder(VolumeOperationKind.Restore) { CopyGeneration = 0, IsMachineOff = true }));
+    }
+
+    [Fact]
+    public void A_restore_does_not_separate_volumes_that_are_used_together()
+    {
+        var cache = new VolumeRequest { Name = "cache", Type = "host", Source = "cache" };
+        var job = _region.Register(_job with { TaskGroups = [_job.TaskGroups[0] with { Volumes = _job.TaskGroups[0].Volumes.SetItem("cache", cache) }] });
+        var companion = Volume with { Id = Any.Id(73).ToString(), Name = "cache" };
+        _region.Append("operator", new HostVolumeApplied(companion, "cache", _region.Now));
+        Change(BackedUp(Volume));
+
+        var problem = Problem(new VolumeOrder(VolumeOperationKind.Restore) { NodeId = Any.Node(2).Id.ToString() });
+        Assert.EndsWith("would stay on node n1. Move both first: pbm volume move -node n2 data", problem);
+
+        // A dead node's volumes cannot come along.
+        _region.Add(Showing(2, Id, generation: 9));
+        _region.Add(Showing(1, null) with { HostVolumes = new Dictionary<string, HostVolumeInfo> { ["cache"] = new("/cache", false) { Id = companion.Id } } });
+        Change(Volume.SwitchTo(Any.Node(2), 9));
+        Assert.Contains("pbm volume move -node n2 cache", Assert.Single(VolumeHealth.Obstacles(_region.State, job, job.TaskGroups[0], _region.Now)).Text);
+    }
+
+    [Fact]
+    public void A_restore_into_a_new_volume_is_recorded_with_its_operation()
+    {
+        Change(BackedUp(Volume));
+        var order = new VolumeOrder(VolumeOperationKind.Restore) { Source = Volume };
+
+        var copy = order.PlanNew(_region.State, order.NewVolume(Guid.NewGuid(), "stage"), _region.Now).Volumes.Single();
+
+        Assert.Equal((Id, false), (copy.Data!.Operation!.SourceId, copy.WantsBackups()));
+        Assert.Contains("exists already", order.PlanNew(_region.State, order.NewVolume(Guid.NewGuid(), "data"), _region.Now).Problem);
+    }
+
+    private HostVolume BackedUp(HostVolume volume) =>
+        volume with { Data = volume.Data! with { Backups = [new VolumeBackup("5f2e91ab", _region.Now.AddHours(-3), 1, default, false)] } };
+
+    private VolumeRepair? Repair() => VolumeRepairs.Next(_region.State, Volume, VolumeRepairs.HoldersOf(_region.State)[Id]);
 
     private static Node Showing(int number, string? id, long generation = 0) => Any.Node(number) with
     {

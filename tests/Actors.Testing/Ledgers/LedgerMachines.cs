@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using System.Globalization;
+using Actors.Testing.Volumes;
+
+namespace Actors.Testing.Ledgers;
+
+/// <summary>What happens to the machines of a <see cref="VolumeRegion"/>.</summary>
+public sealed class LedgerMachines(VolumeRegion region, int servers)
+{
+    public IReadOnlyList<int> Nodes { get; } = servers == 1 ? [1, 2] : [0, 1, 2];
+
+    private IEnumerable<int> Servers => Enumerable.Range(0, servers);
+
+    /// <summary>Ends an agent and its tasks without warning. Commands go to another server meanwhile, if there is one.</summary>
+    public async Task CutPowerAsync(int number)
+    {
+        await region.Agent(number).KillHardAsync();
+        EndTasks(number);
+        if (region.Entry == number) region.Entry = (number + 1) % servers;
+    }
+
+    /// <summary>Starts an agent, and waits until it is connected.</summary>
+    public async Task StartAsync(int number, params string[] arguments)
+    {
+        region.Start(number, arguments);
+        var agent = region.Agent(number);
+        if (Nodes.Contains(number)) await WaitForOutputAsync(agent, "Connected to server");
+        await region.WaitForNodesAsync();
+    }
+
+    /// <summary>Loses the servers' state, and continues with a snapshot as the manual says. The holder of the volume must know a later allocation.</summary>
+    public async Task ReturnToSnapshotAsync(string snapshot, int holder)
+    {
+        await ReplaceServersAsync(snapshot);
+        await AcceptLossAsync(holder);
+    }
+
+    public async Task ReplaceServersAsync(string snapshot)
+    {
+        await Task.WhenAll(Servers.Select(server => region.Agent(server).KillHardAsync()));
+        foreach (var server in Servers) Directory.Delete(region.At($"n{server}", "server"), recursive: true);
+        await region.PbmAsync($"operator snapshot restore -data-dir {region.At("n0")} {snapshot}");
+        foreach (var server in Servers) region.Start(server);
+        region.Entry = 0;
+    }
+
+    /// <summary>Waits until a node is refused for what it knows, and starts the servers once with <c>-accept-data-loss</c>.</summary>
+    public async Task AcceptLossAsync(int refused)
+    {
+        await WaitForOutputAsync(region.Agent(refused), "has lost data", region.Agent(refused).Output.Length);
+        await Task.WhenAll(Servers.Select(server => region.Agent(server).KillHardAsync()));
+        foreach (var server in Servers) region.Start(server, "-accept-data-loss");
+    }
+
+    /// <summary>Hides the directories of the target, as if their disks were not mounted.</summary>
+    public void UnmountTarget()
+    {
+        foreach (var server in Servers) Directory.Move(region.At($"backups-n{server}"), region.At($"unmounted-n{server}"));
+    }
+
+    public void MountTarget()
+    {
+        foreach (var server in Servers)
+        {
+            if (Directory.Exists(region.At($"backups-n{server}"))) Directory.Delete(region.At($"backups-n{server}"), recursive: true);
+            Directory.Move(region.At($"unmounted-n{server}"), region.At($"backups-n{server}"));
+        }
+    }
+
+    /// <summary>Kills the tasks of a node with their supervisors; null: those of all nodes.</summary>
+    public void EndTasks(int? number = null)
+    {
+        var mark = number is null ? region.At() + "/" : region.At($"n{number}", "alloc") + "/";
+        foreach (var folder in Directory.GetDirectories("/proc").Where(folder => Path.GetFileName(folder).All(char.IsAsciiDigit)))
+        {
+            try
+            {
+                if (!File.ReadAllText(Path.Combine(folder, "cmdline")).Contains(mark, StringComparison.Ordinal)) continue;
+                using var supervisor = Process.GetProcessById(int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture));
+                supervisor.Kill(entireProcessTree: true);
+            }
+            catch (Exception e) when (e is IOException or ArgumentException)
+            {
+                // It has ended.
+            }
+        }
+    }
+
+    private static Task WaitForOutputAsync(PbmProcess agent, string text, int from = 0) => Eventually.IsSoAsync(
+        () => Task.FromResult(agent.Output.IndexOf(text, from, StringComparison.Ordinal) >= 0), $"the agent logs \"{text}\"", VolumeRegion.Patience);
+}
