@@ -87,6 +87,8 @@ public sealed class LedgerApp : IAsyncDisposable
         return message[(start + "(pbm ".Length)..message.IndexOf(')', start)];
     }
 
+    public static string AdvisedRestore(string message) => Advised(message, "volume restore -copy").Replace("-copy", "-yes -copy", StringComparison.Ordinal);
+
     /// <returns>Whether the command ended with 0.</returns>
     public async Task<bool> TryAsync(string command)
     {

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Actors.Testing.Volumes;
 
 namespace Actors.Testing.Ledgers;
@@ -246,7 +245,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     private async Task RestoreStateAsync()
     {
         (var file, app.Job, app.Group) = Draw(_snapshots);
-        await Region.PbmAsync($"operator snapshot restore -yes {file}");
+        await Region.PbmAsync($"operator snapshot restore {file}");
         await app.DeployAsync();
     }
 
@@ -268,7 +267,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     private async Task LoseTargetAsync()
     {
         await DrawBackupAsync();
-        await WaitForRegionBackupAsync();
+        await Region.WaitUntilSavedAsync();
         app.Machines.UnmountTarget();
         await app.TryAsync("volume backup data");
         app.Machines.MountTarget();
@@ -286,7 +285,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         await app.Machines.StartAsync(holder);
         var problem = await app.WaitForDataProblemAsync();
         if (_random.Next(2) == 0) await OperateAsync(LedgerApp.Advised(problem, "volume discard"));
-        else await ReplaceAsync(LedgerApp.Advised(problem, "volume restore").Replace("-copy", "-yes -copy", StringComparison.Ordinal), lost);
+        else await ReplaceAsync(LedgerApp.AdvisedRestore(problem), lost);
         await Eventually.IsSoAsync(async () => (string?)(await app.ReadVolumeAsync())["DataProblem"] == "", "the copy is decided");
     }
 
@@ -296,7 +295,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         await OperateAsync("volume backup data");
         var (backup, contents) = ((await app.ReadBackupsAsync())[0], Ledger.ContentsSince(began));
         _backups[backup] = contents;
-        await WaitForRegionBackupAsync();
+        await Region.WaitUntilSavedAsync();
 
         // Agents that stop in order would report the end of their tasks.
         await Task.WhenAll(Enumerable.Range(0, 3).Select(app.Machines.CutPowerAsync));
@@ -312,9 +311,6 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         _snapshots.Clear();
         await SaveStateAsync();
     }
-
-    private Task<JsonNode> WaitForRegionBackupAsync() => Eventually.BecomesAsync(
-        () => Region.GetAsync("/v1/operator/snapshot/scheduled"), status => (bool)status["HasLatestVolumes"]!, "the region is saved", VolumeRegion.Patience);
 
     // A volume that was adopted lists none.
     private async Task<string> DrawBackupAsync()
