@@ -68,6 +68,7 @@ public static partial class OperatorDecisions
     public static string? FindUse(RegionState region, IOperatorEvent deletion) => deletion switch
     {
         NamespaceDeleted { Name: var name, Images: var images } => HasJobs(region, name)
+            ?? NamespaceContents.Describe(region.Operator, name)
             ?? (images?.Except(ImageGc.DeletableWith(region, name)).FirstOrDefault() is { } needed ? $"image \"{needed}\" is in use" : null),
         NodePoolDeleted { Name: var name } => RunsJobs(region, name) ?? HasNodes(region, name),
         ImagesCollected { Images: var images, At: var at } => images.Except(ImageGc.Collectable(region, at)).FirstOrDefault() is { } image ? $"image \"{image}\" is in use" : null,

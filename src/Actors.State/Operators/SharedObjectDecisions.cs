@@ -27,6 +27,7 @@ public static class SharedObjectDecisions
         [
             .. Changed(own.Namespaces, shared.Namespaces).Select(n => new NamespaceApplied(n, request, now)),
             .. Gone(own.Namespaces, shared.Namespaces).Where(name => name != JobId.DefaultNamespace && busy.TrueForAll(j => j.Id.Namespace != name))
+                .Where(name => NamespaceContents.Describe(region.Operator, name) is null)
                 .Select(name => OperatorDecisions.DeletionOf(region, name, request, now)),
             .. Changed(own.NodePools, shared.NodePools).Select(p => new NodePoolApplied(p, request, now)),
             .. Gone(own.NodePools, shared.NodePools).Where(name => busy.TrueForAll(j => j.Job.NodePool != name) && region.Nodes.All(n => n.NodePool != name)).Select(name => new NodePoolDeleted(name, request, now)),
