@@ -16,8 +16,11 @@ internal static class ServerRecovery
     private static readonly string[] AgentFolders = ["server", "client"];
 
     /// <param name="keyFile">A copy of the region's master key.</param>
+    /// <param name="confirm">Decides about the plan before anything is changed.</param>
+    /// <returns>Null: the plan was not confirmed.</returns>
     /// <exception cref="AgentException">The machine has a region already, or the backup cannot be read.</exception>
-    public static async Task<BackupSummary> RunAsync(AgentSettings settings, string keyFile, TimeProvider time, CancellationToken cancellationToken)
+    public static async Task<BackupSummary?> RunAsync(
+        AgentSettings settings, string keyFile, Func<RecoveryPlan, bool> confirm, TimeProvider time, CancellationToken cancellationToken)
     {
         if (settings is not { DataDir: { } dataDir, Server.Backups.Target: not null })
             throw new AgentException("The configuration needs data-dir, and the server.backups.target of the lost region.");
@@ -30,8 +33,13 @@ internal static class ServerRecovery
         {
             var (key, master) = (File.ReadAllText(keyFile).Trim(), AgentParts.MasterKeyFile(settings));
             if (File.Exists(master) && File.ReadAllText(master).Trim() != key) throw new AgentException($"{master} has another key. Move that file away.");
+            var backups = settings.Server.Backups with { S3 = settings.Server.Backups.S3 with { CloudMetadata = settings.Client.CloudMetadata } };
+            var recovery = new RegionRecovery(backups, settings.Region, keyFile, time);
+            var plan = await recovery.PlanAsync(cancellationToken).ConfigureAwait(false);
+            if (!confirm(plan)) return null;
+
             using var folder = DataFolder.Hold(Path.GetFullPath(dataDir));
-            var restored = await RestoreAsync(settings, keyFile, folder, time, cancellationToken).ConfigureAwait(false);
+            var restored = await RestoreAsync(recovery, plan, folder, cancellationToken).ConfigureAwait(false);
             Directory.CreateDirectory(Path.GetDirectoryName(master)!);
             PemFiles.Replace(master, key, isSecret: true);
 
@@ -42,19 +50,17 @@ internal static class ServerRecovery
             Inodes.FlushFileSystem(folder.Path);
             return restored;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException or KeyringException or StorageException)
+        catch (Exception e) when (e is IOException or ArgumentException or UnauthorizedAccessException or KeyringException or StorageException)
         {
             throw new AgentException(e.Message, e);
         }
     }
 
-    private static async Task<BackupSummary> RestoreAsync(
-        AgentSettings settings, string keyFile, DataFolder folder, TimeProvider time, CancellationToken cancellationToken)
+    private static async Task<BackupSummary> RestoreAsync(RegionRecovery recovery, RecoveryPlan plan, DataFolder folder, CancellationToken cancellationToken)
     {
         try
         {
-            return await RegionRecovery.RestoreAsync(settings.Server.Backups, settings.Region, keyFile, folder.Path, time, cancellationToken)
-                .ConfigureAwait(false);
+            return await recovery.RestoreAsync(plan, folder.Path, cancellationToken).ConfigureAwait(false);
         }
         catch
         {

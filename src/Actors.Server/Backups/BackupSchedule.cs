@@ -1,4 +1,3 @@
-using System.Xml;
 using Actors.Server.Leader;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
@@ -82,7 +81,7 @@ internal sealed class BackupSchedule(BackupOptions options, IRegion region, ISer
     }
 
     private static bool IsFault(Exception e, CancellationToken stopping) =>
-        !stopping.IsCancellationRequested && e is IOException or UnauthorizedAccessException or HttpRequestException or XmlException or RegionUnavailableException or OperationCanceledException;
+        !stopping.IsCancellationRequested && e is IOException or UnauthorizedAccessException or RegionUnavailableException or OperationCanceledException;
 
     private async Task SaveIfDueAsync(BackupTarget target, TimeSpan delay, CancellationToken cancellationToken)
     {
@@ -102,6 +101,10 @@ internal sealed class BackupSchedule(BackupOptions options, IRegion region, ISer
             await target.DeleteAsync(old.Name, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<StoredBackup>> ListAsync(BackupTarget target, CancellationToken cancellationToken) =>
-        [.. (await target.ListAsync(cancellationToken).ConfigureAwait(false)).Select(file => BackupName.Parse(region.Name, file.Name, file.Bytes)).OfType<StoredBackup>().OrderByDescending(b => b.At)];
+    private async Task<IReadOnlyList<StoredBackup>> ListAsync(BackupTarget target, CancellationToken cancellationToken)
+    {
+        var files = await target.ListAsync(cancellationToken).ConfigureAwait(false);
+        var backups = files.Select(file => BackupName.Parse(region.Name, file.Name, file.Bytes)).OfType<StoredBackup>().ToList();
+        return BackupOrder.LatestFirst(backups, time.GetUtcNow());
+    }
 }

@@ -30,8 +30,6 @@ internal sealed class RegionBackup(
     /// <summary>Like all paths in the backup, it is relative to the data directory.</summary>
     public const string StateFile = "backups/region.snap";
 
-    private const int Kept = 4;
-
     /// <summary>A new region with the same name and target has another key, and so leaves this repository alone.</summary>
     public static string RepositoryOf(Keyring keyring, string region) => $"regions/{Convert.ToHexStringLower(keyring.Derive($"backups of {region}"))[..16]}/";
 
@@ -79,12 +77,13 @@ internal sealed class RegionBackup(
         if (hasImages) await FetchImagesAsync(cancellationToken).ConfigureAwait(false);
         var authority = new OwnCertificates(root, region.Name, time).AuthorityFiles;
         var paths = authority.Concat(hasImages ? [images.BlobsFolder] : []).Where(Path.Exists).Select(path => Path.GetRelativePath(root, path));
-        await restic.BackUpAsync(root, [StateFile, .. paths], cancellationToken).ConfigureAwait(false);
+        var backups = new RegionRepository(restic, ListIdsAsync, time);
+        await backups.AddAsync(root, [StateFile, .. paths], cancellationToken).ConfigureAwait(false);
         await repositories.Store.RepairAsync(repository, cancellationToken).ConfigureAwait(false);
+        if (repositories.Store.IsComplete) await backups.RemoveOldAsync(cancellationToken).ConfigureAwait(false);
 
-        var snapshots = await repositories.Store.ListAsync(repository + "snapshots/", cancellationToken).ConfigureAwait(false);
-        if (snapshots.Count > 2 * Kept && repositories.Store.IsComplete)
-            await restic.RunAsync(["forget", "--prune", "--group-by", "host", $"--keep-last={Kept}"], cancellationToken).ConfigureAwait(false);
+        async Task<IReadOnlyList<string>> ListIdsAsync(CancellationToken token) =>
+            RegionRepository.IdsOf(await repositories.Store.ListAsync(repository + "snapshots/", token).ConfigureAwait(false));
     }
 
     // What no server has any more is shown by "pbm image list", and must not prevent the backup of the rest.

@@ -3,6 +3,7 @@ using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
 using Actors.Server.Replica;
 using Actors.Server.Storage.Raft;
+using Actors.State;
 using Akka.Configuration;
 
 namespace Actors.Server.Storage;
@@ -19,6 +20,9 @@ public static class StateBackups
     /// <summary>Reads a whole backup and checks it.</summary>
     /// <exception cref="StorageException">It is damaged, or no backup.</exception>
     public static BackupSummary Inspect(string file) => Describe(Load(file));
+
+    /// <inheritdoc cref="Inspect"/>
+    internal static RegionState ReadState(string file) => Load(file).Version.State;
 
     /// <summary>The same backup without its archive, as release fb573ba7 wrote it. Every release reads this form.</summary>
     /// <exception cref="IOException">The temporary file cannot be written.</exception>

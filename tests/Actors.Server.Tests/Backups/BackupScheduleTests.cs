@@ -87,6 +87,19 @@ public sealed class BackupScheduleTests : IDisposable
     }
 
     [Fact]
+    public async Task Backups_from_a_clock_that_was_ahead_do_not_displace_later_ones()
+    {
+        string[] old = ["global-21260101T000000Z-7.snap", "global-21260102T000000Z-8.snap", "global-20260102T000000Z-9.snap"];
+        foreach (var name in old)
+            await File.WriteAllTextAsync(_folder.At(name), "");
+        await using var server = await Hosting.TestServer.StartAsync(o => o with { Backups = new BackupOptions { Target = _folder.Path, Keep = 3 } });
+
+        await Eventually.IsSoAsync(() => Task.FromResult(!old.All(name => File.Exists(_folder.At(name)))), "one is deleted", Hosting.TestServer.Patience);
+
+        Assert.Equal(old[1..], old.Where(name => File.Exists(_folder.At(name))));
+    }
+
+    [Fact]
     public async Task A_backup_that_does_not_fit_leaves_nothing()
     {
         var target = BackupTarget.Of(new BackupOptions { Target = _folder.Path }, TimeProvider.System);

@@ -122,7 +122,14 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
     private async Task RecoverAsync(string key)
     {
         invocation.Cli.Out.WriteLine($"Recover  jobs, secrets, images and the CA from {site.Settings.Server.Backups.Target}");
-        await ShellOf(First).RunAsync([SetupStepOf(First), .. site.StepsFor(isServer: true), Step("recover", Encode(key))]).ConfigureAwait(false);
+
+        // Only the machine can read the target, so this question comes after the installation.
+        var plan = await ShellOf(First).RunAsync([SetupStepOf(First), .. site.StepsFor(isServer: true), Step("plan_recovery", Encode(key))])
+            .ConfigureAwait(false);
+        invocation.Cli.Out.WriteLine($"\n{plan}\n");
+        if (!Confirmation.Ask(invocation))
+            throw new CommandFailedException("The region was not recovered. Actors is installed on the machines, but was not started.");
+        await ShellOf(First).RunAsync(Step("recover", Encode(key))).ConfigureAwait(false);
     }
 
     private async Task InstallAsync()

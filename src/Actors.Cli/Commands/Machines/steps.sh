@@ -98,13 +98,22 @@ configure() {
   fi
 }
 
-# recover BASE64: fills the data directory from the backups of the region that has this master key.
+# recover BASE64 [OPTION]: fills the data directory from the backups of the region that has this master key.
 recover() (
   key=$(mktemp -p /run)
   trap 'rm -f "$key"' EXIT
   echo "$1" | base64 -d >"$key"
-  pbm operator recover "$key"
+  shift
+  pbm operator recover "$@" "$key"
 )
+
+# plan_recovery BASE64: prints the age of what "recover" would bring back.
+plan_recovery() {
+  case $(pbm operator recover -help 2>&1) in
+    *-dry-run*) recover "$1" -dry-run ;;
+    *) echo "The installed release cannot show the age of the backups." ;;
+  esac
+}
 
 # Lets the log of a single server be replicated.
 prepare_replication() {

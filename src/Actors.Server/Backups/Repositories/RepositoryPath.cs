@@ -14,6 +14,9 @@ internal sealed partial record RepositoryPath(string Repository, string Kind, st
 
     public const string Config = "config";
 
+    /// <summary>The parameter with which a server asks another one to leave damaged files out of a list. Earlier releases ignore it.</summary>
+    public const string OnlyIntact = "intact";
+
     public bool IsFolder => Hash.Length == 0 && Kind != Config;
 
     /// <summary>Where it is in the target.</summary>
@@ -25,6 +28,8 @@ internal sealed partial record RepositoryPath(string Repository, string Kind, st
     };
 
     public static string OfVolume(string id) => $"volumes/{id}/";
+
+    public static bool IsConfig(string name) => Path.GetFileName(name) == Config;
 
     /// <summary>Reads a path of restic's protocol, or a <see cref="Name"/>; null: it is neither.</summary>
     public static RepositoryPath? Parse(string text) => Pattern().Match(text) is { Success: true, Groups: var groups }
@@ -41,4 +46,5 @@ internal sealed record ListedFile(string Name, long Size);
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(List<ListedFile>))]
 [JsonSerializable(typeof(RegionBackupStatus))]
+[JsonSerializable(typeof(RegionSnapshot))]
 internal sealed partial class BackupsJson : JsonSerializerContext;
