@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Actors.Contracts.Images;
 using Actors.ObjectStore;
 using Actors.State.Images;
 
@@ -60,10 +61,12 @@ internal sealed class ImageBucket(S3Bucket bucket, ImageStore store, TimeProvide
         }
     }
 
-    /// <summary>Deletes the parts that no image has, except those of the last day: their push may be under way.</summary>
+    /// <summary>Deletes the parts that no image has had for a day, except those that were stored meanwhile: their push may be under way.</summary>
     public async Task RemoveUnusedAsync(ImageState images, CancellationToken cancellationToken)
     {
-        foreach (var digest in (await ListAsync(images, cancellationToken).ConfigureAwait(false)).Except(images.Digests()))
+        var stored = await ListAsync(images, cancellationToken).ConfigureAwait(false);
+        var unused = stored.Where(RegionImage.IsDigest).Except(images.Digests()).ToHashSet();
+        foreach (var digest in store.UnusedInBucket.FindExpired(unused))
         {
             if (await FindAsync(images, digest, cancellationToken).ConfigureAwait(false) < time.GetUtcNow() - ImageStore.KeptWithoutImage)
                 await RemoveAsync(images, digest, cancellationToken).ConfigureAwait(false);

@@ -15,6 +15,7 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
 
     private readonly HashSet<string> _reported = [];
     private ImageState? _complete;
+    private SeenNamespaces? _seen;
     private DateTimeOffset _nextLook;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
@@ -53,16 +54,19 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
         }
     }
 
-    private async Task RemoveDeletedNamespacesAsync(CancellationToken cancellationToken)
+    internal async Task RemoveDeletedNamespacesAsync(CancellationToken cancellationToken)
     {
-        var unknown = store.Namespaces().Where(name => region.State.Operator.FindNamespace(name) is null).ToList();
-        if (unknown.Count == 0)
-            return;
+        var seen = new SeenNamespaces(region.State);
+        var deleted = _seen?.DeletedIn(seen).Intersect(store.Namespaces()).ToList() ?? [];
+        if (deleted.Count > 0)
+        {
+            // This replica may not know yet that a namespace of the same name was created.
+            var state = (await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false)).Operator;
+            foreach (var name in deleted.Where(name => state.FindNamespace(name) is null))
+                store.RemoveNamespace(name, state.Images.Digests());
+        }
 
-        // This replica may not know a new namespace yet.
-        var state = (await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false)).Operator;
-        foreach (var name in unknown.Where(name => state.FindNamespace(name) is null))
-            store.RemoveNamespace(name, state.Images.Digests());
+        _seen = seen;
     }
 
     private async Task CopyMissingAsync(CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using Actors.Contracts.Images;
+using Actors.Server.Storage;
 using Actors.State.Images;
 
 namespace Actors.Server.Images;
@@ -28,6 +29,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
 
     private readonly string _root = Path.Combine(dataDirectory, "images");
     private readonly Lock _starting = new();
+    private readonly HashChecks _checks = new(time);
 
     public ImageOptions Options => options;
 
@@ -36,12 +38,20 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
 
     internal string BlobsFolder => Path.Combine(_root, "blobs");
 
+    internal UnusedParts UnusedInBucket => new(Path.Combine(_root, "unused-in-bucket"), time);
+
+    private UnusedParts UnusedOnDisk => new(Path.Combine(_root, "unused"), time);
+
     private string Uploads => Path.Combine(_root, "uploads");
 
     private string Recent => Path.Combine(_root, "recent");
 
     /// <summary>The file of a part; null: this server does not have it.</summary>
     public FileInfo? Find(string digest) => new FileInfo(PathOf(digest)) is { Exists: true } file ? file : null;
+
+    /// <summary>Whether this server has a file for a part, but with another digest.</summary>
+    internal async Task<bool> IsDamagedAsync(string digest, CancellationToken cancellationToken) =>
+        Find(digest) is { } file && !await _checks.IsIntactAsync(file.FullName, HashChecks.LongestTrust, cancellationToken).ConfigureAwait(false);
 
     /// <summary>Whether nodes cannot pull an image because a part of it is gone, as after a restore on new servers.</summary>
     public bool IsIncomplete(StoredImage image) => image.Blobs.Any(blob => Missing.Contains(blob.Digest) && Find(blob.Digest) is null);
@@ -163,6 +173,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
         var path = PathOf(digest);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
         File.Move(PathOf(upload), path, overwrite: true);
+        _checks.Accept(path);
     }
 
     /// <summary>Stores a whole part that the limits have admitted already, such as a manifest or the copy from another server.</summary>
@@ -216,7 +227,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
             Find(digest)?.Delete();
     }
 
-    /// <summary>Deletes abandoned uploads, and files older than a day that no image needs.</summary>
+    /// <summary>Deletes abandoned uploads, and files that no image has needed for a day.</summary>
     /// <param name="needed">The digests of all parts of the region's images.</param>
     public void RemoveUnused(IReadOnlySet<string> needed)
     {
@@ -231,7 +242,11 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
                 recent.Add(mark.Name);
         }
 
-        foreach (var (_, file) in Blobs().Where(blob => blob.File.LastWriteTimeUtc < end && !recent.Contains(blob.File.Name) && !needed.Contains(blob.Digest)))
+        // Only the leader looks at the bucket, and this server may lead again.
+        UnusedInBucket.Forget(needed);
+        var unused = Blobs().Where(blob => RegionImage.IsDigest(blob.Digest) && !needed.Contains(blob.Digest)).ToList();
+        var expired = UnusedOnDisk.FindExpired(unused.Select(blob => blob.Digest).ToHashSet());
+        foreach (var (_, file) in unused.Where(blob => expired.Contains(blob.Digest) && !recent.Contains(blob.File.Name)))
             file.Delete();
     }
 
@@ -299,5 +314,6 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
 
     private string RecentPath(string ofNamespace, string digest) => Path.Combine(Recent, ofNamespace, HexOf(digest));
 
-    private static string HexOf(string digest) => RegionImage.IsDigest(digest) ? digest["sha256:".Length..] : throw new ArgumentException($"\"{digest}\" is not a digest", nameof(digest));
+    internal static string HexOf(string digest) =>
+        RegionImage.IsDigest(digest) ? digest["sha256:".Length..] : throw new ArgumentException($"\"{digest}\" is not a digest", nameof(digest));
 }

@@ -53,6 +53,13 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
     /// <exception cref="ImageException">This server has no space for it, or the bucket is unavailable.</exception>
     public async Task<bool> FetchAsync(string ofNamespace, string digest, CancellationToken cancellationToken)
     {
+        if (await store.IsDamagedAsync(digest, cancellationToken).ConfigureAwait(false) && store.Find(digest) is { } damaged)
+        {
+            // It counts as missing, so that it is copied or pushed again.
+            LogDamaged(damaged.FullName);
+            damaged.Delete();
+        }
+
         if (Bucket is null ? store.Find(digest) is not null : store.TryUse(digest))
             return true;
         if (Others.Count == 0 && Bucket is null)
@@ -226,6 +233,9 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
     }
 
     internal static bool IsOutage(Exception e) => e is HttpRequestException or IOException or OperationCanceledException or RegionUnavailableException;
+
+    [LoggerMessage(Level = LogLevel.Warning, Message = "File {File} is damaged, and is replaced if another copy is intact. Check the disk of this server")]
+    internal partial void LogDamaged(string file);
 
     [LoggerMessage(Level = LogLevel.Information, Message = "Part {Digest} of an image could not be copied from server {Server}: {Reason}")]
     private partial void LogFailed(string digest, string server, string reason);

@@ -43,6 +43,8 @@ internal sealed class TestServer : IAsyncDisposable
 
     public IServerOperations Operations => _app.Services.GetRequiredService<IServerOperations>();
 
+    public IServiceProvider Services => _app.Services;
+
     public Uri Link => new(_app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
 
     /// <summary>The options of a server that neither drops clients nor rejects jobs because the machine is busy.</summary>

@@ -63,10 +63,22 @@ public sealed class ImageBucketTests : IAsyncLifetime
         await _bucket.RemoveUnusedAsync(own, CancellationToken.None);
         Assert.Equal(2, (await _bucket.ListAsync(own, CancellationToken.None)).Count);
 
-        _s3.Modified -= TimeSpan.FromHours(25);
+        _time.Advance(TimeSpan.FromHours(25));
         await _bucket.RemoveUnusedAsync(own, CancellationToken.None);
         Assert.Equal([used], await _bucket.ListAsync(own, CancellationToken.None));
         Assert.Equal([unused], await _bucket.ListAsync(other, CancellationToken.None));
+    }
+
+    [Fact]
+    public async Task An_old_part_that_a_restored_state_does_not_know_is_not_deleted_at_once()
+    {
+        var (restored, part) = (ImagesOf("region"), await AddAsync());
+        await _bucket.PutAsync(restored, part, CancellationToken.None);
+        _s3.Modified -= TimeSpan.FromDays(30);
+
+        await _bucket.RemoveUnusedAsync(restored, CancellationToken.None);
+
+        Assert.Equal([part], await _bucket.ListAsync(restored, CancellationToken.None));
     }
 
     private static ImageState ImagesOf(string key, params string[] digests)

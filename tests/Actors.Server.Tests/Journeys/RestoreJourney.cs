@@ -40,7 +40,7 @@ public sealed class RestoreJourney
     private static Task<JobChanged> RegisterAsync(TestServer server, string job, int cpu = 100) =>
         server.SendAsync<JobChanged>(c => new RegisterJob(c, Samples.Id(job), Samples.Service(job, cpu: cpu)));
 
-    private static async Task<IReadOnlyList<SavedChunk>> SaveAsync(TestServer server)
+    internal static async Task<IReadOnlyList<SavedChunk>> SaveAsync(TestServer server)
     {
         await using var backup = await server.Operations.SaveStateAsync(CancellationToken.None);
         var bytes = new MemoryStream();
