@@ -1,6 +1,7 @@
 using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Actors.Machine;
+using Actors.Server.Storage;
 
 namespace Actors.Server.Backups.Repositories;
 
@@ -12,6 +13,42 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
 
     private static readonly TimeSpan AbandonedAfter = TimeSpan.FromDays(1);
 
+    /// <summary>A search for damage delays the end of a backup. The next one continues with the files that are left.</summary>
+    private static readonly TimeSpan SearchWithin = TimeSpan.FromMinutes(1);
+
+    private readonly HashChecks _checks = new(time);
+
+    public string PathOf(string name) => Path.Combine(root, name);
+
+    /// <summary>Whether a file exists and has the hash in its name. <see cref="RepositoryPath.Config"/> has none, and so only needs to exist.</summary>
+    /// <param name="trustedFor">The age up to which an earlier result is used.</param>
+    public async Task<bool> IsIntactAsync(string name, TimeSpan trustedFor, CancellationToken cancellationToken)
+    {
+        if (RepositoryPath.IsConfig(name)) return File.Exists(PathOf(name));
+        try
+        {
+            return await _checks.IsIntactAsync(PathOf(name), trustedFor, cancellationToken).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Checks the files of a folder that have changed, or were not checked for a week.</summary>
+    public async Task<HashSet<string>> FindDamagedAsync(string folder, CancellationToken cancellationToken)
+    {
+        var began = time.GetTimestamp();
+        var damaged = new HashSet<string>();
+        var files = await ListAsync(folder, cancellationToken).ConfigureAwait(false);
+        foreach (var (name, _) in files.TakeWhile(_ => time.GetElapsedTime(began) < SearchWithin))
+        {
+            if (!await IsIntactAsync(name, HashChecks.LongestTrust, cancellationToken).ConfigureAwait(false)) damaged.Add(name);
+        }
+
+        return damaged;
+    }
+
     public Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(string folder, CancellationToken cancellationToken)
     {
         var directory = new DirectoryInfo(Path.Combine(root, folder));
@@ -21,8 +58,8 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
 
     public Task<FilePart?> OpenAsync(string name, RangeItemHeaderValue? range, CancellationToken cancellationToken)
     {
-        if (!File.Exists(Path.Combine(root, name))) return Task.FromResult<FilePart?>(null);
-        var file = File.OpenRead(Path.Combine(root, name));
+        if (!File.Exists(PathOf(name))) return Task.FromResult<FilePart?>(null);
+        var file = File.OpenRead(PathOf(name));
         file.Position = Math.Min(range?.From ?? 0, file.Length);
         return Task.FromResult<FilePart?>(new FilePart(file, Math.Min(range?.To ?? long.MaxValue, file.Length - 1) + 1 - file.Position));
     }
@@ -35,16 +72,17 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
         {
             file.Flush(flushToDisk: true);
             file.Dispose();
-            var path = Path.Combine(root, name);
+            var path = PathOf(name);
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
             File.Move(file.Name, path, overwrite: true);
+            _checks.Accept(path);
             ThisMachine.Files.FlushDirectory(Path.GetDirectoryName(path)!);
         }
     }
 
     public Task DeleteAsync(string name, CancellationToken cancellationToken)
     {
-        var path = Path.Combine(root, name);
+        var path = PathOf(name);
         if (!File.Exists(path)) return Task.CompletedTask;
         File.Delete(path);
         ThisMachine.Files.FlushDirectory(Path.GetDirectoryName(path)!);
@@ -74,7 +112,7 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
             }
 
             var sha256 = Convert.ToHexStringLower(hash.GetHashAndReset());
-            if (Path.GetFileName(name) is not RepositoryPath.Config and var expected && expected != sha256)
+            if (!RepositoryPath.IsConfig(name) && Path.GetFileName(name) != sha256)
                 throw new IOException($"The file {name} is damaged: its content has another hash");
             file.Position = 0;
             await use(file, sha256).ConfigureAwait(false);

@@ -14,7 +14,8 @@ namespace Actors.Server.Backups.Repositories;
 /// Restic's REST protocol in front of the target, so that nodes need no credentials for it. Other servers reach this server's copy in the same way.
 /// Locks are accepted and never stored: the log allows one operation per volume, and a stale lock would stop all later backups.
 /// </summary>
-public sealed class RepositoryProtocol(BackupRepositories repositories, IRegion region, TimeProvider time, ILogger<RepositoryProtocol> log)
+public sealed class RepositoryProtocol(
+    BackupRepositories repositories, IRegion region, ImageTransfers servers, TimeProvider time, ILogger<RepositoryProtocol> log)
 {
     private const string ListType = "application/vnd.x.restic.rest.v2";
 
@@ -67,6 +68,8 @@ public sealed class RepositoryProtocol(BackupRepositories repositories, IRegion 
         {
             case "GET" when path.IsFolder:
                 var files = path.Kind == "locks" ? [] : await store.ListAsync(path.Name, cancellationToken).ConfigureAwait(false);
+                if (isServer && http.Request.Query.ContainsKey(RepositoryPath.OnlyIntact))
+                    files = await WithoutDamagedAsync(path.Name, files, cancellationToken).ConfigureAwait(false);
                 List<ListedFile> listed = [.. files.Select(file => new ListedFile(isServer ? file.Name : Path.GetFileName(file.Name), file.Bytes))];
                 await http.Response.WriteAsJsonAsync(listed, BackupsJson.Default.ListListedFile, ListType, cancellationToken).ConfigureAwait(false);
                 break;
@@ -86,6 +89,15 @@ public sealed class RepositoryProtocol(BackupRepositories repositories, IRegion 
                 http.Response.StatusCode = StatusCodes.Status405MethodNotAllowed;
                 break;
         }
+    }
+
+    private async Task<IReadOnlyList<(string Name, long Bytes)>> WithoutDamagedAsync(
+        string folder, IReadOnlyList<(string Name, long Bytes)> files, CancellationToken cancellationToken)
+    {
+        var own = repositories.OwnCopy!;
+        var damaged = await own.FindDamagedAsync(folder, cancellationToken).ConfigureAwait(false);
+        foreach (var name in damaged) servers.LogDamaged(own.PathOf(name));
+        return [.. files.Where(file => !damaged.Contains(file.Name))];
     }
 
     private static async Task SendAsync(HttpContext http, IRepositoryStore store, RepositoryPath path, CancellationToken cancellationToken)
