@@ -1,8 +1,9 @@
-using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Xml;
-using System.Xml.Linq;
+using System.Security.Cryptography;
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
 
 namespace Actors.ObjectStore;
 
@@ -22,134 +23,154 @@ public sealed record S3Options
     public string CloudMetadata { get; init; } = "";
 }
 
-/// <summary>The objects below a prefix in a bucket of Amazon S3, MinIO and others. A refused request throws an <see cref="IOException"/>.</summary>
+/// <summary>Bytes of an object, which are not read yet.</summary>
+/// <param name="Length">Null: the store does not tell it.</param>
+public sealed record S3Content(Stream Content, long? Length);
+
+/// <summary>
+/// The objects below a prefix in a bucket of Amazon S3, MinIO and others. A request is repeated after a passing failure, and then throws an
+/// <see cref="IOException"/>.
+/// </summary>
 public sealed class S3Bucket
 {
     public const string Scheme = "s3://";
 
-    private const int MaxAnswerBytes = 8 << 20;
     private const int ShownCharacters = 300;
+
+    /// <summary>For a request with its repetitions.</summary>
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
 
-    private static readonly HttpClient Http = new(new SocketsHttpHandler { ConnectTimeout = TimeSpan.FromSeconds(10), PooledConnectionLifetime = TimeSpan.FromMinutes(5) })
-    {
-        Timeout = Deadline,
-        MaxResponseContentBufferSize = MaxAnswerBytes,
-    };
-
-    private readonly S3Options _options;
-    private readonly BucketCredentials _credentials;
+    private readonly S3Clients _clients;
     private readonly TimeProvider _time;
+    private readonly string _bucket;
     private readonly string _prefix;
 
     /// <param name="target"><c>s3://bucket/prefix</c></param>
     /// <exception cref="ArgumentException">The target names no bucket.</exception>
     public S3Bucket(string target, S3Options options, TimeProvider time)
     {
-        (_options, _credentials, _time) = (options, new BucketCredentials(options, time), time);
         var parts = target[Scheme.Length..].Split('/', 2);
         if (parts[0].Length == 0)
             throw new ArgumentException($"\"{target}\" names no bucket: expected s3://bucket/prefix");
-
-        // The certificate of *.s3.region.amazonaws.com does not cover a bucket with dots in its name.
-        Address = options.Endpoint is { } endpoint ? new Uri($"{endpoint.TrimEnd('/')}/{parts[0]}/")
-            : parts[0].Contains('.', StringComparison.Ordinal) ? new Uri($"https://s3.{options.Region}.amazonaws.com/{parts[0]}/")
-            : new Uri($"https://{parts[0]}.s3.{options.Region}.amazonaws.com/");
+        _bucket = parts[0];
         _prefix = parts.Length == 2 && parts[1].Trim('/') is { Length: > 0 } prefix ? prefix + "/" : "";
+        _clients = new S3Clients(_bucket, options, time);
+        _time = time;
     }
 
-    public Uri Address { get; }
+    public Uri Address => _clients.Address;
 
     /// <summary>The objects whose names begin with a text, and their sizes.</summary>
     /// <param name="withFolders">Also those with a slash after the text.</param>
     public async Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(string beginning, CancellationToken cancellationToken, bool withFolders = true)
     {
         var found = new List<(string, long)>();
-        string? next = null;
+        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = _prefix + beginning, Delimiter = withFolders ? null : "/" };
         do
         {
-            var query = $"list-type=2&prefix={Uri.EscapeDataString(_prefix + beginning)}{(next is null ? "" : $"&continuation-token={Uri.EscapeDataString(next)}")}";
-            var address = new Uri(Address, (withFolders ? "?" : "?delimiter=%2F&") + query);
-            using var request = await SignAsync(HttpMethod.Get, address, S3Signature.EmptyHash, cancellationToken).ConfigureAwait(false);
-            using var response = await CheckAsync(await Http.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
-            var page = await ReadXmlAsync(response, cancellationToken).ConfigureAwait(false);
-            found.AddRange(page.Elements().Where(e => e.Name.LocalName == "Contents").Select(e => (Value(e, "Key")![_prefix.Length..], long.Parse(Value(e, "Size") ?? "0", CultureInfo.InvariantCulture))));
-            next = Value(page, "NextContinuationToken");
+            var page = await SendAsync("list", beginning, (s3, token) => s3.ListObjectsV2Async(request, token), cancellationToken).ConfigureAwait(false);
+            if (page is not ({ Name: not null } or { IsTruncated: not null } or { S3Objects: not null }))
+                throw new IOException($"{Address} did not answer with a list of objects. Check the endpoint");
+            found.AddRange((page.S3Objects ?? []).Select(stored => (stored.Key[_prefix.Length..], stored.Size ?? 0)));
+            request.ContinuationToken = page.NextContinuationToken;
         }
-        while (next is { Length: > 0 });
+        while (request.ContinuationToken is { Length: > 0 });
         return found;
     }
 
     /// <summary>When an object was stored; null: there is none.</summary>
     public async Task<DateTimeOffset?> FindAsync(string name, CancellationToken cancellationToken)
     {
-        using var response = await AskAsync(HttpMethod.Head, name, cancellationToken).ConfigureAwait(false);
-        return response is null ? null : response.Content.Headers.LastModified ?? _time.GetUtcNow();
+        var found = await SendIfExistsAsync("find", name, (s3, token) => s3.GetObjectMetadataAsync(_bucket, _prefix + name, token), cancellationToken)
+            .ConfigureAwait(false);
+        return found is null ? null : found.LastModified?.ToUniversalTime() ?? _time.GetUtcNow();
     }
 
-    /// <summary>The answer with the bytes of an object, which are not read yet; null: there is none.</summary>
-    public Task<HttpResponseMessage?> GetAsync(string name, CancellationToken cancellationToken, RangeHeaderValue? range = null) =>
-        AskAsync(HttpMethod.Get, name, cancellationToken, range);
+    /// <returns>Null: there is no such object.</returns>
+    public async Task<S3Content?> GetAsync(string name, CancellationToken cancellationToken, RangeHeaderValue? range = null)
+    {
+        var request = new GetObjectRequest { BucketName = _bucket, Key = _prefix + name, ByteRange = range is null ? null : new ByteRange(range.ToString()) };
+        var found = await SendIfExistsAsync("read", name, (s3, token) => s3.GetObjectAsync(request, token), cancellationToken).ConfigureAwait(false);
+        return found is null ? null : new S3Content(found.ResponseStream, found.ContentLength >= 0 ? found.ContentLength : null);
+    }
 
-    /// <param name="sha256">The hash of the content, in hexadecimal digits. The store checks it.</param>
+    /// <param name="content">It is read from its beginning, more than once.</param>
+    /// <param name="sha256">The hash of the content, in hexadecimal digits. Other content is refused.</param>
     public async Task PutAsync(string name, Stream content, string sha256, CancellationToken cancellationToken)
     {
-        using var request = await SignAsync(HttpMethod.Put, AddressOf(name), sha256, cancellationToken).ConfigureAwait(false);
-        request.Content = new StreamContent(content);
-        request.Content.Headers.ContentLength = content.Length;
-        request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/octet-stream");
-        (await CheckAsync(await Http.SendAsync(request, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false)).Dispose();
+        var request = new PutObjectRequest
+        {
+            BucketName = _bucket,
+            Key = _prefix + name,
+            ContentType = "application/octet-stream",
+            MD5Digest = await ChecksumOfAsync(name, content, sha256, cancellationToken).ConfigureAwait(false),
+            InputStream = content,
+            AutoCloseStream = false,
+
+            // Several stores other than Amazon's do not understand signed chunks.
+            UseChunkEncoding = false,
+            DisableDefaultChecksumValidation = true,
+        };
+        await SendAsync("store", name, (s3, token) => s3.PutObjectAsync(request, token), cancellationToken).ConfigureAwait(false);
     }
 
-    public async Task DeleteAsync(string name, CancellationToken cancellationToken) => (await AskAsync(HttpMethod.Delete, name, cancellationToken).ConfigureAwait(false))?.Dispose();
+    public Task DeleteAsync(string name, CancellationToken cancellationToken) =>
+        SendIfExistsAsync("delete", name, (s3, token) => s3.DeleteObjectAsync(_bucket, _prefix + name, token), cancellationToken);
 
-    private static string? Value(XElement parent, string name) => parent.Elements().FirstOrDefault(e => e.Name.LocalName == name)?.Value;
-
-    private static async Task<XElement> ReadXmlAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    // Object Lock demands a checksum, and MD5 is the one that every store knows.
+    private static async Task<string> ChecksumOfAsync(string name, Stream content, string sha256, CancellationToken cancellationToken)
     {
-        await using var body = await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false);
-        using var reader = XmlReader.Create(body, new XmlReaderSettings { Async = true, DtdProcessing = DtdProcessing.Prohibit, MaxCharactersInDocument = MaxAnswerBytes });
+        using var hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        using var checksum = IncrementalHash.CreateHash(HashAlgorithmName.MD5);
+        var buffer = new byte[1 << 16];
+        content.Position = 0;
+        while (await content.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var read)
+        {
+            hash.AppendData(buffer, 0, read);
+            checksum.AppendData(buffer, 0, read);
+        }
+
+        content.Position = 0;
+        if (Convert.ToHexStringLower(hash.GetHashAndReset()) != sha256)
+            throw new IOException($"The file {name} is damaged and was not stored. Check the disk of this server");
+        return Convert.ToBase64String(checksum.GetHashAndReset());
+    }
+
+    private async Task<T?> SendIfExistsAsync<T>(string verb, string name, Func<IAmazonS3, CancellationToken, Task<T>> send, CancellationToken cancellationToken)
+        where T : class
+    {
         try
         {
-            return await XElement.LoadAsync(reader, LoadOptions.None, cancellationToken).ConfigureAwait(false);
+            return await SendAsync(verb, name, send, cancellationToken).ConfigureAwait(false);
         }
-        catch (XmlException e)
+        catch (IOException e) when (e.InnerException is AmazonServiceException { StatusCode: HttpStatusCode.NotFound })
         {
-            throw new IOException($"{response.RequestMessage!.RequestUri!.Host} did not answer with a list of objects. Check the endpoint", e);
+            return null;
         }
     }
 
-    private static async Task<HttpResponseMessage> CheckAsync(HttpResponseMessage response, CancellationToken cancellationToken)
+    private async Task<T> SendAsync<T>(string verb, string name, Func<IAmazonS3, CancellationToken, Task<T>> send, CancellationToken cancellationToken)
     {
-        if (response.IsSuccessStatusCode)
-            return response;
-        using (response)
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(Deadline);
+        try
         {
-            await response.Content.LoadIntoBufferAsync(MaxAnswerBytes, cancellationToken).ConfigureAwait(false);
-            var answer = await response.Content.ReadAsStringAsync(cancellationToken).ConfigureAwait(false);
-            var request = response.RequestMessage!;
-            throw new IOException($"{request.RequestUri!.Host} answered {(int)response.StatusCode} to {request.Method} {request.RequestUri.AbsolutePath}: {(answer.Length > ShownCharacters ? answer[..ShownCharacters] : answer)}");
+            var client = await _clients.GetAsync(deadline.Token).ConfigureAwait(false);
+            return await send(client, deadline.Token).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The SDK passes on the exceptions of its parsers and of the network, beside two unrelated kinds of its own.
+            cancellationToken.ThrowIfCancellationRequested();
+            var reason = deadline.IsCancellationRequested ? $"The request did not end within {Deadline.TotalMinutes} minutes" : ReasonOf(e);
+            throw new IOException($"Cannot {verb} {Scheme}{_bucket}/{_prefix}{name}. {reason[..Math.Min(reason.Length, ShownCharacters)]}", e);
         }
     }
 
-    private async Task<HttpResponseMessage?> AskAsync(HttpMethod method, string name, CancellationToken cancellationToken, RangeHeaderValue? range = null)
+    private static string ReasonOf(Exception e) => e switch
     {
-        using var request = await SignAsync(method, AddressOf(name), S3Signature.EmptyHash, cancellationToken).ConfigureAwait(false);
-        request.Headers.Range = range;
-        var response = await Http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
-        if (response.StatusCode != HttpStatusCode.NotFound)
-            return await CheckAsync(response, cancellationToken).ConfigureAwait(false);
-        response.Dispose();
-        return null;
-    }
-
-    private Uri AddressOf(string name) => new(Address, string.Join('/', (_prefix + name).Split('/').Select(Uri.EscapeDataString)));
-
-    private async Task<HttpRequestMessage> SignAsync(HttpMethod method, Uri address, string sha256, CancellationToken cancellationToken)
-    {
-        var credentials = await _credentials.GetAsync(cancellationToken).ConfigureAwait(false);
-        var request = new HttpRequestMessage(method, address);
-        S3Signature.Sign(request, credentials, _options.Region, _time.GetUtcNow(), sha256);
-        return request;
-    }
+        AmazonUnmarshallingException => "The answer is not that of an object store. Check the endpoint",
+        AmazonServiceException { StatusCode: not 0 } refused => $"The store answered {(int)refused.StatusCode} {refused.ErrorCode}: {e.Message}",
+        _ => e.Message,
+    };
 }

@@ -10,7 +10,7 @@ namespace Actors.ObjectStore;
 /// <param name="Token">The session's token, or "".</param>
 public sealed record S3Credentials(string KeyId, string Secret, string Token);
 
-/// <summary>Signs requests as AWS asks for it: version 4.</summary>
+/// <summary>Signs with version 4 the requests that do not go through <see cref="S3Bucket"/>: for artifacts, and for Auto Scaling groups.</summary>
 public static class S3Signature
 {
     /// <summary>The SHA-256 of a request without a body.</summary>

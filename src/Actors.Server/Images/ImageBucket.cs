@@ -38,10 +38,9 @@ internal sealed class ImageBucket(S3Bucket bucket, ImageStore store, TimeProvide
     public async Task<bool> FetchAsync(ImageState images, string ofNamespace, string digest)
     {
         using var silence = new CancellationTokenSource(Silence, time);
-        using var response = await bucket.GetAsync(NameOf(images, digest), silence.Token).ConfigureAwait(false);
-        if (response is null)
+        if (await bucket.GetAsync(NameOf(images, digest), silence.Token).ConfigureAwait(false) is not { } found)
             return false;
-        await using var body = await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false);
+        await using var body = found.Content;
         await store.AddAsync(ofNamespace, digest, new WatchedStream(body, () => silence.CancelAfter(Silence)), silence.Token).ConfigureAwait(false);
         return true;
     }

@@ -50,13 +50,16 @@ public sealed class BucketRoleTests : IAsyncLifetime
     [Fact]
     public async Task With_configured_keys_the_role_is_not_read() => Assert.Equal(("configured ", 0), (await SignerAsync(Bucket("configured")), _issued));
 
-    private S3Bucket Bucket(string keyId) =>
-        new("s3://bucket", new S3Options { Endpoint = _server.Urls.First(), CloudMetadata = _server.Urls.First(), AccessKeyId = keyId }, _time);
+    private S3Bucket Bucket(string keyId)
+    {
+        var address = _server.Urls.First();
+        return new("s3://bucket", new S3Options { Endpoint = address, CloudMetadata = address, AccessKeyId = keyId, SecretAccessKey = "secret" }, _time);
+    }
 
     private static async Task<string> SignerAsync(S3Bucket bucket)
     {
-        using var answer = await bucket.GetAsync("signer", CancellationToken.None);
-        return await answer!.Content.ReadAsStringAsync();
+        using var answer = new StreamReader((await bucket.GetAsync("signer", CancellationToken.None))!.Content);
+        return await answer.ReadToEndAsync();
     }
 
     private Task AnswerAsync(HttpContext context)

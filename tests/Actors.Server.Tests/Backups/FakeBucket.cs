@@ -18,6 +18,12 @@ internal sealed class FakeBucket : IAsyncDisposable
 
     public bool Refuses { get; set; }
 
+    /// <summary>How many of the next requests are answered with 503.</summary>
+    public int Failures { get; set; }
+
+    /// <summary>The answer to every request, as from a server that is no bucket.</summary>
+    public string? Page { get; set; }
+
     /// <summary>When all objects seem to have been stored.</summary>
     public DateTimeOffset Modified { get; set; } = DateTimeOffset.UtcNow;
 
@@ -43,12 +49,29 @@ internal sealed class FakeBucket : IAsyncDisposable
         var isSigned = context.Request.Headers.Authorization.ToString().StartsWith("AWS4-HMAC-SHA256 Credential=key/", StringComparison.Ordinal)
             && context.Request.Headers["x-amz-content-sha256"] == Convert.ToHexStringLower(SHA256.HashData(body.ToArray()));
         if (Refuses || !isSigned)
-        {
-            context.Response.StatusCode = 403;
-            await context.Response.WriteAsync("<Error><Code>AccessDenied</Code></Error>");
-            return;
-        }
+            await RefuseAsync(context, 403, "AccessDenied");
+        else if (Failures > 0)
+            await FailAsync(context);
+        else if (Page is not null)
+            await context.Response.WriteAsync(Page);
+        else
+            await ServeAsync(context, body);
+    }
 
+    private Task FailAsync(HttpContext context)
+    {
+        Failures--;
+        return RefuseAsync(context, 503, "ServiceUnavailable");
+    }
+
+    private static Task RefuseAsync(HttpContext context, int status, string code)
+    {
+        context.Response.StatusCode = status;
+        return context.Response.WriteAsync($"<Error><Code>{code}</Code></Error>");
+    }
+
+    private async Task ServeAsync(HttpContext context, MemoryStream body)
+    {
         var path = context.Request.Path.Value!;
         switch (context.Request.Method)
         {
@@ -61,12 +84,17 @@ internal sealed class FakeBucket : IAsyncDisposable
             case "GET" or "HEAD" when !context.Request.Query.ContainsKey("list-type"):
                 context.Response.StatusCode = _objects.TryGetValue(path, out var content) ? 200 : 404;
                 context.Response.Headers.LastModified = Modified.ToString("R");
+                context.Response.ContentLength = content?.Length;
+
+                // Stores that encrypt have tags that are not the MD5 of the content.
+                context.Response.Headers.ETag = "\"opaque\"";
                 if (content is not null && context.Request.Method == "GET") await context.Response.Body.WriteAsync(content);
                 break;
             default:
                 var prefix = "/bucket/" + context.Request.Query["prefix"];
                 var found = _objects.Where(o => o.Key.StartsWith(prefix, StringComparison.Ordinal)).Select(o => $"<Contents><Key>{o.Key["/bucket/".Length..]}</Key><Size>{o.Value.Length}</Size></Contents>");
-                await context.Response.WriteAsync($"<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">{string.Concat(found)}</ListBucketResult>");
+                var list = $"<Name>bucket</Name>{string.Concat(found)}";
+                await context.Response.WriteAsync($"<ListBucketResult xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\">{list}</ListBucketResult>");
                 break;
         }
     }

@@ -23,7 +23,7 @@ internal interface IRepositoryStore
 
     Task DeleteAsync(string name, CancellationToken cancellationToken);
 
-    /// <summary>Gives each place the files that it has missed.</summary>
+    /// <summary>Gives each place the files that it has missed, or that are damaged there.</summary>
     Task RepairAsync(string folder, CancellationToken cancellationToken) => Task.CompletedTask;
 }
 
@@ -36,9 +36,10 @@ internal sealed class BucketStore(S3Bucket bucket, DirectoryStore spool) : IRepo
     public async Task<FilePart?> OpenAsync(string name, RangeItemHeaderValue? range, CancellationToken cancellationToken)
     {
         var wanted = range is null ? null : new RangeHeaderValue(range.From, range.To);
-        if (await bucket.GetAsync(name, cancellationToken, wanted).ConfigureAwait(false) is not { Content: var content }) return null;
-        var length = content.Headers.ContentLength ?? throw new IOException($"The bucket does not tell the size of {name}");
-        return new FilePart(await content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), length);
+        if (await bucket.GetAsync(name, cancellationToken, wanted).ConfigureAwait(false) is not { } found) return null;
+        if (found.Length is { } length) return new FilePart(found.Content, length);
+        await found.Content.DisposeAsync().ConfigureAwait(false);
+        throw new IOException($"The bucket does not tell the size of {name}");
     }
 
     public Task SaveAsync(string name, Stream content, CancellationToken cancellationToken) =>
