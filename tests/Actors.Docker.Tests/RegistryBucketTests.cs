@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Volumes;
 using Xunit;
 
 namespace Actors.Docker.Tests;
@@ -11,16 +12,8 @@ public sealed class RegistryBucketTests
     [CondaFact("weed", "seaweedfs")]
     public async Task Images_are_kept_in_a_bucket_of_SeaweedFS()
     {
-        using var folder = new TemporaryFolder("seaweed-");
-        await File.WriteAllTextAsync(folder.At("s3.json"), """{"identities":[{"name":"actors","credentials":[{"accessKey":"key","secretKey":"secret"}],"actions":["Admin","Read","Write","List"]}]}""");
-        var ports = FreePorts.Take(8);
-        await using var store = PbmProcess.StartProgram("weed", [
-            "server", $"-dir={folder.Path}", "-ip=127.0.0.1", "-ip.bind=127.0.0.1", "-master.telemetry=false", "-master.volumeSizeLimitMB=16", "-volume.max=20", "-volume.preStopSeconds=0",
-            "-s3", $"-s3.config={folder.At("s3.json")}", "-s3.port.iceberg=0",
-            .. ((string[])["s3", "master", "volume", "filer"]).SelectMany((part, i) => (string[])[$"-{part}.port={ports[2 * i]}", $"-{part}.port.grpc={ports[(2 * i) + 1]}"])]);
-        await using var agent = await RegistryAgent.StartAsync($$"""
-            server.images { bucket = "s3://images/region", cache-size-mb = 0, s3 { endpoint = "http://127.0.0.1:{{ports[0]}}", access-key-id = key, secret-access-key = secret } }
-            """);
+        await using var store = new SeaweedBucket();
+        await using var agent = await RegistryAgent.StartAsync($$"""server.images { bucket = "s3://images/region", cache-size-mb = 0, {{store.Access}} }""");
         await agent.Api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(4));
         var image = $"{agent.Address}/default/tools:1";
         await RegistryAgent.RunAsync("docker", "tag", EngineFixture.Busybox, image);
@@ -33,7 +26,7 @@ public sealed class RegistryBucketTests
         await RegistryAgent.RunAsync("docker", "pull", image);
         Assert.Equal(HttpStatusCode.NotFound, (await agent.Api.Http.GetAsync($"/v2/other/tools/blobs/{layer}")).StatusCode);
 
-        await store.KillHardAsync();
+        await store.KillAsync();
         var (exitCode, output) = await RegistryAgent.TryAsync("docker", "push", image);
         Assert.NotEqual(0, exitCode);
         Assert.Contains("the region's bucket", output, StringComparison.Ordinal);

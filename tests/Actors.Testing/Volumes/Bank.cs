@@ -30,7 +30,7 @@ public sealed class Bank(VolumeRegion region)
     /// <summary>Creates the volumes on n2, and the tables with about 15 MB for each unit of scale.</summary>
     public async Task OpenAsync(int scale)
     {
-        var node = (await region.GetAsync("/v1/nodes")).AsArray().First(found => (string?)found!["Name"] == "n2")!["ID"];
+        var node = await region.FindNodeIdAsync(2);
         foreach (var name in (string[])["bank", "wal"])
             await region.PbmAsync($"volume create {await WriteVolumeAsync(name, $"node_id = \"{node}\"", "max_pause = \"2m\"")}");
 

@@ -73,15 +73,7 @@ public sealed class BankSteps(VolumeRegion region, Bank bank)
 
     public async Task RecoverRegionAsync(IReadOnlyList<long> saved)
     {
-        await Eventually.BecomesAsync(
-            () => region.GetAsync("/v1/operator/snapshot/scheduled"),
-            status => (bool)status["HasLatestVolumes"]!,
-            "the region's backup names that of the volume",
-            VolumeRegion.Patience);
-        await region.DeleteMachinesAsync();
-        File.Move(region.At("key"), region.At("saved-key"), overwrite: true);
-        region.Entry = 0;
-
+        await region.LoseAsync();
         await region.PbmAsync($"operator recover -config {region.At("n0.hocon")} {region.At("saved-key")}");
         await region.StartAsync();
         await bank.AuditAsync(saved);

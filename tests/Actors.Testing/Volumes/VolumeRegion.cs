@@ -86,6 +86,19 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
         "all nodes are ready",
         Patience);
 
+    /// <summary>Deletes the machines as soon as the region is saved. The key is moved to "saved-key".</summary>
+    public async Task LoseAsync()
+    {
+        await Eventually.BecomesAsync(
+            () => GetAsync("/v1/operator/snapshot/scheduled"),
+            status => (bool)status["HasLatestVolumes"]!,
+            "the region's backup names that of the volume",
+            Patience);
+        await DeleteMachinesAsync();
+        File.Move(At("key"), At("saved-key"), overwrite: true);
+        Entry = 0;
+    }
+
     /// <summary>Ends all agents and tasks, and deletes their data directories. The backups of n0 and the key stay.</summary>
     public async Task DeleteMachinesAsync()
     {
@@ -94,6 +107,9 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
         await StopAsync();
         await ShellAsync($"cd {_folder.Path}; rm -rf n0 n1 n2 backups-n1 backups-n2");
     }
+
+    public async Task<string> FindNodeIdAsync(int number) =>
+        (string)(await GetAsync("/v1/nodes")).AsArray().First(node => (string?)node!["Name"] == $"n{number}")!["ID"]!;
 
     public async Task<int> FindLeaderAsync() =>
         (int.Parse(((string)(await GetAsync("/v1/status/leader"))!).Split(':')[1], CultureInfo.InvariantCulture) - _firstPort) / PortsPerAgent;
