@@ -5,13 +5,25 @@ public static class DiskReserve
 {
     private const long MostBytes = 2L << 30;
 
-    /// <exception cref="IOException">Less than a twentieth of the disk, or 2 GiB on a large one, would be left.</exception>
+    /// <summary>Whether a twentieth of the disk, or 2 GiB on a large one, would be left.</summary>
+    public static bool HasRoom(string directory, long bytes)
+    {
+        var (free, reserved) = Measure(directory);
+        return free - bytes >= reserved;
+    }
+
+    /// <exception cref="IOException">It has no room.</exception>
     public static void Demand(string directory, long bytes)
     {
-        var disk = new DriveInfo(directory);
-        var (free, reserved) = (disk.AvailableFreeSpace, Math.Min(disk.TotalSize / 20, MostBytes));
-        if (free - bytes >= reserved) return;
+        if (HasRoom(directory, bytes)) return;
+        var (free, reserved) = Measure(directory);
         throw new IOException(
             $"The disk of {directory} on {Environment.MachineName} has {free >> 20} MiB left, of which {reserved >> 20} MiB are reserved. Free some space");
+    }
+
+    private static (long Free, long Reserved) Measure(string directory)
+    {
+        var disk = new DriveInfo(directory);
+        return (disk.AvailableFreeSpace, Math.Min(disk.TotalSize / 20, MostBytes));
     }
 }

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using System.Text;
 using Microsoft.Win32.SafeHandles;
 
 namespace Actors.Machine;
@@ -14,6 +13,14 @@ public readonly record struct Inode(long Number, int Mode, int Owner, int Group,
     public const int Link = 0xA000;
 
     public int Type => Mode & 0xF000;
+
+    /// <summary>The number of its names.</summary>
+    public int Links { get; init; }
+
+    public long Device { get; init; }
+
+    /// <summary>The same for all names of a file.</summary>
+    public (long Device, long Number) Identity => (Device, Number);
 }
 
 /// <summary>The system calls that an exact copy of a directory needs. None follows a link in the last part of a path.</summary>
@@ -24,6 +31,9 @@ public static partial class Inodes
     private const uint BasicStats = 0x7FF;
     private const nuint FileClone = 0x40049409;
     private const int NotFound = 2;
+    private const int NoMoreData = 6;
+    private const int SeekData = 3;
+    private const int SeekHole = 4;
     private const long Second = 1_000_000_000;
 
     /// <returns>Null: there is no such file.</returns>
@@ -33,7 +43,7 @@ public static partial class Inodes
         var data = new byte[256];
         if (Stat(WorkingDirectory, path, DontFollow, BasicStats, data) != 0)
             return Marshal.GetLastPInvokeError() == NotFound ? null : throw Failure("read", path);
-        return new Inode(Long(32), BitConverter.ToUInt16(data, 28), Int(20), Int(24), Long(40), Time(112), Time(96));
+        return new Inode(Long(32), BitConverter.ToUInt16(data, 28), Int(20), Int(24), Long(40), Time(112), Time(96)) { Links = Int(16), Device = Long(136) };
 
         int Int(int offset) => BitConverter.ToInt32(data, offset);
         long Long(int offset) => BitConverter.ToInt64(data, offset);
@@ -46,7 +56,7 @@ public static partial class Inodes
         var found = new Dictionary<string, byte[]>();
         if (ListAttributes(path, null, 0) <= 0) return found;
         var buffer = new byte[1 << 16];
-        var names = Encoding.UTF8.GetString(buffer, 0, (int)Math.Max(ListAttributes(path, buffer, buffer.Length), 0));
+        var names = FileNames.Decode(buffer.AsSpan(0, (int)Math.Max(ListAttributes(path, buffer, buffer.Length), 0)));
         foreach (var name in names.Split('\0').Where(name => name is not ("" or "security.selinux")))
         {
             if (GetAttribute(path, name, buffer, buffer.Length) is >= 0 and var length) found[name] = buffer[..(int)length];
@@ -69,9 +79,37 @@ public static partial class Inodes
             if (SetAttribute(path, name, value, value.Length, 0) != 0) throw Failure($"set the attribute {name} of", path);
         }
 
-        if (like.Type != Inode.Link) ThisMachine.Files.SetMode(path, (UnixFileMode)(like.Mode & 0xFFF));
+        if (like.Type != Inode.Link) SetMode(path, like.Mode & 0xFFF);
         var (seconds, rest) = Math.DivRem(Math.Max(like.Modified, 0), Second);
         if (SetTimes(WorkingDirectory, path, [(nint)seconds, (nint)rest, (nint)seconds, (nint)rest], DontFollow) != 0) throw Failure("set the time of", path);
+    }
+
+    /// <param name="path">Not that of a link.</param>
+    public static void SetMode(string path, int mode)
+    {
+        if (ChangeMode(path, (uint)mode) != 0) throw Failure("set the mode of", path);
+    }
+
+    /// <summary>The first offset from another one on that is in no hole; <see cref="long.MaxValue"/>: only a hole follows.</summary>
+    public static long FindData(SafeFileHandle file, long offset)
+    {
+        var found = Seek(file, offset, SeekData);
+        if (found >= 0) return found;
+        return Marshal.GetLastPInvokeError() == NoMoreData ? long.MaxValue : offset;
+    }
+
+    /// <summary>The size of the holes in a file that nothing changes meanwhile.</summary>
+    public static long CountHoleBytes(SafeFileHandle file, long size)
+    {
+        var holes = 0L;
+        for (var hole = Seek(file, 0, SeekHole); hole >= 0 && hole < size;)
+        {
+            var data = Math.Min(FindData(file, hole), size);
+            holes += data - hole;
+            hole = data > hole ? Seek(file, data, SeekHole) : size;
+        }
+
+        return holes;
     }
 
     /// <summary>Lets a file share the blocks of another; false: the file system cannot.</summary>
@@ -97,27 +135,37 @@ public static partial class Inodes
         if (SyncFileSystem(directory) != 0) throw Failure("flush", path);
     }
 
-    private static IOException Failure(string verb, string path) => new($"Cannot {verb} {Path.GetFileName(path)}: {Marshal.GetLastPInvokeErrorMessage()}");
+    internal static IOException Failure(string verb, string path)
+    {
+        var reason = Marshal.GetLastPInvokeErrorMessage();
+        return new IOException($"Cannot {verb} {FileNames.Display(Path.GetFileName(path))}: {reason}");
+    }
 
-    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "chmod", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
+    private static partial int ChangeMode(string path, uint mode);
+
+    [LibraryImport("libc", EntryPoint = "lseek64", SetLastError = true)]
+    private static partial long Seek(SafeFileHandle file, long offset, int whence);
+
+    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int Stat(int directory, string path, int flags, uint mask, [Out] byte[] result);
 
-    [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int ChangeOwner(string path, int user, int group);
 
-    [LibraryImport("libc", EntryPoint = "utimensat", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "utimensat", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int SetTimes(int directory, string path, ReadOnlySpan<nint> times, int flags);
 
-    [LibraryImport("libc", EntryPoint = "llistxattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "llistxattr", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial nint ListAttributes(string path, [Out] byte[]? names, nint size);
 
-    [LibraryImport("libc", EntryPoint = "lgetxattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "lgetxattr", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial nint GetAttribute(string path, string name, [Out] byte[] value, nint size);
 
-    [LibraryImport("libc", EntryPoint = "lsetxattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "lsetxattr", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int SetAttribute(string path, string name, [In] byte[] value, nint size, int flags);
 
-    [LibraryImport("libc", EntryPoint = "lremovexattr", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "lremovexattr", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int RemoveAttribute(string path, string name);
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]

@@ -279,13 +279,13 @@ public static partial class Libc
     [LibraryImport("libc", EntryPoint = "ptsname_r", SetLastError = true)]
     private static partial int PtyName(SafeFileHandle master, [Out] byte[] name, nint length);
 
-    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "open", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int OpenCore(string path, int flags, uint mode);
 
     [LibraryImport("libc", EntryPoint = "setns", SetLastError = true)]
     private static partial int SetNamespace(SafeFileHandle file, int kind);
 
-    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
+    [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int Stat(int directory, string path, int flags, uint mask, ref byte result);
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]

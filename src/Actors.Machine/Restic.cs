@@ -34,17 +34,49 @@ public sealed class Restic(string repository, string password)
 
     /// <summary>Writes the files of a snapshot, reads them again, and compares their hashes.</summary>
     public Task RestoreAsync(string snapshot, string directory, CancellationToken cancellationToken) =>
-        RunAsync(["restore", "--no-lock", "--verify", "--target", directory, "--", snapshot], cancellationToken);
+        RestoreAsync(snapshot, directory, [], cancellationToken);
+
+    /// <inheritdoc cref="RestoreAsync(string, string, CancellationToken)"/>
+    /// <param name="filters">Options that choose the files.</param>
+    public Task RestoreAsync(string snapshot, string directory, IEnumerable<string> filters, CancellationToken cancellationToken) =>
+        RunAsync(["restore", "--no-lock", "--verify", "--target", directory, .. filters, "--", snapshot], cancellationToken);
+
+    /// <summary>The option that leaves out exactly one absolute path.</summary>
+    public static string Exclude(string path) =>
+        "--exclude=" + string.Concat(path.Select(letter => letter is '\\' or '*' or '?' or '[' ? $"\\{letter}" : $"{letter}"));
+
+    /// <summary>Passes the content of one file to a reader. Restic compares the hash of each chunk.</summary>
+    public Task DumpAsync(string snapshot, string path, Func<Stream, Task> read, CancellationToken cancellationToken) =>
+        RunAsync(["dump", "--no-lock", "--", snapshot, path], "/", output => read(output.BaseStream), cancellationToken);
 
     /// <returns>The last line of its output.</returns>
     public async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken cancellationToken, string directory = "/")
     {
+        var last = "";
+        await RunAsync(arguments, directory, ReadAsync, cancellationToken).ConfigureAwait(false);
+        return last;
+
+        async Task ReadAsync(StreamReader output) => last = (await ReadLastLinesAsync(output).ConfigureAwait(false)).LastOrDefault("");
+    }
+
+    private async Task RunAsync(IReadOnlyList<string> arguments, string directory, Func<StreamReader, Task> read, CancellationToken cancellationToken)
+    {
         using var process = Start(arguments, directory);
-        var (output, errors) = (ReadLastLinesAsync(process.StandardOutput), ReadLastLinesAsync(process.StandardError));
+        var errors = ReadLastLinesAsync(process.StandardError);
+        var output = read(process.StandardOutput);
         await using (cancellationToken.Register(process.Kill).ConfigureAwait(false))
-            await Task.WhenAll(process.WaitForExitAsync(CancellationToken.None), output, errors).ConfigureAwait(false);
+        {
+            // Restic would wait for ever for a reader that has failed.
+            await output.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!output.IsCompletedSuccessfully) process.Kill();
+            await Task.WhenAll(process.WaitForExitAsync(CancellationToken.None), errors).ConfigureAwait(false);
+        }
+
         cancellationToken.ThrowIfCancellationRequested();
-        if (process.ExitCode == 0) return (await output.ConfigureAwait(false)).LastOrDefault("");
+
+        // If restic has named a reason, the reader's failure only follows from it.
+        if (process.ExitCode == 0 || (await errors.ConfigureAwait(false)).Count == 0) await output.ConfigureAwait(false);
+        if (process.ExitCode == 0) return;
 
         var said = (await errors.ConfigureAwait(false)).Select(line => line.Replace(repository, "the repository", StringComparison.Ordinal));
         var reason = string.Join("; ", said.Select(line => line[..Math.Min(line.Length, MaxLineLength)]));

@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using System.IO.MemoryMappedFiles;
 using Actors.Client.Volumes.Copying;
 using Actors.Machine;
@@ -6,19 +5,9 @@ using Xunit;
 
 namespace Actors.Client.Tests;
 
-/// <summary>The copies of volumes for backups, moves and imports.</summary>
-public sealed class TreeCopyTests : IDisposable
+/// <summary>The copies of volumes for backups, moves and exports.</summary>
+public sealed class TreeCopyTests : TestTrees
 {
-    private readonly string _folder = Directory.CreateTempSubdirectory("actors-copy-").FullName;
-
-    public TreeCopyTests() => Directory.CreateDirectory(Source);
-
-    private string Source => $"{_folder}/source";
-
-    private string Target => $"{_folder}/target";
-
-    public void Dispose() => Directory.Delete(_folder, recursive: true);
-
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
@@ -108,62 +97,52 @@ public sealed class TreeCopyTests : IDisposable
         Assert.Contains("log changed", Assert.Throws<IOException>(new TreeCopy(Source, sink, TimeProvider.System, default).LastPass).Message);
     }
 
-    [Theory]
-    [InlineData("../outside")]
-    [InlineData("link/outside")]
-    [InlineData(".")]
-    public void An_archive_cannot_write_outside_its_volume(string name)
+    [Fact]
+    public void Holes_hard_links_and_any_names_reach_the_other_node()
     {
+        Shell(OddFiles);
         var bytes = new MemoryStream();
-        using (var archive = new TarWriter(bytes, leaveOpen: true))
+        var wire = new TreeWire(new BinaryWriter(bytes));
+
+        new TreeCopy(Source, wire, TimeProvider.System, default).LastPass();
+        wire.EndPass(isLast: true);
+        bytes.Position = 0;
+        using (var writer = new TreeWriter(Target))
         {
-            archive.WriteEntry(new PaxTarEntry(TarEntryType.SymbolicLink, "link") { LinkName = _folder });
-            archive.WriteEntry(new PaxTarEntry(TarEntryType.RegularFile, name));
+            TreeWire.ReadPass(new BinaryReader(bytes), writer);
+            writer.Flush();
         }
 
-        using var writer = new TreeWriter(Target);
-        Assert.Throws<InvalidDataException>(() => TreeArchive.Unpack(new MemoryStream(bytes.ToArray()), writer));
-        Assert.False(File.Exists($"{_folder}/outside"));
+        AssertIsCopy();
+        FileTrees.Delete(Target);
+        Assert.False(Path.Exists(Target));
     }
 
-    [Fact]
-    public void An_export_can_be_imported_unless_it_is_cut_off()
+    [Theory]
+    [InlineData("../outside", "file")]
+    [InlineData("link/outside", "file")]
+    [InlineData("stolen", "link/secret")]
+    [InlineData("stolen", "link")]
+    public void A_hard_link_cannot_lead_out_of_the_volume(string path, string existing)
     {
-        File.WriteAllBytes($"{Source}/.hidden", new byte[100_000]);
-        File.CreateSymbolicLink($"{Source}/link", _folder);
-        var bytes = new MemoryStream();
-        TreeArchive.Pack(Source, bytes);
+        Shell($"mkdir {Target}; touch {Target}/file {Folder}/secret; ln -s {Folder} {Target}/link");
         using var writer = new TreeWriter(Target);
 
-        TreeArchive.Unpack(new MemoryStream(bytes.ToArray()), writer);
-
-        Assert.Equal((100_000L, _folder), (new FileInfo($"{Target}/.hidden").Length, new FileInfo($"{Target}/link").LinkTarget));
-        var error = Record.Exception(() => TreeArchive.Unpack(new MemoryStream(bytes.ToArray()[..50_000]), writer));
-        Assert.True(error is InvalidDataException or EndOfStreamException, $"{error}");
-    }
-
-    private static List<string> Describe(string path)
-    {
-        var inode = Inodes.Read(path)!.Value;
-        IEnumerable<string> content = inode.Type switch
-        {
-            Inode.Link => [new FileInfo(path).LinkTarget!],
-            Inode.File => [Convert.ToHexString(System.Security.Cryptography.SHA256.HashData(File.ReadAllBytes(path)))],
-            _ => Directory.GetFileSystemEntries(path).Order().SelectMany(entry => Describe(entry).Prepend(Path.GetFileName(entry))),
-        };
-        return [$"{inode.Mode} {inode.Owner} {inode.Modified}", .. content];
+        Assert.Throws<InvalidDataException>(() => writer.Link(path, existing));
     }
 
     private void Change(Random random)
     {
         var path = $"{Source}/.{random.Next(4)}";
         if (Inodes.Read(path)?.Type == Inode.Directory && random.Next(4) > 0) path += $"/{random.Next(3)}";
-        var (type, kind) = (Inodes.Read(path)?.Type, random.Next(12));
+        var (type, kind) = (Inodes.Read(path)?.Type, random.Next(15));
         if (type == Inode.Directory) Directory.Delete(path, recursive: true);
-        else if (type == Inode.Link || kind < 3) File.Delete(path);
+        else if (type == Inode.Link || kind is < 3 or > 11) File.Delete(path);
         if (kind == 1) Directory.CreateDirectory(path);
-        if (kind == 2) File.CreateSymbolicLink(path, _folder);
-        if (kind < 3) return;
+        if (kind == 2) File.CreateSymbolicLink(path, Folder);
+        var other = $"{Source}/.{random.Next(4)}";
+        if (kind > 11 && Inodes.Read(other)?.Type == Inode.File) FileTrees.CreateHardLink(path, other);
+        if (kind is < 3 or > 11) return;
 
         using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
         var data = new byte[random.Next(2 * TreeCopy.BlockSize)];

@@ -44,10 +44,7 @@ internal sealed class VolumeService(ClientContext context)
         await Parallel.ForAsync(0, backups.Length, options, async (i, _) =>
         {
             var volume = work.Volumes[i];
-
-            // The files of a capture are new, so their inodes say nothing about changes. Restic reads them all, and uploads the new chunks.
-            var (id, bytes) = await ResticOf(work, i).BackUpAsync(_capture.FolderOf(volume), ["--force", VolumeDirectories.Content], cancellationToken)
-                .ConfigureAwait(false);
+            var (id, bytes) = await new TreeBackup(ResticOf(work, i), _capture.FolderOf(volume), cancellationToken).SaveAsync().ConfigureAwait(false);
             backups[i] = new VolumeBackup(id, OperationOf(volume).StartedAt, bytes, pause, VolumeCapture.IsDumped(volume));
         }).ConfigureAwait(false);
 
@@ -59,9 +56,7 @@ internal sealed class VolumeService(ClientContext context)
         foreach (var (i, volume) in work.Volumes.Index())
         {
             var backup = OperationOf(volume).Backup!;
-            DiskReserve.Demand(_directories.Root, backup.Bytes);
-            await ResticOf(work, i).RestoreAsync(backup.Id, StageOf(volume), cancellationToken).ConfigureAwait(false);
-            if (Inodes.Read(ContentOf(volume))?.Type != Inode.Directory) throw new IOException($"The snapshot {backup.Id} is not one of a volume");
+            await new TreeBackup(ResticOf(work, i), StageOf(volume), cancellationToken).RestoreAsync(backup.Id, backup.Bytes).ConfigureAwait(false);
         }
 
         if (OperationOf(work.Volumes[0]).Kind == VolumeOperationKind.Verify) return;
@@ -71,12 +66,11 @@ internal sealed class VolumeService(ClientContext context)
     private void Import(HostVolume volume, Stream archive)
     {
         context.Volumes.Make(ContentOf(volume), volume);
-        using var writer = new TreeWriter(ContentOf(volume));
         try
         {
-            TreeArchive.Unpack(archive, writer);
+            TreeArchive.Unpack(archive, ContentOf(volume));
         }
-        catch (Exception e) when (e is InvalidDataException or EndOfStreamException or FormatException or OverflowException or NotSupportedException)
+        catch (InvalidDataException e)
         {
             throw new StreamException(400, $"Expected a complete tar archive without compression. {e.Message}");
         }

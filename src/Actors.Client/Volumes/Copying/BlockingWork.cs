@@ -10,6 +10,9 @@ internal static class BlockingWork
 
     public static Task RunAsync(Action work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
+    public static Task<T> RunAsync<T>(Func<T> work) =>
+        Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
     /// <summary>Runs work that reads what the caller sends and writes the answer. Both streams end when the caller leaves.</summary>
     public static async Task AnswerAsync(Action<Stream, Stream> work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
     {

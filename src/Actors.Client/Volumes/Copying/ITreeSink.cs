@@ -18,5 +18,8 @@ internal interface ITreeSink
     /// <summary>Sets the metadata of an entry whose content is complete.</summary>
     void Finish(string path, Inode inode, IReadOnlyDictionary<string, byte[]> attributes);
 
+    /// <summary>Gives a file a further name, in place of what has that name.</summary>
+    void Link(string path, string existing);
+
     void Remove(string path);
 }

@@ -24,8 +24,6 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     /// <summary>A file that changed so recently may change again without a new time stamp.</summary>
     private static readonly TimeSpan ClockTick = TimeSpan.FromSeconds(2);
 
-    private static readonly EnumerationOptions Everything = new() { AttributesToSkip = 0, IgnoreInaccessible = false };
-
     /// <summary>There, a write through a memory map never changes a time stamp.</summary>
     private readonly bool _isInMemory = Directory.Exists(root) && new DriveInfo(root).DriveFormat is "tmpfs" or "udev" or "ramfs";
 
@@ -33,6 +31,10 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private readonly byte[] _secondBlock = new byte[BlockSize];
     private readonly Lock _writing = new();
     private readonly Entry _top = new();
+
+    /// <summary>Where this pass has first met each file that has several names.</summary>
+    private readonly Dictionary<(long, long), (string Path, Entry Entry)> _firstNames = [];
+
     private bool _isLast;
     private TimeSpan _flushing;
     private long _pagedBytes;
@@ -40,12 +42,15 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     /// <summary>Files are compared in pages until they add up to this size, which takes 8 MiB of hashes. The rest is compared in blocks.</summary>
     public long MostPagedBytes { get; init; } = 8L << 30;
 
+    public static bool IsTooDeep(string directory) => directory.AsSpan().Count('/') > MaxDepth;
+
     /// <summary>Copies while tasks write.</summary>
     /// <returns>How long it would have taken as the last pass.</returns>
     public TimeSpan Pass()
     {
         var began = Stopwatch.GetTimestamp();
         _flushing = TimeSpan.Zero;
+        _firstNames.Clear();
         using var top = Open(root, root) ?? throw new IOException($"The directory {root} does not exist");
         CopyDirectory(top, "", _top);
         return Stopwatch.GetElapsedTime(began) - _flushing;
@@ -63,28 +68,41 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     private void CopyDirectory(HeldDirectory directory, string path, Entry known)
     {
-        if (path.AsSpan().Count('/') > MaxDepth) throw new IOException($"The volume has directories that are nested more than {MaxDepth} deep");
+        if (IsTooDeep(path)) throw new IOException($"The volume has directories that are nested more than {MaxDepth} deep");
         known.Inode = Inodes.Read(directory.At(".")) ?? throw Changed(path);
         if (known.Children is null) sink.Create(path, known.Inode, "");
         var before = known.Children ?? [];
         known.Children = [];
-        foreach (var name in Directory.EnumerateFileSystemEntries(directory.Path, "*", Everything).Select(entry => Path.GetFileName(entry)).Distinct())
+        foreach (var name in FileTrees.List(directory))
         {
             cancellationToken.ThrowIfCancellationRequested();
             var childPath = Path.Join(path, name);
-            var found = Inodes.Read(directory.At(name));
-            if (found is null && name.Contains('\uFFFD', StringComparison.Ordinal)) throw new IOException($"The name of {childPath} is not UTF-8. Rename it");
-            if (found is not { Type: Inode.File or Inode.Directory or Inode.Link } inode) continue;
-            if (before.Remove(name, out var child) && child.Inode.Type != inode.Type)
+            if (Inodes.Read(directory.At(name)) is not { Type: Inode.File or Inode.Directory or Inode.Link } inode) continue;
+            before.Remove(name, out var child);
+            if (inode.Type == Inode.File && _firstNames.TryGetValue(inode.Identity, out var first))
+            {
+                if (child?.LinkedTo != first.Entry) sink.Link(childPath, first.Path);
+                known.Children[name] = new Entry { Inode = inode, LinkedTo = first.Entry };
+                continue;
+            }
+
+            // A write to a name that was a link would change the other names too.
+            if (child is not null && (child.Inode.Type != inode.Type || child.LinkedTo is not null))
             {
                 sink.Remove(childPath);
                 child = null;
             }
 
             child ??= new Entry();
-            if (TryCopy(directory, name, childPath, inode, child)) known.Children[name] = child;
-            else if (_isLast) throw new IOException($"Cannot read {childPath}");
-            else sink.Remove(childPath);
+            if (TryCopy(directory, name, childPath, inode, child))
+            {
+                known.Children[name] = child;
+                if (inode is { Type: Inode.File, Links: > 1 }) _firstNames[inode.Identity] = (childPath, child);
+                continue;
+            }
+
+            if (_isLast) throw new IOException($"Cannot read {FileNames.Display(childPath)}");
+            sink.Remove(childPath);
         }
 
         foreach (var name in before.Keys) sink.Remove(Path.Join(path, name));
@@ -106,7 +124,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         known.Inode = inode;
         if (inode.Type == Inode.Link)
         {
-            if (new FileInfo(source).LinkTarget is not { } target) return false;
+            if (FileTrees.ReadLink(source) is not { } target) return false;
             sink.Create(path, inode, target);
         }
         else
@@ -154,14 +172,17 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     private void CopyRange(SafeFileHandle file, Entry known, long start, long end, byte[] buffer)
     {
+        var nextData = start;
         for (var offset = start; offset < end; offset += BlockSize)
         {
             cancellationToken.ThrowIfCancellationRequested();
             var block = buffer.AsSpan(0, (int)Math.Min(BlockSize, end - offset));
+            if (offset + block.Length <= nextData && !known.HasData(offset, block.Length)) continue;
             var filled = 0;
             while (filled < block.Length && RandomAccess.Read(file, block[filled..], offset + filled) is > 0 and var read) filled += read;
             block[filled..].Clear();
             WriteChanges(offset, block, known);
+            if (!known.HasData(offset, block.Length)) nextData = Inodes.FindData(file, offset + block.Length);
         }
     }
 
@@ -212,7 +233,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private static HeldDirectory? Open(string parent, string path) => HeldDirectory.Open(parent, path, out _);
 
     private static IOException Changed(string path) =>
-        new($"The file {path} changed during the last pass. A task has just started, or a program of the machine writes to the volume");
+        new($"The file {FileNames.Display(path)} changed during the last pass. A task has just started, or a program of the machine writes to the volume");
 
     /// <summary>What the sink has of a file, link or directory.</summary>
     private sealed class Entry
@@ -226,6 +247,13 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
         public UInt128[]? Hashes { get; set; }
 
+        /// <summary>The file of which this is a further name, or null.</summary>
+        public Entry? LinkedTo { get; init; }
+
         public Dictionary<string, Entry>? Children { get; set; }
+
+        /// <summary>Whether the sink has other bytes than zeros in a block.</summary>
+        public bool HasData(long offset, int length) =>
+            Hashes.AsSpan((int)(offset / BytesPerHash), (length + BytesPerHash - 1) / BytesPerHash).ContainsAnyExcept(UInt128.Zero);
     }
 }

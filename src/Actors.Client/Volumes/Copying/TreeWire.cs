@@ -1,4 +1,3 @@
-using System.Text;
 using Actors.Machine;
 using Microsoft.Win32.SafeHandles;
 
@@ -17,6 +16,10 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
         Remove,
         EndPass,
         EndCopy,
+        Link,
+
+        /// <summary>A name that is not UTF-8 follows. Earlier releases would change it, but refuse a step that they do not know.</summary>
+        RawName,
     }
 
     /// <summary>Passes the changes of one pass to a sink.</summary>
@@ -40,6 +43,11 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
                     sink.Finish(
                         ReadText(), ReadInode(), Enumerable.Range(0, ReadCount(MaxAttributes)).ToDictionary(_ => ReadText(), _ => ReadBytes().ToArray()));
                     break;
+                case Step.Link:
+                    sink.Link(ReadText(), ReadText());
+                    break;
+                case Step.RawName:
+                    break;
                 case Step.Remove:
                     sink.Remove(ReadText());
                     break;
@@ -51,7 +59,7 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
         }
 
         Inode ReadInode() => new(0, reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64(), reader.ReadInt64(), 0);
-        string ReadText() => Encoding.UTF8.GetString(ReadBytes());
+        string ReadText() => FileNames.Decode(ReadBytes());
 
         int ReadCount(int most) =>
             reader.ReadInt32() is >= 0 and var count && count <= most ? count : throw new InvalidDataException($"The other node sent a length above {most}");
@@ -66,6 +74,7 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
 
     public void Create(string path, Inode inode, string target)
     {
+        if (!FileNames.IsUtf8(path) || !FileNames.IsUtf8(target)) writer.Write((byte)Step.RawName);
         WriteEntry(Step.Create, path, inode);
         WriteText(target);
     }
@@ -88,6 +97,13 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
             WriteText(name);
             WriteBytes(value);
         }
+    }
+
+    public void Link(string path, string existing)
+    {
+        writer.Write((byte)Step.Link);
+        WriteText(path);
+        WriteText(existing);
     }
 
     public void Remove(string path)
@@ -113,7 +129,7 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
         writer.Write(inode.Modified);
     }
 
-    private void WriteText(string text) => WriteBytes(Encoding.UTF8.GetBytes(text));
+    private void WriteText(string text) => WriteBytes(FileNames.Encode(text));
 
     private void WriteBytes(ReadOnlySpan<byte> bytes)
     {

@@ -22,17 +22,18 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
         Count(Environment.SystemPageSize);
         using var parent = OpenParent(path, out var place);
         if (path.Length == 0 && inode.Type != Inode.Directory) throw new InvalidDataException("The top of a volume must be a directory");
-        if (inode.Type == Inode.Link || Inodes.Read(place)?.Type != inode.Type) Delete(place);
+        var exists = inode.Type != Inode.Link && Inodes.Read(place)?.Type == inode.Type;
+        if (!exists) FileTrees.Delete(place);
         switch (inode.Type)
         {
             case Inode.Directory:
-                Directory.CreateDirectory(place);
+                if (!exists) FileTrees.CreateDirectory(place);
                 break;
             case Inode.Link:
-                File.CreateSymbolicLink(place, target);
+                FileTrees.CreateLink(place, target);
                 break;
             default:
-                _file = PlainFiles.OpenToWrite(place);
+                _file = ThisMachine.Files.OpenPlain(place, FileAccess.Write);
                 RandomAccess.SetLength(_file, inode.Size);
                 break;
         }
@@ -59,7 +60,7 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
     public void Finish(string path, Inode inode, IReadOnlyDictionary<string, byte[]> attributes)
     {
         using var parent = OpenParent(path, out var place);
-        if (Inodes.Read(place)?.Type != inode.Type) throw new InvalidDataException($"The path {path} has two different types");
+        if (Inodes.Read(place)?.Type != inode.Type) throw Invalid(path, "has two different types");
         Inodes.Apply(place, inode, attributes);
         if (inode.Type != Inode.Link && _finished.Count <= MostFlushedSingly) _finished.Add(path);
     }
@@ -67,7 +68,23 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
     public void Remove(string path)
     {
         using var parent = OpenParent(path, out var place);
-        Delete(place);
+        FileTrees.Delete(place);
+    }
+
+    public void Link(string path, string existing)
+    {
+        Count(Environment.SystemPageSize);
+        using var source = OpenParent(existing, out var file);
+        using var parent = OpenParent(path, out var place);
+        if (path.Length == 0 || Inodes.Read(file)?.Type != Inode.File) throw Invalid(path, "cannot be a hard link");
+        FileTrees.Delete(place);
+        FileTrees.CreateHardLink(place, file);
+    }
+
+    public FileStream OpenToRead(string path)
+    {
+        using var parent = OpenParent(path, out var place);
+        return new FileStream(PlainFiles.OpenToRead(place) ?? throw Invalid(path, "is no file"), FileAccess.Read, bufferSize: 0);
     }
 
     /// <summary>Makes the finished entries durable. A flush of the file system also waits for what other programs wrote, which can take seconds.</summary>
@@ -82,7 +99,8 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
         foreach (var path in _finished)
         {
             using var parent = OpenParent(path, out var place);
-            using var entry = Libc.OpenPlain(place, FileAccess.Read, default, out _) ?? throw new IOException($"Cannot open {path} to flush it");
+            using var entry = Libc.OpenPlain(place, FileAccess.Read, default, out _)
+                ?? throw new IOException($"Cannot open {FileNames.Display(path)} to flush it");
             Inodes.Flush(entry, path);
         }
     }
@@ -93,11 +111,7 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
         _file = null;
     }
 
-    private static void Delete(string place)
-    {
-        if (Inodes.Read(place)?.Type == Inode.Directory) Directory.Delete(place, recursive: true);
-        else File.Delete(place);
-    }
+    private static InvalidDataException Invalid(string path, string problem) => new($"The path {FileNames.Display(path)} {problem}");
 
     private void Count(int bytes)
     {
@@ -110,10 +124,10 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
     private HeldDirectory OpenParent(string path, out string place)
     {
         if (path.Length > 0 && path.Split('/').Any(part => part is "" or "." or ".." || part.Contains('\0', StringComparison.Ordinal)))
-            throw new InvalidDataException($"The path {path} leads out of the volume");
+            throw Invalid(path, "leads out of the volume");
         var full = Path.Join(root, path);
-        var parent = HeldDirectory.Open(Path.GetDirectoryName(root)!, Path.GetDirectoryName(full)!, out _, create: true)
-            ?? throw new InvalidDataException($"The path {path} leads through a link or a file");
+        var parent = HeldDirectory.Open(Path.GetDirectoryName(root)!, Path.GetDirectoryName(full)!, out _)
+            ?? throw Invalid(path, "leads through a link, a file or a missing directory");
         place = parent.At(Path.GetFileName(full));
         return parent;
     }
