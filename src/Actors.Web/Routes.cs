@@ -4,6 +4,7 @@ using Actors.Api.Http;
 using Actors.Api.Sizing;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server.Scaling;
 using Actors.Server.Usage;
@@ -119,6 +120,7 @@ internal static class Routes
             ["definition"] => Page.Of<DefinitionPage>($"{name} definition", Sections.Jobs, DefinitionModel.Of(visit.State, job, visit.Now), watches[0]),
             ["allocations"] => Page.Of<JobAllocationsPage>($"{name} allocations", Sections.Jobs, JobAllocations(visit, job), watches),
             ["stop"] => Page.Of<ConfirmPage>($"Stop {name}", Sections.Jobs, StopOf(visit.State, job)),
+            ["scale"] when ScaleOf(visit, job) is { } confirm => Page.Of<ConfirmPage>($"Scale {name}", Sections.Jobs, confirm),
             ["restart"] => Page.Of<ConfirmPage>($"Restart {name}", Sections.Jobs, RestartOf(visit.State, job)),
             ["purge"] => Page.Of<ConfirmPage>($"Remove {name}", Sections.Jobs, new Confirm($"Remove {name}?", "Its versions, history and logs are deleted, too.", new ActionButton($"Remove {name}", Links.Job(job.Id, "purge"), true), Links.Job(job.Id))),
 
@@ -146,6 +148,14 @@ internal static class Routes
         var live = state.AllocationsOfJob(job.Id).Where(a => !a.Terminal).ToList();
         var text = live.Count == 0 ? "It has no running allocations." : $"This stops {Format.Count(live.Count, "allocation")} on {Format.Count(live.Select(a => a.NodeId).Distinct().Count(), "node")}. It can be started again.";
         return new Confirm($"Stop {job.Id.Id}?", text, new ActionButton($"Stop {job.Id.Id}", Links.Job(job.Id, "stop"), true), Links.Job(job.Id));
+    }
+
+    private static Confirm? ScaleOf(PageRequest visit, JobState job)
+    {
+        if (job.Job.GroupNamed(visit.Query("group")) is not { } group || Number(visit, "count") is not ({ } count and <= int.MaxValue)) return null;
+        var text = VolumeWriters.DescribeSharing(job.Job, group with { Count = (int)count }) ?? "";
+        var button = new ActionButton($"Scale {group.Name}", Links.Job(job.Id, "scale"), true);
+        return new Confirm($"Scale {group.Name} to {count}?", text, button, Links.Job(job.Id)) { Fields = [("group", group.Name), ("count", $"{count}")] };
     }
 
     private static Confirm RestartOf(RegionState state, JobState job) => new(

@@ -30,12 +30,14 @@ public sealed class DotnetSpecs : TestApp
         Target.Resource.Settings = Target.Resource.Settings with { Environment = "Staging" };
         var web = AddProject("web").WithAddress("https://shop.example.com");
 
-        var group = (await MapAsync()).WithPrograms([(web.Resource, new DotnetProgram { HasHubs = true })], new AppReport()).Job.TaskGroups[0];
+        var app = (await MapAsync()).WithPrograms([(web.Resource, new DotnetProgram { HasHubs = true })]);
+        var group = app.Map(new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/app/files"] }, new AppReport()).Job.TaskGroups[0];
 
         var task = group.Tasks[0];
         Assert.Equal("cookie", group.Services[0].Meta["ingress_sticky"]);
         Assert.Equal(("Staging", TimeSpan.FromSeconds(30)), (task.Env["DOTNET_ENVIRONMENT"], task.KillTimeout));
         Assert.Contains(task.Templates, IsOfKeyRing);
+        Assert.Equal("shop-web-app-files", group.Volumes[Assert.Single(task.VolumeMounts).Volume].Source);
     }
 
     [Fact]
@@ -47,12 +49,14 @@ public sealed class DotnetSpecs : TestApp
         AddProject("web").WithReplicas(2).WithAddress("https://shop.example.com").WithReference(api).WaitForCompletion(migrate);
         Builder.AddContainer("mail", "mail").WithEndpoint(port: 25, targetPort: 2525, name: "smtp", isExternal: true).WithHttpsEndpoint(targetPort: 443);
         var released = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "ReleasedJobs", "shop.nomad.hcl"));
+        Running = JobFile.Parse(released).Job;
 
         var job = (await MapAsync()).Job;
 
         static JobTask WithoutAdditions(JobTask task) =>
             task with { KillTimeout = null, Templates = [.. task.Templates.Where(template => !IsOfKeyRing(template))] };
-        job = job with { TaskGroups = job.TaskGroups.Map(group => group with { Tasks = group.Tasks.Map(WithoutAdditions) }) };
+        var groups = job.TaskGroups.Map(group => group with { Meta = group.Meta.Remove(VolumeWriters.MetaKey), Tasks = group.Tasks.Map(WithoutAdditions) });
+        job = job with { TaskGroups = groups };
         Assert.Equal(JobHcl.Write(JobCanonicalizer.Canonicalize(JobFile.Parse(released).Job!)), JobHcl.Write(JobCanonicalizer.Canonicalize(job)));
     }
 

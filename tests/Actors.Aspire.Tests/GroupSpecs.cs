@@ -72,7 +72,7 @@ public sealed class GroupSpecs : TestApp
         var script = app.Job.TaskGroups.Single().Tasks.Single(task => task.Lifecycle?.Hook == "poststart").Templates[^1].Data;
         Assert.Contains("datname = 'o''rders') AS missing \\gset\n\\if :missing\nCREATE DATABASE \"o'rders\"\n;", script, StringComparison.Ordinal);
         Assert.Contains("CREATE DATABASE users ENCODING 'UTF8'", script, StringComparison.Ordinal);
-        Assert.Equal(["postgres has no volume", "postgres: WithContaine", "tool is an executable "], app.Notes.Select(note => note[..22]));
+        Assert.Equal(["postgres: WithContaine", "tool is an executable "], app.Notes.Select(note => note[..22]));
     }
 
     [Fact]
@@ -94,9 +94,28 @@ public sealed class GroupSpecs : TestApp
     public async Task The_settings_of_backups_reach_the_volume()
     {
         var settings = new BackupSettings { Before = ["redis-cli", "save"] };
-        Builder.AddRedis("cache").WithDataVolume().WithActorsBackup(settings);
+        Builder.AddRedis("cache").WithActorsBackup(settings);
 
-        Assert.Equal(settings, Deploy.Model.BackupPlan.Of((await MapAsync()).Model)["shop-cache-data"]);
+        Assert.Equal(settings, (await MapAsync()).Backups["shop-cache-data"]);
+    }
+
+    [Fact]
+    public async Task A_database_without_a_volume_gets_one_and_is_its_single_writer()
+    {
+        Builder.AddPostgres("postgres").WithImageTag("17");
+
+        var group = await MapAsync("postgres");
+
+        Assert.Equal("/var/lib/postgresql/data", Assert.Single(group.Tasks[0].VolumeMounts).Destination);
+        Assert.Equal("true", group.Meta[VolumeWriters.MetaKey]);
+    }
+
+    [Fact]
+    public async Task Replicas_that_share_a_volume_are_noted()
+    {
+        AddProject("web").WithReplicas(2).WithVolume("files", "/files", env: "FILES");
+
+        Assert.Contains("share volume shop-files", Assert.Single((await MapAsync()).Notes), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -21,6 +21,9 @@ public abstract class TestApp : IDisposable
 
     protected IResourceBuilder<ActorsEnvironmentResource> Target { get; }
 
+    /// <summary>The job that the region has.</summary>
+    protected Job? Running { get; set; }
+
     public void Dispose()
     {
         Folder.Dispose();
@@ -42,7 +45,11 @@ public abstract class TestApp : IDisposable
     {
         await using var host = Builder.Build();
         var model = new DistributedApplicationModel(Builder.Resources);
-        var app = await new JobMapper(Target.Resource.Settings, Target.Resource.ResourcesOf(model), model, Builder.ExecutionContext, CancellationToken.None).MapAsync();
+        var mapper = new JobMapper(Target.Resource.Settings, Target.Resource.ResourcesOf(model), model, Builder.ExecutionContext, CancellationToken.None)
+        {
+            Running = Running,
+        };
+        var app = await mapper.MapAsync();
         var parsed = JobFile.Parse(app.ToFile(Folder.At("out")));
         Assert.Empty(parsed.Diagnostics);
         Assert.Empty(JobValidator.Validate(JobCanonicalizer.Canonicalize(parsed.Job!)));

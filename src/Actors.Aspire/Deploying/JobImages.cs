@@ -45,6 +45,7 @@ internal static class JobImages
             var projects = await BuildProjectsAsync(context, app, nodes, folder).ConfigureAwait(false);
             var store = new ImageUploader(api.SendAsync, folder);
             var (images, programs) = (new List<(IResource, StoredImage)>(), new List<(IResource, DotnetProgram?)>());
+            var volumes = await FindVolumesAsync(app, folder, cancellation).ConfigureAwait(false);
             foreach (var resource in app.Built)
             {
                 var repository = app.Settings.RepositoryOf(resource);
@@ -54,6 +55,7 @@ internal static class JobImages
                     {
                         var project = AppJob.ProjectOf(resource) is { } path ? projects[path] : null;
                         var image = project?.Image ?? await ExportAsync(context, resource, repository, folder).ConfigureAwait(false);
+                        volumes[App.NameOf(resource.Name)] = image.Volumes;
                         programs.Add((resource, await DotnetImage.ReadAsync(image, project?.CompiledAssembly, cancellation).ConfigureAwait(false)));
                         return await store.PushAsync(repository, ServiceJob.Tag, image, cancellation).ConfigureAwait(false);
                     },
@@ -61,7 +63,7 @@ internal static class JobImages
                 images.Add((resource, stored));
             }
 
-            app = app.WithPrograms(programs, report);
+            app = app.WithPrograms(programs).Map(volumes, report);
             foreach (var (resource, stored) in images)
                 app = app.WithTasksOf(resource, task => ServiceJob.WithImage(task, stored, program: null));
             return app;
@@ -89,6 +91,20 @@ internal static class JobImages
         }
 
         return Path.TrimEndingDirectorySeparator(common.FullName);
+    }
+
+    /// <summary>The <c>VOLUME</c> paths of the images that are not built, if the engine of this machine has them.</summary>
+    private static async Task<Dictionary<string, IReadOnlyList<string>>> FindVolumesAsync(AppJob app, string folder, CancellationToken cancellation)
+    {
+        var found = new Dictionary<string, IReadOnlyList<string>>();
+        foreach (var service in app.Model.Services.ExceptBy(app.Built.Select(resource => App.NameOf(resource.Name)), service => service.Name))
+        {
+            var image = service.Main.Task.Config["image"].AsString()!;
+            if (await EngineImage.FindVolumesAsync(app.Settings.Driver, image, folder, cancellation).ConfigureAwait(false) is { } declared)
+                found[service.Name] = declared;
+        }
+
+        return found;
     }
 
     private static async Task<Dictionary<string, LocalService>> BuildProjectsAsync(PipelineStepContext context, AppJob app, NodeSummary nodes, string folder)

@@ -6,7 +6,6 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
-using Actors.Deploy.Model;
 
 namespace Actors.Aspire.Deploying;
 
@@ -55,7 +54,7 @@ internal static class JobVolumes
 
     public static async Task ConfigureAsync(RegionApi api, AppJob app, CancellationToken cancellation)
     {
-        foreach (var (name, settings) in BackupPlan.Of(app.Model))
+        foreach (var (name, settings) in app.Backups)
         {
             var listed = await ListAsync(api, cancellation).ConfigureAwait(false);
             var body = JsonSerializer.SerializeToNode(settings, ContractsJson.Default.BackupSettings)!.AsObject();

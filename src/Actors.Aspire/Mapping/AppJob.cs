@@ -1,5 +1,6 @@
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Deploy;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
@@ -15,8 +16,14 @@ namespace Actors.Aspire.Mapping;
 /// <param name="Built">The resources whose images are built from source.</param>
 /// <param name="Notes">What works differently than in <c>aspire run</c>.</param>
 internal sealed record AppJob(
-    JobSettings Settings, AppModel Model, Job Job, IReadOnlyList<VariableItem> Items, IReadOnlyList<IResource> Built, IReadOnlyList<string> Notes)
+    JobSettings Settings, AppModel Model, IReadOnlyList<VariableItem> Items, IReadOnlyList<IResource> Built, IReadOnlyList<string> Notes)
 {
+    /// <summary>Empty until <see cref="Map"/> has written it.</summary>
+    public Job Job { get; init; } = new();
+
+    /// <summary>The settings of backups, by the name of the volume.</summary>
+    public IReadOnlyDictionary<string, BackupSettings> Backups { get; private init; } = new Dictionary<string, BackupSettings>();
+
     /// <summary>The image of a resource that is built from source, before its digest is known.</summary>
     public static string ImageOf(JobSettings settings, IResource resource) => $"{RegionImage.Host}/{settings.RepositoryOf(resource)}:{ServiceJob.Tag}";
 
@@ -27,15 +34,26 @@ internal sealed record AppJob(
             ? Path.GetFullPath(project.ProjectPath)
             : null;
 
-    /// <summary>Writes the job again, with what the images tell about their programs.</summary>
-    public AppJob WithPrograms(IEnumerable<(IResource Resource, DotnetProgram? Program)> found, AppReport report)
+    /// <summary>Adds to the model what the images tell about their programs.</summary>
+    public AppJob WithPrograms(IEnumerable<(IResource Resource, DotnetProgram? Program)> found)
     {
         var programs = found.ToDictionary(built => App.NameOf(built.Resource.Name), built => built.Program);
-        AppService Complete(AppService service) => programs.GetValueOrDefault(service.Name) is { } program
+        AppService WithProgram(AppService service) => programs.GetValueOrDefault(service.Name) is { } program
             ? service.WithMain(main => main with { Dotnet = program with { IsAspNet = program.IsAspNet || main.Dotnet?.IsAspNet == true } })
             : service;
-        var model = Model with { Services = [.. Model.Services.Select(Complete)] };
-        return this with { Model = model, Job = AppMapper.ToJob(model, report) };
+        return this with { Model = Model with { Services = [.. Model.Services.Select(WithProgram)] } };
+    }
+
+    /// <summary>Writes the job of the model.</summary>
+    /// <param name="imageVolumes">The <c>VOLUME</c> paths of the images whose configuration is known, by group.</param>
+    public AppJob Map(IReadOnlyDictionary<string, IReadOnlyList<string>> imageVolumes, AppReport report)
+    {
+        var volumes = new ImageVolumes(Model.Running, RequestFor, folder => $"add WithVolume(\"{folder}\")", report);
+        var complete = Model with { Services = [.. Model.Services.Select(service => volumes.Add(service, imageVolumes.GetValueOrDefault(service.Name)))] };
+        return this with { Job = AppMapper.ToJob(complete, report), Backups = BackupPlan.Of(complete) };
+
+        // The name that WithVolume gives a volume without a name.
+        VolumeRequest RequestFor(AppService service, string folder) => ResourceGroup.ToRequest(Settings, App.NameOf($"{service.Name}-{folder}"), 1);
     }
 
     /// <summary>Changes all tasks that run the image of a resource.</summary>

@@ -70,12 +70,15 @@ internal sealed class JobMapper
             Running = Running,
             VolumeAdvice = _ => "Give its folder a volume with WithVolume, or use a database server.",
         };
-        var job = AppMapper.ToJob(app, new AppReport());
+        List<VariableItem> items = [.. Items.OrderBy(item => item.Key, StringComparer.Ordinal)];
+        var mapped = new AppJob(Settings, app, items, [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes)
+            .Map(new Dictionary<string, IReadOnlyList<string>>(), new AppReport());
+        var job = mapped.Job;
+        Notes.AddRange(job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>());
         if (problems.Count == 0)
             problems.AddRange(JobValidator.Validate(JobCanonicalizer.Canonicalize(job)).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message));
         return problems.Count == 0
-            ? new AppJob(Settings, app, job, [.. Items.OrderBy(item => item.Key, StringComparer.Ordinal)],
-                [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes)
+            ? mapped
             : throw new DeployException($"Job \"{Settings.Name}\" cannot be created:\n{string.Join('\n', problems.Select(problem => "  " + problem))}");
     }
 

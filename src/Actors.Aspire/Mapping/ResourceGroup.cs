@@ -118,8 +118,6 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private IEnumerable<JobTask> DatabaseTasks(JobTask server)
     {
         var databases = Databases.Of(resource, job.Model.Resources);
-        if (databases.Count > 0 && _volumes.Count == 0)
-            job.Notes.Add($"{resource.Name} has no volume, so its databases are lost when it restarts. Add WithDataVolume.");
         foreach (var other in databases.Where(database => !Databases.IsPostgres(database.Resource)))
             job.Notes.Add($"{resource.Name}: the deployment does not create the database \"{other.Name}\". Let the application or a migration create it.");
         return databases.Where(database => Databases.IsPostgres(database.Resource)).ToList() is { Count: > 0 } postgres
@@ -132,15 +130,17 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     {
         var name = NameOf(resource, mount);
         var instances = job.Ports.Keys.Where(other => VolumesOf(other).Any(volume => NameOf(other, volume) == name)).Sum(other => other.GetReplicaCount());
-        return new VolumeRequest
-        {
-            Name = name,
-            Type = "host",
-            Source = $"{job.Settings.Name}-{name}",
-            AttachmentMode = VolumeModes.FileSystem,
-            AccessMode = instances == 1 ? VolumeModes.SingleWriter : VolumeModes.MultiWriter,
-        };
+        return ToRequest(job.Settings, name, instances);
     }
+
+    public static VolumeRequest ToRequest(JobSettings settings, string name, int instances) => new()
+    {
+        Name = name,
+        Type = "host",
+        Source = $"{settings.Name}-{name}",
+        AttachmentMode = VolumeModes.FileSystem,
+        AccessMode = instances == 1 ? VolumeModes.SingleWriter : VolumeModes.MultiWriter,
+    };
 
     private static IEnumerable<ContainerMountAnnotation> VolumesOf(IResource owner) => owner.Annotations.OfType<ContainerMountAnnotation>().Where(mount => mount.Type == ContainerMountType.Volume);
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Images;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -7,32 +8,6 @@ namespace Actors.Deploy.Compose;
 /// <summary>Finds the ports that a compose file does not declare. Known ports are checked, and reached without a relay.</summary>
 internal static partial class PortSearch
 {
-    private static readonly (int[] Ports, string[] Images)[] KnownImages =
-    [
-        ([5432], ["postgres", "postgresql", "postgis", "pgvector", "pgvecto-rs", "timescaledb", "timescaledb-ha", "pgautoupgrade"]),
-        ([3306], ["mysql", "mariadb", "percona", "percona-server"]),
-        ([1433], ["mssql/server", "azure-sql-edge"]),
-        ([6379], ["redis", "redis-stack", "redis-stack-server", "valkey", "keydb", "dragonfly", "garnet"]),
-        ([27017], ["mongo", "mongodb", "mongodb-community-server"]),
-        ([5672, 15672], ["rabbitmq"]),
-        ([11211], ["memcached"]),
-        ([9200], ["elasticsearch", "opensearch"]),
-        ([8123, 9000], ["clickhouse", "clickhouse-server"]),
-        ([9092], ["kafka", "cp-kafka", "redpanda"]),
-        ([2181], ["zookeeper", "cp-zookeeper"]),
-        ([4222], ["nats"]),
-        ([9000], ["minio"]),
-        ([7700], ["meilisearch"]),
-        ([6333, 6334], ["qdrant"]),
-        ([8086], ["influxdb"]),
-        ([1883], ["eclipse-mosquitto"]),
-        ([1025, 8025], ["mailpit", "mailhog"]),
-        ([9090], ["prometheus"]),
-        ([3000], ["grafana", "gotenberg"]),
-        ([80, 5341], ["seq"]),
-        ([80], ["nginx", "httpd", "caddy"]),
-    ];
-
     private static readonly Dictionary<string, int> SchemePorts = new(StringComparer.OrdinalIgnoreCase)
     {
         ["http"] = 80,
@@ -59,7 +34,8 @@ internal static partial class PortSearch
             service.IsServer |= own.Count > 0;
             var isAwaited = services.Exists(other => other.After.Contains(service));
             var isNeeded = own.Count > 0 || isAwaited;
-            IReadOnlyList<int> ofImage = [.. target.ImagePorts.GetValueOrDefault(service.Name) ?? [], .. OfImage(images.GetValueOrDefault(service.Name, ""))];
+            var known = KnownImage.Of(images.GetValueOrDefault(service.Name, ""));
+            IReadOnlyList<int> ofImage = [.. target.ImagePorts.GetValueOrDefault(service.Name) ?? [], .. known.Ports];
 
             // A text may name a port on which nothing listens. That alone must not fail a deployment.
             var running = target.Running?.TaskGroups.FirstOrDefault(group => group.Name == service.TaskName)?.Services ?? [];
@@ -82,8 +58,6 @@ internal static partial class PortSearch
                 reader.Note(service.Value, $"{service.Name} has no known port, so others cannot reach it. If they must, add one such as: expose: [\"8080\"]");
         }
     }
-
-    public static int[] OfImage(string image) => KnownImages.FirstOrDefault(known => known.Images.Any(ImageName.Of(image).Is)).Ports ?? [];
 
     private static IEnumerable<(string Host, int? Port, YamlValue Place)> UsesOf(ComposeService user)
     {

@@ -25,7 +25,7 @@ public static class AppMapper
             Id = app.Id,
             Namespace = app.Namespace == JobId.DefaultNamespace ? "" : app.Namespace,
             Constraints = app.Constraints,
-            TaskGroups = [.. services.Select(service => service.Customize(Group(app, service, report)))],
+            TaskGroups = [.. services.Select(service => service.Customize(DatabaseLimit.Apply(Group(app, service, report), report)))],
         };
     }
 

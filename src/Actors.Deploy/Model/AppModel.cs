@@ -79,6 +79,9 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>The user's own change of the finished group.</summary>
     public Func<TaskGroup, TaskGroup> Customize { get; init; } = group => group;
 
+    /// <summary>Null: it is no database that gets a generated account.</summary>
+    internal Source.KnownDatabase? Database { get; init; }
+
     public AppService WithMain(Func<AppProgram, AppProgram> change) => this with
     {
         Programs = [.. Programs.Select(program => program.IsMain ? change(program) : program)],

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Compose;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -17,8 +17,7 @@ public static class ImageServices
     /// <summary>The items of the job's variable that hold the passwords of databases, with the volume that each password belongs to.</summary>
     public static IReadOnlyList<(string Item, string Volume)> PasswordsOf(AppModel app) =>
     [
-        .. app.Services.Where(service => KnownDatabase.Find(service.Settings.Image) is not null)
-            .Select(service => (PasswordItem(service.Name), service.Volumes[0].Source)),
+        .. app.Services.Where(service => service.Database is not null).Select(service => (PasswordItem(service.Name), service.Volumes[0].Source)),
     ];
 
     /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
@@ -27,7 +26,7 @@ public static class ImageServices
     internal static string PasswordItem(string service) => $"{service.Replace('-', '_')}_password";
 
     internal static string DatabaseName(AppService service, SourceTarget target) =>
-        (KnownDatabase.Find(service.Settings.Image)?.NameVariable is { } variable ? service.Settings.Env.GetValueOrDefault(variable) : null)
+        (service.Database?.NameVariable is { } variable ? service.Settings.Env.GetValueOrDefault(variable) : null)
         ?? App.NameOf(target.JobId).Replace('-', '_');
 
     /// <exception cref="DeployException">The settings cannot be met.</exception>
@@ -36,7 +35,7 @@ public static class ImageServices
 
     private static AppService Read(string name, ServiceSettings settings, SourceTarget target, AppReport report)
     {
-        var database = KnownDatabase.Find(settings.Image);
+        var database = KnownDatabase.Find(settings.Image, target.FindRunning(name)?.Tasks.FirstOrDefault(running => running.Name == name));
         Check(name, settings, database);
         var task = new JobTask
         {
@@ -48,12 +47,13 @@ public static class ImageServices
             Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? database?.MemoryMb ?? MemoryMb },
             KillTimeout = settings.StopTimeout ?? (database is null ? null : StopTimeout),
         };
-        var port = settings.Port ?? database?.Port ?? PortSearch.OfImage(settings.Image).FirstOrDefault();
+        var port = settings.Port ?? KnownImage.Of(settings.Image).Ports.FirstOrDefault();
         var service = new AppService(name, [new AppProgram(task) { Secrets = settings.Secrets }], new AppUpdates(SourceApp.Slow) { Overlaps = false })
         {
             Count = settings.Count ?? 1,
             Ports = port == 0 ? [] : [new AppPort(target.ServiceName(name), "tcp", port) { IsMain = true, Checks = [SourceApp.CheckOf(settings)] }],
             Settings = settings,
+            Database = database,
         };
         if (port == 0)
             report.AddNote($"The port of {name} is unknown, so nothing can reach it. Add \"port\" to its service in {DeployFile.Name}.");
@@ -69,7 +69,6 @@ public static class ImageServices
         {
             _ when App.NameOf(name) != name => $"needs a name of small letters, digits and dashes, such as \"{App.NameOf(name)}\"",
             { Run: ServiceSettings.Once } => "names an image, and only projects can run once",
-            { Count: > 1 } when database is not null => "is a database, whose files only one instance may open. Remove \"count\"",
             { Volume: [not '/', ..] } => "needs an absolute path as its volume",
             _ when ownPassword => $"gets a generated password. Remove {database!.PasswordVariable}. "
                 + $"For one of your own, set the item {PasswordItem(name)} of the job's variable",
@@ -81,7 +80,8 @@ public static class ImageServices
 
     private static AppService WithAccount(AppService service, KnownDatabase database, SourceTarget target)
     {
-        var password = JobSecrets.ToTemplate(target.JobId, "secrets/password.env", [(database.PasswordVariable, JobSecrets.Item(PasswordItem(service.Name)))]);
+        var item = JobSecrets.Item(PasswordItem(service.Name));
+        var password = JobSecrets.ToTemplate(target.JobId, KnownDatabase.PasswordFile, [(database.PasswordVariable, item)]);
         var main = service.Main.WithTemplates(password);
         foreach (var (name, value) in database.Variables)
             main = main.WithDefault(name, value);

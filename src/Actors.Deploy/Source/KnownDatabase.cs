@@ -1,34 +1,41 @@
-using System.Text.RegularExpressions;
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
 
 namespace Actors.Deploy.Source;
 
-/// <summary>The official image of a database, and how .NET connects to it.</summary>
-/// <param name="Folder">Where it keeps its data.</param>
+/// <summary>How the official image of a database gets its account, and how .NET connects to it.</summary>
+/// <param name="Image">A version of it, for the catalogue.</param>
 /// <param name="PasswordVariable">The variable from which it takes the password at its first start.</param>
 /// <param name="Connection">The connection string, with {host}, {port}, {name} and {password}.</param>
-internal sealed partial record KnownDatabase(int Port, string Folder, string PasswordVariable, string Connection)
+internal sealed record KnownDatabase(string Image, string PasswordVariable, string Connection)
 {
+    public const string PasswordFile = "secrets/password.env";
+
     private static readonly KnownDatabase Postgres = new(
-        5432, "/var/lib/postgresql/data", "POSTGRES_PASSWORD", "Host={host};Port={port};Database={name};Username=postgres;Password={password}")
+        "postgres:17", "POSTGRES_PASSWORD", "Host={host};Port={port};Database={name};Username=postgres;Password={password}")
     {
         NameVariable = "POSTGRES_DB",
 
         // The default differs between versions. With this one, a new major version refuses the old data instead of starting without it.
-        Variables = [("PGDATA", "/var/lib/postgresql/data/pgdata")],
+        Variables = [("PGDATA", $"{KnownImage.PostgresData}/pgdata")],
     };
 
     private static readonly KnownDatabase MySql = new(
-        3306, "/var/lib/mysql", "MYSQL_ROOT_PASSWORD", "Server={host};Port={port};Database={name};User ID=root;Password={password}")
+        "mysql", "MYSQL_ROOT_PASSWORD", "Server={host};Port={port};Database={name};User ID=root;Password={password}")
     {
         NameVariable = "MYSQL_DATABASE",
         MemoryMb = 1024,
     };
 
     private static readonly KnownDatabase SqlServer = new(
-        1433, "/var/opt/mssql", "MSSQL_SA_PASSWORD", "Server={host},{port};Database={name};User ID=sa;Password={password};TrustServerCertificate=true")
+        "mssql/server", "MSSQL_SA_PASSWORD", "Server={host},{port};Database={name};User ID=sa;Password={password};TrustServerCertificate=true")
     {
         MemoryMb = 2560,
     };
+
+    /// <summary>Where its volume is mounted.</summary>
+    public string Folder => KnownImage.Of(Image).Folders[0];
 
     /// <summary>The variable that names the database to create, or null.</summary>
     public string? NameVariable { get; init; }
@@ -37,14 +44,21 @@ internal sealed partial record KnownDatabase(int Port, string Folder, string Pas
 
     public int MemoryMb { get; init; } = 512;
 
-    public static KnownDatabase? Find(string image) => Repository().Match(image).Groups["name"].Value switch
+    /// <param name="running">The service's task in the job of the region, or null.</param>
+    public static KnownDatabase? Find(string image, JobTask? running) => KnownImage.Of(image).Official switch
     {
-        "postgres" or "postgis" or "pgvector" => Postgres,
-        "mysql" or "mariadb" => MySql,
-        "server" when image.Contains("mssql/server", StringComparison.Ordinal) => SqlServer,
-        _ => null,
+        OfficialImage.Postgres => Postgres,
+        OfficialImage.MySql => MySql,
+        OfficialImage.SqlServer => SqlServer,
+        _ => FindDeployed(image, running),
     };
 
-    [GeneratedRegex("(?<name>[^/:@]+)(:[^/@]*)?(@.*)?$")]
-    private static partial Regex Repository();
+    // Earlier releases also gave an account to the images of other publishers. Their programs depend on it.
+    private static KnownDatabase? FindDeployed(string image, JobTask? running)
+    {
+        if (running?.Config.GetValueOrDefault("image")?.AsString() is not { } deployed || ImageName.Of(deployed).Repository != ImageName.Of(image).Repository)
+            return null;
+        var template = running.Templates.FirstOrDefault(candidate => candidate.Destination == PasswordFile)?.Data ?? "";
+        return Array.Find([Postgres, MySql, SqlServer], database => template.Contains(database.PasswordVariable, StringComparison.Ordinal));
+    }
 }

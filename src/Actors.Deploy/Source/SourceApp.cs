@@ -31,6 +31,9 @@ public sealed record SourceTarget(string JobId, string Namespace, string Driver,
     /// <summary>All nodes with the driver can give a group a network of its own.</summary>
     public bool HasBridge { get; init; }
 
+    /// <summary>The <c>VOLUME</c> paths of the images whose configuration is known, by service.</summary>
+    public IReadOnlyDictionary<string, IReadOnlyList<string>> ImageVolumes { get; init; } = new Dictionary<string, IReadOnlyList<string>>();
+
     internal ServiceSettings SettingsOf(string service) => Settings.Services.GetValueOrDefault(service) ?? new ServiceSettings();
 
     internal TaskGroup? FindRunning(string service) => Running?.TaskGroups.FirstOrDefault(group => group.Name == service);
@@ -64,7 +67,7 @@ public static class SourceApp
 
     /// <summary>The names of the volumes that the settings ask for.</summary>
     public static IEnumerable<string> VolumesOf(string id, string jobNamespace, DeploySettings settings) => settings.Services
-        .Where(service => service.Value.Volume.Length > 0 || (service.Value.Image.Length > 0 && KnownDatabase.Find(service.Value.Image) is not null))
+        .Where(service => service.Value.Volume.Length > 0 || KnownDatabase.Find(service.Value.Image, running: null) is not null)
         .Select(service => Compose.ComposeJob.VolumePrefix(id, jobNamespace) + App.NameOf(service.Key));
 
     /// <exception cref="DeployException">The settings cannot be met.</exception>
@@ -75,6 +78,7 @@ public static class SourceApp
         if (added.Find(image => own.Exists(service => service.Name == image.Name)) is { } twice)
             throw new DeployException($"{DeployFile.Name} names an image for \"{twice.Name}\", which is built from source. Give one of them another name.");
         var services = new SourceLinks(target, report).Connect(Ordered(own, added), added);
+        services = [.. services.Select(service => SourceVolume.AddOfImage(service, target, report))];
         services = [.. services.Select(service => service with { Migrates = Migrates(service, services) })];
         return new AppModel(target.JobId, target.Namespace, services)
         {
@@ -109,7 +113,7 @@ public static class SourceApp
     // Databases, then the programs that run once, then all others.
     private static List<AppService> Ordered(List<AppService> own, List<AppService> added)
     {
-        var images = added.Where(service => KnownDatabase.Find(service.Settings.Image) is not null).Select(service => service.Name).ToList();
+        var images = added.Where(service => service.Database is not null).Select(service => service.Name).ToList();
         var once = own.Where(service => service.RunsOnce).Select(service => service.Name);
         return [.. own.Select(service => service with { After = service.RunsOnce ? images : [.. images, .. once] })];
     }
@@ -120,7 +124,8 @@ public static class SourceApp
         var runsOnce = settings.Run == ServiceSettings.Once;
         var port = runsOnce ? null : settings.Port ?? built.Port;
         var isSingle = runsOnce || settings.Volume.Length > 0;
-        var firstCount = built.Port is not null && target.HasSeveralNodes ? 2 : 1;
+        var keepsData = ImageFolders.Of(image: null, target.ImageVolumes.GetValueOrDefault(built.Name), [], []).Count > 0;
+        var firstCount = built.Port is not null && target.HasSeveralNodes && !keepsData ? 2 : 1;
         var limits = runsOnce ? Slow : port is null ? Quick : Quick with { MinHealthyTime = CheckedTime };
         var listener = new AppPort(target.ServiceName(built.Name), PortLabel, built.Program is null ? port ?? 0 : 0)
         {

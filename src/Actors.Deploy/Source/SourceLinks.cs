@@ -86,7 +86,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var connections = images.Where(image => image.Ports.Count > 0).SelectMany(image => ConnectionsTo(image, caller, images)).ToList();
         if (connections.Count > 0)
             main = main.WithTemplates(JobSecrets.ToTemplate(target.JobId, ConnectionsFile, connections));
-        foreach (var image in images.Where(image => image.Ports.Count > 0 && KnownDatabase.Find(image.Settings.Image) is null))
+        foreach (var image in images.Where(image => image.Ports.Count > 0 && image.Database is null))
         {
             var (host, port) = AddressOf(image);
             main = NamesOf(image).Aggregate(main, (program, name) => program.WithDefault($"ConnectionStrings__{name}", $"{host}:{port}"));
@@ -98,13 +98,13 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
 
     private IEnumerable<(string Name, string Expression)> ConnectionsTo(AppService image, AppService caller, List<AppService> images)
     {
-        if (KnownDatabase.Find(image.Settings.Image) is not { } database)
+        if (image.Database is not { } database)
             yield break;
         var (host, port) = AddressOf(image);
         var format = database.Connection.Replace("{host}", host).Replace("{port}", $"{port}")
             .Replace("{name}", ImageServices.DatabaseName(image, target).Replace("%", "%%")).Replace("{password}", "%s");
         var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image.Name))})";
-        var isOnly = images.Count(other => KnownDatabase.Find(other.Settings.Image) is not null) == 1;
+        var isOnly = images.Count(other => other.Database is not null) == 1;
         var names = image.Settings.Connection.Length == 0 && isOnly ? NamesOf(image).Concat(OnlyServerConnection(caller.Main, images)) : NamesOf(image);
         foreach (var name in names.Distinct(StringComparer.OrdinalIgnoreCase).Where(name => !caller.Main.Sets(ConnectionStrings.Section + name)))
         {

@@ -48,11 +48,26 @@ internal static class SourceVolume
     /// <summary>Mounts the service's volume. Its name does not depend on the folder, so the data stays when the folder changes.</summary>
     public static AppService Mount(AppService service, string inside, SourceTarget target)
     {
-        var name = $"{VolumeNames.PrefixOf(target.JobId, target.Namespace)}{App.NameOf(service.Name)}";
+        var name = NameOf(service, target);
         var mount = new VolumeMount { Volume = name, Destination = inside };
         var mounted = service.WithMain(main => main with { Task = main.Task with { VolumeMounts = [mount] } });
-        return mounted with { Volumes = [new VolumeRequest { Name = name, Type = "host", Source = name }] };
+        return mounted with { Volumes = [RequestFor(name)] };
     }
+
+    /// <summary>Keeps the folders in which the service's image has data. The first one gets the service's volume, unless that is in use.</summary>
+    /// <exception cref="DeployException">The settings take one of these volumes for another folder.</exception>
+    public static AppService AddOfImage(AppService service, SourceTarget target, AppReport report)
+    {
+        var volumes = new ImageVolumes(target.Running, RequestForFolder, folder => $"add to its service in {DeployFile.Name}: volume = \"{folder}\"", report);
+        return volumes.Add(service, target.ImageVolumes.GetValueOrDefault(service.Name));
+
+        VolumeRequest RequestForFolder(AppService owner, string folder) =>
+            RequestFor(owner.Volumes.Count == 0 ? NameOf(owner, target) : VolumeNames.OfUnnamed(target.JobId, target.Namespace, owner.Name, folder));
+    }
+
+    private static string NameOf(AppService service, SourceTarget target) => VolumeNames.PrefixOf(target.JobId, target.Namespace) + App.NameOf(service.Name);
+
+    private static VolumeRequest RequestFor(string name) => new() { Name = name, Type = "host", Source = name };
 
     // The folder of the program cannot be a volume, because an update replaces its files. So the program runs in another one.
     private static AppService AsWorkingDirectory(AppService service, string home, SourceTarget target)

@@ -12,10 +12,10 @@ namespace Actors.Server.Scaling;
 /// <param name="Obstacle">Why the count is left alone, or null.</param>
 internal sealed record ScaledGroup(string Name, int Count, GroupPolicy? Policy, string? Obstacle)
 {
-    public static IEnumerable<ScaledGroup> In(JobState job, ScalingOptions options) =>
+    public static IEnumerable<ScaledGroup> In(JobState job, RegionState state, ScalingOptions options) =>
         options.Jobs == ScalingMode.Off || job.Job is { Stop: true } or { Periodic: not null } or { ParameterizedJob: not null } or { ParentId.Length: > 0 }
             ? []
-            : job.Job.TaskGroups.Where(ScaledCounts.HasPolicy).Select(group => Of(job, group, options));
+            : job.Job.TaskGroups.Where(ScaledCounts.HasPolicy).Select(group => Of(job, group, state, options));
 
     /// <summary>Tells the ingress for which services it holds requests.</summary>
     public static List<JobClaim> AddOnDemand(IEnumerable<JobClaim> claims, RegionState state, ScalingOptions options)
@@ -25,7 +25,7 @@ internal sealed record ScaledGroup(string Name, int Count, GroupPolicy? Policy, 
         {
             List<OnDemandService> services =
             [
-                .. from scaled in In(job, options)
+                .. from scaled in In(job, state, options)
                    where scaled is { Obstacle: null, Policy.IsOnDemand: true }
                    from name in scaled.Policy!.Services
                    select new OnDemandService(name, scaled.HasNoRoom(job, state)),
@@ -41,9 +41,13 @@ internal sealed record ScaledGroup(string Name, int Count, GroupPolicy? Policy, 
         && state.SummaryOf(job.Id)?.Groups.GetValueOrDefault(Name) is { Starting: 0, Running: 0 }
         && BlockedPlacements.Of(state, job.Id).ContainsKey(Name);
 
-    private static ScaledGroup Of(JobState job, TaskGroup group, ScalingOptions options)
+    private static ScaledGroup Of(JobState job, TaskGroup group, RegionState state, ScalingOptions options)
     {
         var policy = PolicyReader.Read(job.Job, group, out var problem);
+
+        // The region refuses such a policy, but may have it from an earlier release.
+        if (policy is { Max: > 1 } && SingleWriters.DescribeLimit(state, job.Job, group) is not null)
+            policy = policy with { Min = Math.Min(policy.Min, 1), Max = 1 };
         var obstacle = options.Jobs switch
         {
             _ when policy is null => problem,

@@ -74,7 +74,7 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
         if (job is null) return;
 
         var watches = new List<GroupWatch>();
-        foreach (var group in ScaledGroup.In(job, Term.Options.Scaling))
+        foreach (var group in ScaledGroup.In(job, State, Term.Options.Scaling))
         {
             var watch = known.Groups?.Find(before => before.Group.Name == group.Name) ?? new GroupWatch(id, group);
             if (watch.Group.Count != group.Count) watch.Note = "";

@@ -41,7 +41,7 @@ public static partial class JobDecisions
                 return Decision.Refuse(RefusalKind.NotFound, $"job {state.Id} has no version {version}: it has {string.Join(", ", state.Versions.Select(v => v.Version))}");
 
             // What fails is the version. How many allocations are wanted was decided since, and stays.
-            var job = AsVersionOf(WithCountsOf(state.Job, earlier) with { Stop = false }, state, region, context);
+            var job = AsVersionOf(SingleWriters.Limit(region, WithCountsOf(state.Job, earlier)) with { Stop = false }, state, region, context);
             if (!SameSpecification(state.Job, job)) reverted = job;
         }
 

@@ -22,9 +22,12 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.Conflict, $"{EnforceIndexPrefix} {expected}: {conflict}");
         if (existing is not null && Forbidden(existing.Job, command.Job) is { } problem)
             return Decision.Refuse(RefusalKind.Invalid, problem);
+        if (SingleWriters.FindProblem(region, command.Job) is { } secondWriter)
+            return Decision.Refuse(RefusalKind.Invalid, secondWriter);
 
         var version = AsVersionOf(command.Job, state, region, context);
         if (existing is not null) version = command.PreserveCounts ? WithCountsOf(existing.Job, version) : ScaledCounts.KeepUnlessEdited(existing, version);
+        version = SingleWriters.Limit(region, version);
         var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, command.EvaluationPriority, command.Submission);
         return ScaledCounts.Remember(existing, command.Job) is { } counts
             ? decision with { Events = [.. decision.Events.Select(e => e is JobRegistered registered ? registered with { SubmittedCounts = counts } : e)] }

@@ -23,6 +23,9 @@ public static partial class JobDecisions
 
         if (job.Stop == true)
             return Decision.Refuse(RefusalKind.Invalid, $"job {state.Id} is stopped: it can't be scaled. Start it with: pbm job start {ShellWord.Quote(state.Id.Id)}");
+        var addsWriters = count > Math.Max(group.Count ?? 1, 1);
+        if (addsWriters && SingleWriters.DescribeLimit(region, job, group) is { } limit)
+            return Decision.Refuse(RefusalKind.Invalid, $"{limit} Its count can be 0 or 1.");
         if (group.Scaling?.Min is { } min && count < min)
             return Decision.Refuse(RefusalKind.Invalid, $"group count was less than scaling policy minimum: {count} < {min}");
         if (group.Scaling?.Max is { } max && count > max)
@@ -33,8 +36,14 @@ public static partial class JobDecisions
         var scaled = job with { TaskGroups = job.TaskGroups.Map(g => g.Name == group.Name ? g with { Count = count } : g) };
         var decision = NewVersion(state, region, AsVersionOf(scaled, state, region, context), EvaluationTriggers.Scaling, command.Context.RequestId, context);
         var evaluation = decision.Events.OfType<IJobEvent>().Select(e => e.Evaluation?.Id).FirstOrDefault();
-        return decision with { Events = [new JobScaled(state.Id, Scaling(command, group, evaluation, context), "", context.Now), .. decision.Events] };
+        var sharing = addsWriters ? VolumeWriters.DescribeSharing(job, group with { Count = count }) : null;
+        return new Decision(
+            [new JobScaled(state.Id, Scaling(command, group, evaluation, context), "", context.Now), .. decision.Events],
+            index => WithWarning(decision.Reply(index), sharing));
     }
+
+    private static ICommandReply WithWarning(ICommandReply reply, string? warning) =>
+        warning is not null && reply is JobChanged changed ? changed with { Warnings = [warning] } : reply;
 
     private static ScalingEvent Scaling(ScaleJob command, TaskGroup group, EvaluationId? evaluation, DecisionContext context) =>
         new(group.Name, context.Now, command.Count, group.Count ?? 1, command.Message, command.Error ?? false, evaluation, Meta: command.Meta);

@@ -99,7 +99,8 @@ document.addEventListener('submit', e => {
   if (!(form instanceof HTMLFormElement) || e.defaultPrevented || form.hasAttribute('data-plain')) return;
   e.preventDefault();
   const fields = new URLSearchParams(/** @type {any} */ (new FormData(form, e.submitter)));
-  if (form.method === 'post') go(form.action, { method: 'post', body: fields });
+  const method = e.submitter?.getAttribute('formmethod') ?? form.method;
+  if (method === 'post') go(form.action, { method: 'post', body: fields });
   else go(`${form.action.split('?')[0]}?${new URLSearchParams([...fields].filter(([, value]) => value))}`);
 });
 

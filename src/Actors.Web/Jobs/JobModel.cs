@@ -46,7 +46,7 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
             [.. JobProblem.Of(state, job.Id).OrderByDescending(p => p.Count).Take(ShownProblems).Select(p => new Problem(p.Cause, p.Newest.Id, p.Newest.Name, p.Newest.NodeName, p.Newest.NodeId, p.Count))],
             deployment is null or { Status: Contracts.Deployments.DeploymentStatus.Successful } ? null : DeploymentModel.Of(state, deployment, now, withRoom: false),
             deployment is not { Active: true },
-            [.. job.Job.TaskGroups.Select(group => GroupRow.Of(job.Job, group, summary is not null && summary.Groups.TryGetValue(group.Name, out var counts) ? counts : default, deployment is { Active: true }))],
+            [.. job.Job.TaskGroups.Select(group => GroupRow.Of(state, job.Job, group, summary is not null && summary.Groups.TryGetValue(group.Name, out var counts) ? counts : default, deployment is { Active: true }))],
             ServiceRow.Of(state, job.Id, withTags),
             JobDecisions.IsEvaluated(job.Job) ? null : Launches.Of(state, job, now),
             now)
@@ -62,14 +62,24 @@ public sealed record Problem(string Cause, AllocationId Newest, string Name, str
 /// <param name="Count">The wanted number of allocations; null if the job's type does not have one.</param>
 public sealed record GroupRow(string Name, string Tasks, Share Share, int? Count, int Running, int Waiting, int Failed)
 {
-    internal static GroupRow Of(Job job, TaskGroup group, GroupSummary counts, bool rollsOut) => new(
+    /// <summary>Why it cannot have a further instance, or null.</summary>
+    public string? Limit { get; private init; }
+
+    /// <summary>A further instance would be the second writer of a volume, so the visitor is asked first.</summary>
+    public bool AsksBeforeIncrease { get; private init; }
+
+    internal static GroupRow Of(RegionState state, Job job, TaskGroup group, GroupSummary counts, bool rollsOut) => new(
         group.Name,
         string.Join(", ", group.Tasks.Select(t => $"{t.Name} ({t.Driver})")),
         JobRow.ShareOf(job, group, counts, rollsOut),
         job.Type is JobTypes.Service or JobTypes.Batch && job.Stop != true ? group.Count ?? 1 : null,
         counts.Running,
         counts.Starting + counts.Queued,
-        counts.Failed + counts.Lost);
+        counts.Failed + counts.Lost)
+    {
+        Limit = group.Count == 0 ? null : SingleWriters.DescribeLimit(state, job, group),
+        AsksBeforeIncrease = group.Count == 1 && VolumeWriters.DescribeSharing(job, group with { Count = 2 }) is not null,
+    };
 }
 
 /// <summary>The children of a periodic or parameterized job.</summary>

@@ -5,4 +5,8 @@ namespace Actors.Web.Parts;
 /// <summary>Describes the consequences of an action and asks for confirmation.</summary>
 /// <param name="Text">The consequences.</param>
 /// <param name="Back">The address for <i>Cancel</i>.</param>
-public sealed record Confirm(string Title, string Text, ActionButton Button, string Back);
+public sealed record Confirm(string Title, string Text, ActionButton Button, string Back)
+{
+    /// <summary>What the form sends.</summary>
+    public IReadOnlyList<(string Name, string Value)> Fields { get; init; } = [];
+}

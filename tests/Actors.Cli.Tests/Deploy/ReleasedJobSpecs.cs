@@ -43,6 +43,7 @@ public sealed class ReleasedJobSpecs : TestSource
         };
         var groups = job.TaskGroups.Zip(released.TaskGroups, (group, before) => group with
         {
+            Meta = group.Meta.Remove(VolumeWriters.MetaKey),
             ReschedulePolicy = before.ReschedulePolicy,
             Update = group.Volumes.Count > before.Volumes.Count ? before.Update : group.Update,
             Volumes = group.Volumes.Where(volume => volumes.Contains(volume.Key)).ToEquatableMap(),

@@ -197,6 +197,26 @@ public sealed class JourneyTests(BrowserFixture browser) : IClassFixture<Browser
     }
 
     [Fact]
+    public async Task A_second_writer_of_a_volume_needs_a_confirmation_and_a_database_gets_none()
+    {
+        await using var host = await WebHost.StartAsync();
+        var database = Regions.AddWriter(host.Region, "db", isSingle: true);
+        var files = Regions.AddWriter(host.Region, "files", isSingle: false);
+        await using var tab = await browser.OpenAsync(new Uri(host.Address, "jobs/files"));
+
+        await tab.ClickAsync("+");
+        await tab.SeesAsync("share volume files-data");
+        Assert.Equal(1, host.Region.State.FindJob(files)!.Job.TaskGroups[0].Count);
+        await tab.ClickAsync("Scale app");
+        await tab.SeesAsync("2", ".count");
+
+        Assert.Equal(2, host.Region.State.FindJob(files)!.Job.TaskGroups[0].Count);
+        Assert.Contains("disabled title=\"Group &quot;app&quot; is the single writer", await host.Http.GetStringAsync("jobs/db"), StringComparison.Ordinal);
+        await host.PostAsync("jobs/db/scale", ("group", "app"), ("count", "2"));
+        Assert.Equal(1, host.Region.State.FindJob(database)!.Job.TaskGroups[0].Count);
+    }
+
+    [Fact]
     public async Task Compare_two_versions_and_return_to_the_earlier_one()
     {
         await using var host = await WebHost.StartAsync();

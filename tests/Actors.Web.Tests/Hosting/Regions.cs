@@ -1,5 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
@@ -40,6 +41,20 @@ internal static class Regions
 
     /// <summary>A submit time, which has Nomad's unit.</summary>
     public static long Submitted(TimeSpan ago) => (FixedTime.Now - ago).ToUnixTimeMilliseconds() * 1_000_000;
+
+    /// <summary>A job with one instance that writes to a volume.</summary>
+    public static JobId AddWriter(InMemoryRegion region, string name, bool isSingle)
+    {
+        var job = Samples.Job(name, 1);
+        var group = job.TaskGroups[0] with
+        {
+            Meta = isSingle ? EquatableMap.Of((VolumeWriters.MetaKey, "true")) : EquatableMap<string>.Empty,
+            Volumes = EquatableMap.Of(("data", new VolumeRequest { Name = "data", Type = "host", Source = $"{name}-data" })),
+            Tasks = [job.TaskGroups[0].Tasks[0] with { VolumeMounts = [new VolumeMount { Volume = "data", Destination = "/data" }] }],
+        };
+        region.Append(Samples.Registered(job with { TaskGroups = [group] }, new EvaluationId(region.NewId())));
+        return new JobId(job.Namespace, name);
+    }
 
     /// <summary>A job whose allocations find no node.</summary>
     public static void AddPending(InMemoryRegion region, string name, AllocationMetric why, int count, string home = JobId.DefaultNamespace)

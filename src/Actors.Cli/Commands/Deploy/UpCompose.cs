@@ -120,17 +120,13 @@ internal sealed class UpCompose(Invocation invocation, ApiClient api, App app, U
         var driver = invocation.Flags.Text("driver") ?? nodes.Summary.ContainerDriver ?? throw new DeployException("A compose file needs nodes with Docker or Podman, and no node that is ready has one.");
         if (!NodeSummary.IsContainerDriver(driver))
             throw new UsageException($"-driver: a compose file needs docker or podman, found {driver}");
-        var store = UpSteps.StoreOf(api, folder);
         var (ports, folders) = (new Dictionary<string, IReadOnlyList<int>>(), new Dictionary<string, IReadOnlyList<string>>());
         foreach (var users in ComposeJob.Create(_file, target).Images.GroupBy(image => image.Value, image => image.Key))
         {
-            var stored = Contracts.Images.RegionImage.Parse(users.Key) is { } image && (image.Digest.Length > 0 ? image.Digest : image.Tag) is var version
-                ? await store.FindConfigurationAsync(image.Repository, version, invocation.Cancellation).ConfigureAwait(false)
-                : null;
-            var declared = stored?.Volumes ?? await EngineImage.FindVolumesAsync(driver, users.Key, folder, invocation.Cancellation).ConfigureAwait(false);
+            var (exposed, declared) = await UpSteps.FindImageAsync(invocation, api, driver, users.Key, folder).ConfigureAwait(false);
             foreach (var service in users)
             {
-                ports[service] = stored?.ExposedPorts ?? [];
+                ports[service] = exposed;
                 if (declared is not null)
                     folders[service] = declared;
             }

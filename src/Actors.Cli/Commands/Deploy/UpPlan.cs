@@ -37,6 +37,8 @@ internal static class UpPlan
             cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
         foreach (var line in Failures(plan, unplaced ?? []))
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
+        foreach (var sharing in job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>())
+            UpSteps.Note(cli, sharing);
         foreach (var line in plan.Sizing)
             cli.Out.WriteLine("Sizing   " + line);
         var isUnchanged = diff.Type == "None" && unplaced is not { Count: > 0 };

@@ -31,6 +31,7 @@ internal sealed class UpSource(Invocation invocation, ApiClient api, App app, Up
         var nodes = await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false);
         var built = await BuildAsync(nodes.Summary).ConfigureAwait(false);
         var target = TargetOf(built, nodes) with { Running = guard.Known };
+        target = target with { ImageVolumes = await FindImageVolumesAsync(built, target.ContainerDriver).ConfigureAwait(false) };
         var services = await UpSteps.UploadAsync(invocation, api, Choose(built, target), Repositories, settings.Tag, folder).ConfigureAwait(false);
 
         // Somebody may have scaled the job during the build.
@@ -70,6 +71,21 @@ internal sealed class UpSource(Invocation invocation, ApiClient api, App app, Up
         ContainerDriver = NodeSummary.IsContainerDriver(built.Driver) ? built.Driver : nodes.Summary.ContainerDriver,
         HasBridge = nodes.HaveBridge(built.Driver),
     };
+
+    private async Task<Dictionary<string, IReadOnlyList<string>>> FindImageVolumesAsync(BuiltApp built, string? engine)
+    {
+        var found = built.Services.ToDictionary(service => service.Name, service => service.Image.Volumes);
+        if (engine is null)
+            return found;
+        foreach (var (name, service) in settings.Values.Services.Where(service => service.Value.Image.Length > 0))
+        {
+            var (_, declared) = await UpSteps.FindImageAsync(invocation, api, engine, service.Image, folder).ConfigureAwait(false);
+            if (declared is not null)
+                found[name] = declared;
+        }
+
+        return found;
+    }
 
     private BuiltApp Choose(BuiltApp built, SourceTarget target)
     {

@@ -5,6 +5,7 @@ using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Deploy;
@@ -71,6 +72,21 @@ internal static class UpSteps
             }
         },
         folder);
+
+    /// <summary>Reads an image that is not built from the region or from the engine of this machine. Nothing is pulled.</summary>
+    /// <returns>Its ports, and its <c>VOLUME</c> paths or null if they are unknown.</returns>
+    public static async Task<(IReadOnlyList<int> Ports, IReadOnlyList<string>? Volumes)> FindImageAsync(
+        Invocation invocation, ApiClient api, string engine, string name, string folder)
+    {
+        if (RegionImage.Parse(name) is { } image)
+        {
+            var version = image.Digest.Length > 0 ? image.Digest : image.Tag;
+            if (await StoreOf(api, folder).FindConfigurationAsync(image.Repository, version, invocation.Cancellation).ConfigureAwait(false) is { } stored)
+                return (stored.ExposedPorts, stored.Volumes);
+        }
+
+        return ([], await EngineImage.FindVolumesAsync(engine, name, folder, invocation.Cancellation).ConfigureAwait(false));
+    }
 
     public static async Task<IReadOnlyList<BuiltService>> UploadAsync(Invocation invocation, ApiClient api, BuiltApp built, string prefix, string tag, string folder)
     {

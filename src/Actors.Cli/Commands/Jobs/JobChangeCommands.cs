@@ -57,53 +57,6 @@ internal static class JobRevertCommand
     }
 }
 
-/// <summary><c>pbm job scale</c>.</summary>
-internal static class JobScaleCommand
-{
-    public static Command Make() => new(
-        "job scale",
-        "<job> [group] <count>",
-        "Change the number of allocations of a group. The group can be omitted if the job has only one.",
-        [DeploymentChange.Detach, Output.Verbose],
-        2,
-        3,
-        RunAsync);
-
-    private static async Task<int> RunAsync(Invocation invocation)
-    {
-        var written = invocation.Arguments[^1];
-        if (!int.TryParse(written, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count) || count < 0)
-            throw new UsageException($"found count \"{written}\", expected a whole number, 0 or more");
-        using var api = new ApiClient(invocation);
-        var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var group = invocation.Arguments.Count == 3 ? invocation.Arguments[1] : await OnlyGroupAsync(invocation, api, path, ns, id).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteNumber("Count", count);
-            writer.WriteStartObject("Target");
-            writer.WriteString("Job", id);
-            writer.WriteString("Group", group);
-            writer.WriteEndObject();
-            writer.WriteString("Message", "submitted using the pbm CLI");
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync(path + "/scale", Body, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Group \"{group}\" of job \"{id}\" has count {count}").ConfigureAwait(false);
-    }
-
-    private static async Task<string> OnlyGroupAsync(Invocation invocation, ApiClient api, string path, string ns, string id)
-    {
-        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
-        var groups = job.TaskGroups.Select(group => group.Name).ToList();
-        return groups.Count == 1
-            ? groups[0]
-            : throw new UsageException($"job \"{id}\" has {groups.Count} groups. Choose one: {string.Join(", ", groups)}");
-    }
-}
-
 /// <summary><c>pbm job eval</c>.</summary>
 internal static class JobEvalCommand
 {

@@ -1,6 +1,8 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -33,13 +35,13 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
 
         // A one-off service often has a database's image for its tools. That must not tie its group to a node.
         var owners = service.MustComplete && !storage.LendsVolumes(service.Name) ? lenders : lenders.Append(storage.TaskOf(service.Name)!);
-        var ofImages = owners.SelectMany(task => task.Mounts.OfImage(task.Image));
+        var ofImages = owners.SelectMany(task => task.Mounts.OfImage(task.Image, isAlone: task.Count <= 1 && !storage.LendsVolumes(task.Service.Name)));
         foreach (var mount in Written.Concat(ofImages).DistinctBy(mount => mount.Target))
         {
             switch (mount.Kind)
             {
                 case MountKind.Unnamed:
-                    AddUnnamed(mount, storage.TaskOf(mount.Source)?.Count ?? 1);
+                    AddUnnamed(mount, storage.TaskOf(mount.Source));
                     break;
                 case MountKind.Named:
                     AddNamed(mount);
@@ -54,33 +56,37 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
         }
     }
 
-    private IEnumerable<ComposeMount> OfImage(string? image)
+    /// <param name="isAlone">It has one instance, and lends no volumes.</param>
+    private IEnumerable<ComposeMount> OfImage(string? image, bool isAlone)
     {
-        var declared = target.ImageVolumes.GetValueOrDefault(service.Name)?.Select(path => $"/{path.Trim('/')}").ToList();
-        var known = PathRules.DataOf(image ?? "");
-        if (declared is null && image is not null && known.Length == 0 && !Written.Exists(IsStorage))
+        var declared = target.ImageVolumes.GetValueOrDefault(service.Name);
+        var mounted = Written.Where(mount => !mount.IsReadOnly && !PathRules.FileName().IsMatch(mount.Target)).Select(mount => mount.Target).ToList();
+        if (declared is null && image is not null && KnownImage.Of(image).Folders.Length == 0 && mounted.Count == 0)
             reader.Note(service.Value, "there is no volume, so an update starts with the files of the image. If the service stores data, give it a volume");
 
-        // What this machine knows about an image, the next one may not.
-        var earlier = RunningMount.Of(service).Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
-        var certain = declared ?? [.. earlier.Select(mount => mount.Target)];
-        var isOfficial = declared is null && !ImageName.Of(image ?? "").Repository.Contains('/');
-        var guessed = known.Where(path => !certain.Concat(Written.Where(IsStorage).Select(mount => mount.Target)).Any(other => Covers(other, path)));
-        return certain.Concat(guessed)
-            .Where(path => path.Length > 1 && !path.Contains(':') && !PathRules.Scratch().IsMatch(path)).Order(StringComparer.Ordinal)
-            .Select(path => new ComposeMount(MountKind.Unnamed, service.Name, path, false, service["image"] ?? service.Value));
-
-        static bool IsStorage(ComposeMount mount) => !mount.IsReadOnly && !PathRules.FileName().IsMatch(mount.Target);
-
-        // The VOLUME of PostgreSQL hides a mount of its parent folder. Other folders of the list may be no VOLUME, and must not hide one.
-        bool Covers(string mounted, string path) => MountSyntax.IsWithin(mounted, $"{path}/data") || mounted == path
-            || (MountSyntax.IsWithin(path, mounted) && !(isOfficial && path is "/var/lib/postgresql/data" or "/data/db"));
+        var kept = RunningMount.Of(service).Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
+        var isRunning = isAlone && image is not null && ImageFolders.IsRunning(target.Running, service.Running, image);
+        var place = service["image"] ?? service.Value;
+        foreach (var folder in ImageFolders.Of(image, declared, [.. kept.Select(mount => mount.Target)], mounted))
+        {
+            if (isRunning && RunningMount.At(service, folder) is null && !Written.Exists(mount => mount.Target == folder))
+                reader.Note(place, ImageFolders.DescribeUnkept(service.Name, folder, "stop the job, or mount a volume there"));
+            else
+                yield return new ComposeMount(MountKind.Unnamed, service.Name, folder, false, place);
+        }
     }
 
-    private void AddUnnamed(ComposeMount mount, int instances)
+    /// <param name="owner">The service whose volume it is.</param>
+    private void AddUnnamed(ComposeMount mount, ComposeTask? owner)
     {
         var volume = VolumeNames.OfUnnamed(target, mount.Source, mount.Target);
-        if (instances > 1 || PathRules.Scratch().IsMatch(mount.Target))
+        var hasVolume = RunningMount.At(service, mount.Target)?.Volume == volume;
+
+        // A count that a command has set is no decision to leave the volume.
+        var isPerInstance = owner?.Count > 1 && !(hasVolume && owner.Policies.Count() is null);
+        if (isPerInstance && hasVolume)
+            reader.Note(mount.Place, $"the present data in {mount.Target} stays in the volume {volume}, which the replicas do not get");
+        if (isPerInstance || PathRules.Scratch().IsMatch(mount.Target))
         {
             reader.Note(mount.Place, $"each instance has its own {mount.Target}, which survives restarts but no update. To keep it, mount a named volume");
             Meta = Meta.SetItem(TaskMeta.InstanceVolumes, $"{Meta[TaskMeta.InstanceVolumes]}:{mount.Target}");

@@ -16,12 +16,16 @@ internal static class VolumeNames
 
     /// <summary>A name that differs for <c>db/data</c> and <c>db-data</c>.</summary>
     /// <param name="kind">Tells a file from a folder of the same path.</param>
-    public static string Unique(ComposeTarget target, string kind, string path)
+    public static string Unique(ComposeTarget target, string kind, string path) => Plain(target, Hashed(kind, path));
+
+    public static string OfUnnamed(ComposeTarget target, string service, string inside) => OfUnnamed(target.JobId, target.Namespace, service, inside);
+
+    public static string OfUnnamed(string job, string place, string service, string inside) => PrefixOf(job, place) + Hashed("unnamed", service + inside);
+
+    private static string Hashed(string kind, string path)
     {
         var hash = Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes($"{kind}:{path}")))[..6];
         var readable = path.Length <= MaxReadable ? path : path[^MaxReadable..].Split('/', 2)[^1];
-        return Plain(target, $"{App.NameOf(readable)}-{hash}");
+        return $"{App.NameOf(readable)}-{hash}";
     }
-
-    public static string OfUnnamed(ComposeTarget target, string service, string inside) => Unique(target, "unnamed", service + inside);
 }

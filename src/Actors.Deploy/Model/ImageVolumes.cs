@@ -1,0 +1,87 @@
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
+
+namespace Actors.Deploy.Model;
+
+/// <summary>Gives a service a volume for each folder in which its image keeps data, where the input has given it none.</summary>
+/// <param name="running">The job that the region has, or null.</param>
+/// <param name="requestFor">Names the new volume of a folder.</param>
+/// <param name="remedyFor">Says how the input gives a folder a volume, such as <c>add WithVolume("/data")</c>.</param>
+public sealed class ImageVolumes(Job? running, Func<AppService, string, VolumeRequest> requestFor, Func<string, string> remedyFor, AppReport report)
+{
+    /// <summary>The key in the metadata of a task that lists these folders, so that later deployments keep their volumes.</summary>
+    private const string MetaKey = "image_volumes";
+
+    /// <param name="declared">The <c>VOLUME</c> paths of its image; null: they are unknown.</param>
+    /// <exception cref="DeployException">The input takes one of these volumes for another folder.</exception>
+    public AppService Add(AppService service, IReadOnlyList<string>? declared)
+    {
+        if (service.RunsOnce || !NodeSummary.IsContainerDriver(service.Main.Task.Driver) || service.Main.Executable is not null)
+            return service;
+        var group = running?.TaskGroups.FirstOrDefault(candidate => candidate.Name == service.Name);
+        var before = group?.Tasks.FirstOrDefault(task => task.Name == service.Main.Task.Name);
+        foreach (var mount in before?.VolumeMounts.Where(mount => FoldersOf(before).Contains(mount.Destination)) ?? [])
+            service = Keep(service, mount.Destination, group!.Volumes[mount.Volume]);
+
+        var image = service.Main.Task.Config.GetValueOrDefault("image")?.AsString();
+        var isRunning = ImageFolders.IsRunning(running, before, image);
+        foreach (var folder in FindUncovered(service, image, declared))
+        {
+            if (service.Count > 1 || service.Settings.Scale?.Max > 1)
+                report.AddNote($"Each instance of {service.Name} has its own {folder}, which is lost when the instance is replaced.");
+            else if (isRunning && !before!.VolumeMounts.Any(mount => mount.Destination == folder))
+                report.AddNote(ImageFolders.DescribeUnkept(service.Name, folder, $"stop the job, or {remedyFor(folder)}") + ".");
+            else
+                service = Mount(service, folder, requestFor(service, folder));
+        }
+
+        return service;
+    }
+
+    private static string[] FoldersOf(JobTask task) => task.Meta.GetValueOrDefault(MetaKey, "").Split(':', StringSplitOptions.RemoveEmptyEntries);
+
+    private static IEnumerable<string> FindUncovered(AppService service, string? image, IReadOnlyList<string>? declared)
+    {
+        var task = service.Main.Task;
+        var mounted = task.VolumeMounts.Select(mount => mount.Destination.TrimEnd('/')).ToList();
+        var folders = ImageFolders.Of(image, declared, [], mounted);
+        var data = task.Env.GetValueOrDefault("PGDATA", KnownImage.PostgresData);
+        if (mounted.Where(mount => MountSyntax.IsWithin(data, mount)).MaxBy(mount => mount.Length) is not { } volume)
+            return folders;
+
+        // The files of PostgreSQL are in that volume, unless a VOLUME lies between them.
+        bool IsBetween(string folder) => MountSyntax.IsWithin(data, folder) && MountSyntax.IsWithin(folder, volume);
+        return folders.Where(folder => IsBetween(folder) || !MountSyntax.IsWithin(folder, KnownImage.PostgresHome));
+    }
+
+    private AppService Keep(AppService service, string folder, VolumeRequest request)
+    {
+        var mounts = service.Main.Task.VolumeMounts;
+        if (mounts.FirstOrDefault(mount => mount.Destination.TrimEnd('/') == folder) is { } own)
+        {
+            if (own.Volume != request.Name)
+                report.AddNote($"{service.Name} gets another volume at {folder}. Its present data stays in {request.Source}, and is not copied.");
+            return service;
+        }
+
+        if (mounts.FirstOrDefault(mount => mount.Volume == request.Name) is { } moved)
+        {
+            throw new DeployException($"The volume {request.Source} has the data in {folder} of {service.Name}, and would be mounted at {moved.Destination} "
+                + $"instead. Nothing was started. Mount it at {folder}, or purge the job first.");
+        }
+
+        return Mount(service, folder, request);
+    }
+
+    private static AppService Mount(AppService service, string folder, VolumeRequest request)
+    {
+        var task = service.Main.Task;
+        task = task with
+        {
+            Meta = task.Meta.SetItem(MetaKey, string.Join(':', [.. FoldersOf(task), folder])).SetItem(TaskMeta.Seed(task.VolumeMounts.Count), "image"),
+            VolumeMounts = [.. task.VolumeMounts, new VolumeMount { Volume = request.Name, Destination = folder }],
+        };
+        return service.WithMain(main => main with { Task = task }) with { Volumes = [.. service.Volumes, request] };
+    }
+}

@@ -1,0 +1,57 @@
+using Actors.Deploy;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>The services of a compose file keep the data of their images, and a database has one instance.</summary>
+public sealed class ComposeDataSpecs : TestCompose
+{
+    private const string Postgres = "volumes: { data: {} }\nservices:\n  db:\n    image: postgres:17\n    volumes: [data:/var/lib/postgresql/data]\n    ";
+    private const string Blog = "services:\n  web:\n    image: wordpress\n";
+
+    [Fact]
+    public void A_database_is_limited_to_one_instance()
+    {
+        Assert.Equal("true", Valid(Postgres).Job.TaskGroups[0].Meta.GetValueOrDefault("single_writer"));
+        Assert.Throws<DeployException>(() => Create(Postgres + "deploy: { replicas: 2 }"));
+    }
+
+    [Fact]
+    public void A_database_stops_before_its_new_version_starts()
+    {
+        var result = Valid(Postgres + "deploy: { update_config: { order: start-first } }");
+
+        Assert.Null(result.Job.TaskGroups[0].Update!.Canary);
+        Assert.Contains("stops before", Assert.Single(result.Report.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void An_image_of_linuxserver_keeps_its_own_folder()
+    {
+        var task = Valid("services:\n  db:\n    image: linuxserver/mariadb:11.4").Job.TaskGroups[0].Tasks[0];
+
+        Assert.Equal("/config", Assert.Single(task.VolumeMounts).Destination);
+    }
+
+    [Fact]
+    public void A_service_that_was_scaled_by_a_command_keeps_the_volume_of_its_image()
+    {
+        var running = Valid(Blog).Job;
+
+        var job = Valid(Blog, Target with { Running = running, Counts = new Dictionary<string, int> { ["web"] = 2 } }).Job;
+
+        Assert.Equal(Assert.Single(running.TaskGroups[0].Volumes), Assert.Single(job.TaskGroups[0].Volumes));
+    }
+
+    [Fact]
+    public void A_service_that_runs_is_not_restarted_because_a_folder_of_its_image_became_known()
+    {
+        var running = Valid(Service("")).Job;
+        var target = Target with { Running = running, ImageVolumes = new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/files"] } };
+
+        var result = Valid(Service(""), target);
+
+        Assert.Equal(running, result.Job);
+        AssertSays(result, "without a volume at /files");
+        Assert.Single(Valid(Service(""), target with { Running = running with { Stop = true } }).Job.TaskGroups[0].Volumes);
+    }
+}

@@ -1,0 +1,118 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Actors.Deploy.Source;
+using Actors.Scheduling.Reconciliation;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>The services of <c>deploy.hcl</c> keep the data of their images, and a database has one instance.</summary>
+public sealed class SourceDataSpecs : TestSource
+{
+    [Theory]
+    [InlineData("mongo:7", "/data/db", false)]
+    [InlineData("timescale/timescaledb:2.17-pg17", "/var/lib/postgresql/data", false)]
+    [InlineData("linuxserver/mariadb:11.4", "/config", false)]
+    [InlineData("lscr.io/linuxserver/mariadb", "/config", false)]
+    [InlineData("bitnami/mysql:8", "/bitnami/mysql", false)]
+    [InlineData("bitnamilegacy/postgresql:17", "/bitnami/postgresql", false)]
+    [InlineData("somebody/mysql", "/var/lib/mysql", false)]
+    [InlineData("mariadb:11", "/var/lib/mysql", true)]
+    [InlineData("public.ecr.aws/docker/library/mysql:8", "/var/lib/mysql", true)]
+    [InlineData("postgres:18", "/var/lib/postgresql/data", true)]
+    public void A_database_gets_a_volume_where_its_image_keeps_data(string image, string folder, bool getsPassword)
+    {
+        var group = Map(Database(image)).TaskGroups[0];
+
+        Assert.Equal([$"shop--db {folder}"], MountsOf(group));
+        Assert.Equal("true", group.Meta.GetValueOrDefault("single_writer"));
+        Assert.Equal(getsPassword, ImageServices.PasswordsOf(Read(Database(image))).Count > 0);
+    }
+
+    [Theory]
+    [InlineData("postgres:17", "count = 2")]
+    [InlineData("postgres:17", "scale = { max = 2 }")]
+    [InlineData("mongo:7", "volume = \"/data/db\"\ncount = 2")]
+    public void A_second_instance_of_a_database_is_refused(string image, string lines) =>
+        Assert.Contains("is a database", Assert.Throws<DeployException>(() => Map(Database(image, lines))).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void The_limit_does_not_restart_a_database_that_runs_without_it()
+    {
+        var job = Map(Database("postgres:17"));
+        var released = job with { TaskGroups = [job.TaskGroups[0] with { Meta = Contracts.Collections.EquatableMap<string>.Empty }] };
+
+        Assert.NotEqual(released, job);
+        Assert.Null(TasksUpdated.Reason(released, job, "db"));
+    }
+
+    [Fact]
+    public void Several_instances_of_a_cache_get_no_common_volume()
+    {
+        Assert.Empty(Map(Database("redis:7", "count = 2")).TaskGroups[0].Volumes);
+        Assert.Contains(Report.Notes, note => note.Contains("/data", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public void A_database_that_runs_with_a_misplaced_volume_is_not_restarted_until_its_data_was_saved()
+    {
+        var running = WithImage(Map(Database("mariadb:11")), "linuxserver/mariadb:11.4");
+        var target = Database("linuxserver/mariadb:11.4") with { Running = running };
+
+        Assert.Equal(running, Map(target));
+        Assert.Contains(Report.Notes, note => note.Contains("without a volume at /config", StringComparison.Ordinal));
+        var stopped = Map(target with { Running = running with { Stop = true } });
+        Assert.Equal(["/var/lib/mysql", "/config"], stopped.TaskGroups[0].Tasks[0].VolumeMounts.Select(mount => mount.Destination));
+    }
+
+    [Fact]
+    public void A_volume_stays_at_its_folder_when_a_new_version_of_the_image_has_another_one()
+    {
+        var running = Map(Database("timescale/timescaledb:2.17-pg17"));
+
+        var job = Map(Database("timescale/timescaledb:2.23-pg18") with { Running = running });
+
+        Assert.Equal(["shop--db /var/lib/postgresql/data"], MountsOf(job.TaskGroups[0]));
+    }
+
+    [Fact]
+    public void The_key_volume_cannot_take_a_volume_away_from_the_data_of_an_image()
+    {
+        var running = Map(Database("mongo:7"));
+
+        Assert.Throws<DeployException>(() => Map(Database("mongo:7", "volume = \"/backup\"") with { Running = running }));
+        Assert.Equal(["shop--db /data/db"], MountsOf(Map(Database("mongo:7", "volume = \"/data/db\"") with { Running = running }).TaskGroups[0]));
+    }
+
+    [Fact]
+    public void A_database_whose_files_are_in_another_folder_needs_only_that_volume()
+    {
+        var job = Map(Database("postgres:17", "volume = \"/pg\"\nenv { PGDATA = \"/pg/data\" }"));
+
+        Assert.Equal(["shop--db /pg"], MountsOf(job.TaskGroups[0]));
+        Assert.Equal(2, Map(Database("postgres:17", "volume = \"/pg\"")).TaskGroups[0].Volumes.Count);
+    }
+
+    [Fact]
+    public void Each_VOLUME_of_a_built_image_is_kept_by_one_instance_also_when_a_later_image_has_none()
+    {
+        var target = Target() with { ImageVolumes = new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/uploads", "/tmp", "/index/"] } };
+
+        var job = Map(target, Web());
+
+        Assert.Equal(["/index", "/uploads"], job.TaskGroups[0].Tasks[0].VolumeMounts.Select(mount => mount.Destination));
+        Assert.Equal((1, null), (job.TaskGroups[0].Count, job.TaskGroups[0].Update!.Canary));
+        Assert.Equal(job, Map(Target() with { Running = job, Counts = new Dictionary<string, int> { ["web"] = 1 } }, Web()));
+    }
+
+    private static SourceTarget Database(string image, string lines = "") => Target($"service \"db\" {{\nimage = \"{image}\"\n{lines}\n}}");
+
+    private static IEnumerable<string> MountsOf(TaskGroup group) =>
+        group.Tasks[0].VolumeMounts.Select(mount => $"{group.Volumes[mount.Volume].Source} {mount.Destination}");
+
+    private static Job WithImage(Job job, string image)
+    {
+        var group = job.TaskGroups[0];
+        var task = group.Tasks[0] with { Config = group.Tasks[0].Config.SetItem("image", Contracts.Collections.ConfigValue.Of(image)) };
+        return job with { TaskGroups = [group with { Tasks = [task] }] };
+    }
+}
