@@ -279,6 +279,13 @@ internal sealed class FakeServer : IAsyncDisposable
             outgoing.Writer.TryWrite(new ServerFrame { Welcome = new Welcome { NodeId = node.Id.ToString(), TtlMs = server.TtlMs, ServerName = "fake", Region = "global", Servers = { server.Address }, DeletedVolumes = { server.DeletedVolumes } } });
         }
 
+        // Like a real server, it names no allocations before it has welcomed the node.
+        private async Task SendAllAsync(Task welcome, Channel<ServerFrame> outgoing)
+        {
+            await welcome;
+            lock (server._gate) outgoing.Writer.TryWrite(new ServerFrame { Desired = server.Frame(full: true, server._desired.Values) });
+        }
+
         private void Take(ClientFrame frame, Channel<ServerFrame> outgoing)
         {
             switch (frame.BodyCase)
@@ -292,9 +299,9 @@ internal sealed class FakeServer : IAsyncDisposable
                     {
                         server.Registered.Enqueue(node);
                         server.Known.Enqueue(frame.Hello.KnownAllocations.ToDictionary());
-                        _ = WelcomeAsync(node, outgoing);
+                        var welcome = WelcomeAsync(node, outgoing);
                         if (server._sessions.TryAdd(outgoing, 0))
-                            outgoing.Writer.TryWrite(new ServerFrame { Desired = server.Frame(full: true, server._desired.Values) });
+                            _ = SendAllAsync(welcome, outgoing);
                         else if (frame.Hello.KnownAllocations.Keys.Where(id => !server._desired.ContainsKey(AllocationId.Parse(id))).ToList() is { Count: > 0 } unknown)
                             outgoing.Writer.TryWrite(new ServerFrame { Desired = new Desired { Index = server._index, Removed = { unknown } } });
                     }

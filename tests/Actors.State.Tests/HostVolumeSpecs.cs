@@ -86,6 +86,7 @@ public sealed class HostVolumeSpecs
         Shows(asked.Id);
         Assert.Empty(region.State.LeftVolumesOf(region.State.FindNode(node.Id)!));
 
+        Shows(left.Id);
         region.Send(new ApplyHostVolume(region.Context(), left));
         Assert.Empty(region.State.Operator.LeftVolumes);
     }

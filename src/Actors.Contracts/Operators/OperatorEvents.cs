@@ -61,6 +61,6 @@ public sealed record AutopilotConfigured(AutopilotConfiguration Configuration, s
 public sealed record RegionRestored(IReadOnlyList<SavedChunk> State, string RequestId, DateTimeOffset At) : IOperatorEvent
 {
     /// <summary>All present volumes stay, and deleted ones stay deleted. Otherwise only those with owners or backups stay.</summary>
-    [Feature(Volumes.VolumeCopy.Feature)]
+    [Feature(Volumes.VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool KeepsVolumes { get; init; }
 }

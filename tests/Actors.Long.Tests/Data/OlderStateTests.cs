@@ -35,8 +35,8 @@ public sealed class OlderStateTests(ITestOutputHelper output) : LedgerCase(outpu
 
         await Region.PbmAsync($"operator snapshot restore {Snapshot}");
 
-        Assert.Single(await App.ReadVolumesAsync());
         await App.SettleAsync();
+        Assert.Single(await App.ReadVolumesAsync());
         await BackUpAsync();
     }
 

@@ -23,8 +23,12 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
     public async Task StartAsync(int number, params string[] arguments)
     {
         region.Start(number, arguments);
-        var agent = region.Agent(number);
-        if (Nodes.Contains(number)) await WaitForOutputAsync(agent, "Connected to server");
+        if (Nodes.Contains(number))
+        {
+            await Eventually.BecomesAsync(
+                async () => await region.GetAsync($"/v1/client/metadata?node_id={await region.FindNodeIdAsync(number)}"), _ => true, $"n{number} is connected");
+        }
+
         await region.WaitForNodesAsync();
     }
 
@@ -47,7 +51,8 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
     /// <summary>Waits until a node is refused for what it knows, and starts the servers once with <c>-accept-data-loss</c>.</summary>
     public async Task AcceptLossAsync(int refused)
     {
-        await WaitForOutputAsync(region.Agent(refused), "has lost data", region.Agent(refused).Output.Length);
+        var (agent, seen) = (region.Agent(refused), region.Agent(refused).Output.Length);
+        await Eventually.IsSoAsync(() => Task.FromResult(agent.Output[seen..].Contains("has lost data", StringComparison.Ordinal)), $"n{refused} is refused");
         await Task.WhenAll(Servers.Select(server => region.Agent(server).KillHardAsync()));
         foreach (var server in Servers) region.Start(server, "-accept-data-loss");
     }
@@ -85,7 +90,4 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
             }
         }
     }
-
-    private static Task WaitForOutputAsync(PbmProcess agent, string text, int from = 0) => Eventually.IsSoAsync(
-        () => Task.FromResult(agent.Output.IndexOf(text, from, StringComparison.Ordinal) >= 0), $"the agent logs \"{text}\"", VolumeRegion.Patience);
 }
