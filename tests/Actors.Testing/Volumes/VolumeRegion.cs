@@ -86,14 +86,17 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
         "all nodes are ready",
         Patience);
 
+    /// <summary>Waits until a recovery would find the newest backup of each volume.</summary>
+    public Task WaitUntilSavedAsync() => Eventually.BecomesAsync(
+        () => GetAsync("/v1/operator/snapshot/scheduled"),
+        status => (bool)status["HasLatestVolumes"]!,
+        "the region's backup names that of the volume",
+        Patience);
+
     /// <summary>Deletes the machines as soon as the region is saved. The key is moved to "saved-key".</summary>
     public async Task LoseAsync()
     {
-        await Eventually.BecomesAsync(
-            () => GetAsync("/v1/operator/snapshot/scheduled"),
-            status => (bool)status["HasLatestVolumes"]!,
-            "the region's backup names that of the volume",
-            Patience);
+        await WaitUntilSavedAsync();
         await DeleteMachinesAsync();
         File.Move(At("key"), At("saved-key"), overwrite: true);
         Entry = 0;
