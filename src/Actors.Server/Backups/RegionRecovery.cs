@@ -80,8 +80,7 @@ public sealed class RegionRecovery
         {
             var backups = new RegionRepository(_restic, token => ListIdsAsync(_repository, token), _time);
             var latest = (await backups.ListAsync(cancellationToken).ConfigureAwait(false)).FirstOrDefault() ?? throw new IOException("It has no backup.");
-            string[] arguments = ["restore", "--no-lock", "--include", $"/{RegionBackup.StateFile}", "--target", folder, "--", latest.Id];
-            await _restic.RunAsync(arguments, cancellationToken).ConfigureAwait(false);
+            await _restic.RestoreAsync(latest.Id, folder, [$"--include=/{RegionBackup.StateFile}"], cancellationToken).ConfigureAwait(false);
             return latest;
         }
         catch (IOException e)
