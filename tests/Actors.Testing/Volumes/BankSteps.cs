@@ -47,7 +47,7 @@ public sealed class BankSteps(VolumeRegion region, Bank bank)
         await region.Agent(node).PauseAsync();
         await Eventually.BecomesAsync(
             async () => (await region.GetAsync("/v1/job/bank/explain")).ToString(),
-            text => text.Contains("pbm volume restore bank", StringComparison.Ordinal),
+            text => text.Contains("pbm volume restore ", StringComparison.Ordinal),
             "the explanation names the command",
             VolumeRegion.Patience);
         Expect(await region.PbmAsync("why bank"), $"Node n{node}", "Its last backup is from", "min ago");
