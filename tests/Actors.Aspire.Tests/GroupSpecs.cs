@@ -111,6 +111,28 @@ public sealed class GroupSpecs : TestApp
     }
 
     [Fact]
+    public async Task A_new_volume_cannot_take_the_place_of_the_one_that_has_the_data_of_an_image()
+    {
+        Builder.AddPostgres("postgres").WithImageTag("17").WithDataVolume();
+        Running = JobSpec.JobFile.Parse("""
+            job "shop" {
+              group "postgres" {
+                volume "kept" { source = "shop-kept" }
+                task "postgres" {
+                  meta { image_volumes = "/var/lib/postgresql/data" }
+                  volume_mount {
+                    volume      = "kept"
+                    destination = "/var/lib/postgresql/data"
+                  }
+                }
+              }
+            }
+            """).Job;
+
+        Assert.Contains("is in the volume shop-kept", await RefusalAsync(), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Replicas_that_share_a_volume_are_noted()
     {
         AddProject("web").WithReplicas(2).WithVolume("files", "/files", env: "FILES");

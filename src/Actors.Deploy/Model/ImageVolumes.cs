@@ -14,7 +14,7 @@ public sealed class ImageVolumes(Job? running, Func<AppService, string, VolumeRe
     private const string MetaKey = "image_volumes";
 
     /// <param name="declared">The <c>VOLUME</c> paths of its image; null: they are unknown.</param>
-    /// <exception cref="DeployException">The input takes one of these volumes for another folder.</exception>
+    /// <exception cref="DeployException">The input separates one of these volumes from its folder.</exception>
     public AppService Add(AppService service, IReadOnlyList<string>? declared)
     {
         if (service.RunsOnce || !NodeSummary.IsContainerDriver(service.Main.Task.Driver) || service.Main.Executable is not null)
@@ -55,23 +55,16 @@ public sealed class ImageVolumes(Job? running, Func<AppService, string, VolumeRe
         return folders.Where(folder => IsBetween(folder) || !MountSyntax.IsWithin(folder, KnownImage.PostgresHome));
     }
 
-    private AppService Keep(AppService service, string folder, VolumeRequest request)
+    private static AppService Keep(AppService service, string folder, VolumeRequest request)
     {
-        var mounts = service.Main.Task.VolumeMounts;
-        if (mounts.FirstOrDefault(mount => mount.Destination.TrimEnd('/') == folder) is { } own)
-        {
-            if (own.Volume != request.Name)
-                report.AddNote($"{service.Name} gets another volume at {folder}. Its present data stays in {request.Source}, and is not copied.");
+        bool IsAtFolder(VolumeMount mount) => mount.Destination.TrimEnd('/') == folder;
+        if (service.Main.Task.VolumeMounts.FirstOrDefault(mount => IsAtFolder(mount) || mount.Volume == request.Name) is not { } own)
+            return Mount(service, folder, request);
+        if (IsAtFolder(own) && own.Volume == request.Name)
             return service;
-        }
-
-        if (mounts.FirstOrDefault(mount => mount.Volume == request.Name) is { } moved)
-        {
-            throw new DeployException($"The volume {request.Source} has the data in {folder} of {service.Name}, and would be mounted at {moved.Destination} "
-                + $"instead. Nothing was started. Mount it at {folder}, or purge the job first.");
-        }
-
-        return Mount(service, folder, request);
+        var change = IsAtFolder(own) ? "the folder would get another volume" : $"that volume would be mounted at {own.Destination}";
+        throw new DeployException($"The data in {folder} of {service.Name} is in the volume {request.Source}, and {change}. Nothing was started. "
+            + "Undo that change. Or export the volume, purge the job, deploy it again, and import the data.");
     }
 
     private static AppService Mount(AppService service, string folder, VolumeRequest request)

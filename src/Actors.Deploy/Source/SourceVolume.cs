@@ -55,7 +55,7 @@ internal static class SourceVolume
     }
 
     /// <summary>Keeps the folders in which the service's image has data. The first one gets the service's volume, unless that is in use.</summary>
-    /// <exception cref="DeployException">The settings take one of these volumes for another folder.</exception>
+    /// <exception cref="DeployException">The settings separate one of these volumes from its folder.</exception>
     public static AppService AddOfImage(AppService service, SourceTarget target, AppReport report)
     {
         var volumes = new ImageVolumes(target.Running, RequestForFolder, folder => $"add to its service in {DeployFile.Name}: volume = \"{folder}\"", report);

@@ -1,4 +1,6 @@
+using Actors.Contracts.Jobs;
 using Actors.Deploy;
+using Actors.JobSpec;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -22,6 +24,18 @@ public sealed class ComposeDataSpecs : TestCompose
 
         Assert.Null(result.Job.TaskGroups[0].Update!.Canary);
         Assert.Contains("stops before", Assert.Single(result.Report.Notes), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_scale_above_one_is_refused_for_a_database_and_noted_for_other_writers()
+    {
+        var settings = DeployFile.Parse("service \"db\" { scale = { min = 0, max = 3 } }", DeployFile.Name).Settings!;
+        var target = Target with { Settings = settings };
+
+        var job = Valid("volumes: { data: {} }\nservices:\n  db:\n    image: busybox\n    volumes: [data:/data]", target).Job;
+
+        Assert.Contains("share volume shop--data", VolumeWriters.DescribeSharing(job, job.TaskGroups[0]), StringComparison.Ordinal);
+        Assert.Throws<DeployException>(() => Create(Postgres, target));
     }
 
     [Fact]
