@@ -16,7 +16,8 @@ internal sealed class RunningShop
 
     private readonly InMemoryRegion _region;
 
-    public RunningShop(InMemoryRegion region, int count = 1)
+    /// <param name="folder">Where its task mounts the volume, or null.</param>
+    public RunningShop(InMemoryRegion region, int count = 1, string? folder = null)
     {
         _region = region;
         var service = new Service
@@ -28,7 +29,8 @@ internal sealed class RunningShop
         };
         var volumes = EquatableMap.Of(("data", new VolumeRequest { Name = "data", Type = "host", Source = "shop-data" }));
         var plain = Samples.Job("shop", count);
-        var job = plain with { TaskGroups = [plain.TaskGroups[0] with { Services = [service], Volumes = volumes }] };
+        var task = plain.TaskGroups[0].Tasks[0] with { VolumeMounts = folder is null ? [] : [new VolumeMount { Volume = "data", Destination = folder }] };
+        var job = plain with { TaskGroups = [plain.TaskGroups[0] with { Services = [service], Volumes = volumes, Tasks = [task] }] };
         var evaluation = new EvaluationId(region.NewId());
         Instances = [.. Enumerable.Range(0, count).Select(_ => new AllocationId(region.NewId()))];
         Put(Node);

@@ -39,6 +39,24 @@ public sealed class ServiceHealthTests : IAsyncLifetime
         Assert.Equal("healthy", (await HealthAsync()).Status);
     }
 
+    [Theory]
+    [InlineData("/var/lib/mysql", "shop-id", "degraded")]
+    [InlineData("/var/lib/mysql", "other-id", "healthy")]
+    [InlineData("/uploads", "shop-id", "healthy")]
+    public async Task A_database_whose_volume_stays_empty_is_degraded(string folder, string emptyVolume, string expected)
+    {
+        new RunningShop(_api.Region, folder: folder).Put(RunningShop.Node with
+        {
+            HostVolumes = new Dictionary<string, HostVolumeInfo> { ["shop-data"] = new("/data", false) { Id = "shop-id" } },
+            Attributes = new Dictionary<string, string> { [NodeAttributes.EmptyVolumes] = emptyVolume },
+        });
+
+        var (status, text) = await HealthAsync();
+
+        Assert.Equal(expected, status);
+        Assert.Equal(status == "degraded", text!.Contains($"Volume shop-data at {folder} is empty", StringComparison.Ordinal));
+    }
+
     [Fact]
     public async Task A_service_with_one_broken_instance_of_two_is_degraded()
     {

@@ -145,10 +145,12 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
 
         // A node that was off for long may have a stage that the servers are about to activate.
         var (volumes, mayRemove) = (_context.Volumes, _connected);
+        var empty = _facts.EmptyVolumes;
         _volumeLook = Task.Run(() =>
         {
             if (mayRemove) volumes.Directories.RemoveExpired();
             volumes.Survey();
+            empty.Find();
         });
         _volumeLook.PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
     }

@@ -27,6 +27,8 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     private IReadOnlyDictionary<string, string> _network = new Dictionary<string, string>();
     private readonly Dictionary<string, string> _identity = new() { [NodeAttributes.Instance] = instance };
 
+    public EmptyVolumes EmptyVolumes { get; } = new(volumes);
+
     /// <summary>The node as it was last composed, or null.</summary>
     public Node? Node { get; private set; }
 
@@ -74,6 +76,8 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         var attributes = _host.Attributes.Concat(_cloud).Concat(_vault).Concat(_clock).Concat(_network).Concat(_ingress).Concat(_identity);
         var missing = volumes.Missing;
         if (missing.Count > 0) attributes = attributes.Append(KeyValuePair.Create(VolumeData.MissingAttribute, string.Join(',', missing)));
+        var empty = EmptyVolumes.Ids;
+        if (empty.Count > 0) attributes = attributes.Append(KeyValuePair.Create(NodeAttributes.EmptyVolumes, string.Join(',', empty)));
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
         var node = NodeComposer.Compose(id, secret, options, host, _drivers) with

@@ -36,7 +36,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
 
         // It gets requests already, but its deployment has yet to see that it keeps running.
         if (isStarting && IsInActiveDeployment(state, allocation)) return new(allocation, false, null);
-        return new(allocation, true, now is { } at ? CrashLoop(allocation, at) : null);
+        return new(allocation, true, now is { } at ? CrashLoop(allocation, at) ?? DataFault(state, allocation, group, at) : null);
     }
 
     /// <summary>Why an allocation failed or is lost.</summary>
@@ -64,6 +64,10 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
 
     private static TaskGroup GroupOf(RegionState state, Allocation allocation) =>
         state.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(group => group.Name == allocation.TaskGroup) ?? new TaskGroup();
+
+    // Without a check, the image of a database may be there only for its tools.
+    private static HealthCause? DataFault(RegionState state, Allocation allocation, TaskGroup group, DateTimeOffset now) =>
+        group.Volumes.Count > 0 && ChecksOf(group).Any() ? DatabaseHealth.FindEmptyVolume(state.FindNode(allocation.NodeId)!, allocation, group, now) : null;
 
     private static HealthCause? NodeFault(RegionState state, Allocation allocation, TaskGroup group, DateTimeOffset? now)
     {
