@@ -39,6 +39,7 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
     {
         var summary = state.SummaryOf(job.Id);
         var deployment = state.LatestDeployment(job.Id) is { } latest && latest.JobVersion == job.Job.Version && job.Job.Stop != true ? latest : null;
+        GroupSummary CountsOf(TaskGroup group) => summary is not null && summary.Groups.TryGetValue(group.Name, out var counts) ? counts : default;
         return new JobModel(
             JobHeadModel.Of(state, job, "", now),
             Origin.Of(job, job.Job),
@@ -46,7 +47,7 @@ public sealed record JobModel(JobHeadModel Head, Origin Origin, IReadOnlyList<Wh
             [.. JobProblem.Of(state, job.Id).OrderByDescending(p => p.Count).Take(ShownProblems).Select(p => new Problem(p.Cause, p.Newest.Id, p.Newest.Name, p.Newest.NodeName, p.Newest.NodeId, p.Count))],
             deployment is null or { Status: Contracts.Deployments.DeploymentStatus.Successful } ? null : DeploymentModel.Of(state, deployment, now, withRoom: false),
             deployment is not { Active: true },
-            [.. job.Job.TaskGroups.Select(group => GroupRow.Of(state, job.Job, group, summary is not null && summary.Groups.TryGetValue(group.Name, out var counts) ? counts : default, deployment is { Active: true }))],
+            [.. job.Job.TaskGroups.Select(group => GroupRow.Of(state, job.Job, group, CountsOf(group), deployment is { Active: true }))],
             ServiceRow.Of(state, job.Id, withTags),
             JobDecisions.IsEvaluated(job.Job) ? null : Launches.Of(state, job, now),
             now)
