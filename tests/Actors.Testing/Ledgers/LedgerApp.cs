@@ -70,7 +70,8 @@ public sealed class LedgerApp : IAsyncDisposable
 
     public async Task<List<JsonNode>> ReadVolumesAsync() => [.. (await Region.GetAsync("/v1/volumes/data")).AsArray().OfType<JsonNode>()];
 
-    public async Task<List<string>> ReadBackupsAsync() => [.. (await ReadVolumeAsync())["Data"]!["Backups"]!.AsArray().Select(backup => (string)backup!["ID"]!)];
+    public async Task<List<string>> ReadBackupsAsync() =>
+        [.. ((await ReadVolumeAsync())["Data"]!["Backups"]?.AsArray() ?? []).Select(backup => (string)backup!["ID"]!)];
 
     /// <summary>The number of the agent that has the volume.</summary>
     public async Task<int> FindHolderAsync() => int.Parse(((string)(await ReadVolumeAsync())["NodeName"]!)[1..], CultureInfo.InvariantCulture);
@@ -114,8 +115,8 @@ public sealed class LedgerApp : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        foreach (var number in Enumerable.Range(0, 3).Where(number => Region.Agent(number) is not null)) await Machines.CutPowerAsync(number);
         await Region.DisposeAsync();
-        Machines.EndTasks();
         Ledger.Dispose();
     }
 

@@ -15,7 +15,7 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
     public async Task CutPowerAsync(int number)
     {
         await region.Agent(number).KillHardAsync();
-        EndTasks(number);
+        await EndTasksAsync(number);
         if (region.Entry == number) region.Entry = (number + 1) % servers;
     }
 
@@ -72,15 +72,15 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
         }
     }
 
-    /// <summary>Kills the tasks of a node with their supervisors; null: those of all nodes.</summary>
-    public void EndTasks(int? number = null)
+    /// <summary>Kills the tasks of a node with their supervisors, and removes their mounts.</summary>
+    public async Task EndTasksAsync(int number)
     {
-        var mark = number is null ? region.At() + "/" : region.At($"n{number}", "alloc") + "/";
+        var mark = region.At($"n{number}", "alloc") + "/";
         foreach (var folder in Directory.GetDirectories("/proc").Where(folder => Path.GetFileName(folder).All(char.IsAsciiDigit)))
         {
             try
             {
-                if (!File.ReadAllText(Path.Combine(folder, "cmdline")).Contains(mark, StringComparison.Ordinal)) continue;
+                if (!(await File.ReadAllTextAsync(Path.Combine(folder, "cmdline"))).Contains(mark, StringComparison.Ordinal)) continue;
                 using var supervisor = Process.GetProcessById(int.Parse(Path.GetFileName(folder), CultureInfo.InvariantCulture));
                 supervisor.Kill(entireProcessTree: true);
             }
@@ -89,5 +89,8 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
                 // It has ended.
             }
         }
+
+        var mounts = (await File.ReadAllLinesAsync("/proc/self/mounts")).Select(line => line.Split(' ')[1]);
+        foreach (var mount in mounts.Where(path => path.StartsWith(mark, StringComparison.Ordinal)).Reverse()) await VolumeRegion.ShellAsync($"umount -l {mount}");
     }
 }

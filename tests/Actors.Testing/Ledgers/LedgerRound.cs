@@ -80,6 +80,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         await SaveStateAsync();
         await TakeAsync("deploy", app.DeployAsync);
         await TakeAsync("backup", () => OperateAsync("volume backup data"));
+        _archives.Add(await ExportAsync("data"));
 
         var steps = Steps.Where(step => only?.Contains(step.Name) != false).SelectMany(step => Enumerable.Repeat(step, only is null ? step.Weight : 1)).ToArray();
         _random.Shuffle(steps);
@@ -182,9 +183,10 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
 
     private async Task RevertAsync()
     {
-        var versions = (await Region.GetAsync($"/v1/job/{app.Job}/versions"))["Versions"]!.AsArray();
+        await app.DeployAsync();
+        var history = await Eventually.BecomesAsync(() => Region.GetAsync($"/v1/job/{app.Job}/versions"), _ => true, "the versions are listed");
+        var versions = history["Versions"]!.AsArray();
         var earlier = versions.Skip(1).Where(job => (bool?)job!["Stop"] != true && (int?)job["TaskGroups"]![0]!["Count"] == 1).ToList();
-        if (earlier.Count == 0) return;
         var chosen = Draw(earlier)!;
         app.Group = (string)chosen["TaskGroups"]![0]!["Name"]!;
         if (!await OperateAsync($"job revert -detach {app.Job} {chosen["Version"]}")) await app.DeployAsync();
@@ -224,7 +226,6 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     private async Task ImportAsync()
     {
         if (_fault is null) _archives.Add(await ExportAsync("data"));
-        if (_archives.Count == 0) return;
         var (file, content) = Draw(_archives);
         await ReplaceAsync($"volume import -yes data {file}", [content]);
     }
