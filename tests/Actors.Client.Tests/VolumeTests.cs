@@ -46,6 +46,7 @@ public sealed class VolumeTests
         await TestClient.Until(() => Shown(client)?.Id == Volume.Id, "the node shows the volume again");
         Assert.Equal("kept", File.ReadAllText(Path.Combine(path, "kept")));
 
+        await Process.Start("sh", ["-c", "touch \"$0/$(printf 'caf\\351')\"", path]).WaitForExitAsync();
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.DeleteVolume, Volume));
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.DeleteVolume, Volume));
         Assert.False(Directory.Exists(path));

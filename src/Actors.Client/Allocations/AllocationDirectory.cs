@@ -71,9 +71,9 @@ internal sealed class AllocationDirectory(string root)
         }
         catch (IOException)
         {
-            // A mounted file cannot be deleted.
+            // A mounted file cannot be deleted, and .NET cannot name a file that is not in UTF-8.
             Mounts.UnmountAll(directory);
-            Directory.Delete(directory, recursive: true);
+            FileTrees.Delete(directory);
         }
     }
 

@@ -95,7 +95,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     public static void Remove(string path)
     {
         Mounts.UnmountAll(path);
-        if (Directory.Exists(path)) Directory.Delete(path, recursive: true);
+        FileTrees.Delete(path);
     }
 
     private string PathOfCopy(string name) => Directory.Exists(Path.Combine(root, name)) ? Path.Combine(root, name) : Replaced.ContentOf(name);

@@ -220,7 +220,8 @@ internal sealed class ServerSystem
         Usage.Peers = UsagePeers;
         Usage.Actor = System.ActorOf(Props.Create(() => new UsageActor(Usage, replica, _time)), UsageActor.ActorName);
         Log.StartLeader(term => new LeaderTerm(term, _options, Log, commands, _time) { Regions = _regions, Usage = Usage, Volumes = Volumes, Duties = Duties, Serving = Serving.Task });
-        var link = new LinkContext(_options, replica, commands, () => _directory.RpcAddresses, new LostHistory(_options.Region, replica, _witness, _time), _time)
+        var losses = new LostHistory(_options.Region, replica, _witness, _time, _options.Storage.AcceptDataLoss ? Log : null);
+        var link = new LinkContext(_options, replica, commands, () => _directory.RpcAddresses, losses, _time)
         {
             Services = System.ActorOf(Props.Create(() => new ServiceFeedActor(Log.Replica)), ServiceFeedActor.ActorName),
             Usage = Usage,

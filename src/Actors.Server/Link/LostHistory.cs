@@ -1,3 +1,5 @@
+using Actors.Contracts.Log;
+using Actors.Server.RegionLog;
 using Actors.Server.Storage;
 
 namespace Actors.Server.Link;
@@ -10,8 +12,14 @@ namespace Actors.Server.Link;
 /// <param name="replica">What the region knows.</param>
 /// <param name="witness">Remembers the index, so that it is not used again when the loss is accepted.</param>
 /// <param name="time">The clock.</param>
-internal sealed class LostHistory(string region, IReplica replica, LogWitness witness, TimeProvider time)
+/// <param name="accepting">The log in which lost indexes are skipped; null: the server was started without <c>-accept-data-loss</c>.</param>
+internal sealed class LostHistory(string region, IReplica replica, LogWitness witness, TimeProvider time, RegionLogExtension? accepting)
 {
+    private const int SkippedAtOnce = 500;
+
+    /// <summary>A client that has to wait longer is refused, and continues the work with its next attempt.</summary>
+    private static readonly TimeSpan SkipsWithin = TimeSpan.FromSeconds(10);
+
     /// <summary>Clients that are kept away come back within a minute: a loss that none of them reports any more is over.</summary>
     private static readonly TimeSpan ReportLasts = TimeSpan.FromMinutes(2);
 
@@ -32,6 +40,11 @@ internal sealed class LostHistory(string region, IReplica replica, LogWitness wi
         var state = await replica.ReadConsistentAsync(CancellationToken.None).ConfigureAwait(false);
         if (known <= state.Index)
             return null;
+        if (accepting is not null && await TrySkipAsync(accepting, known).ConfigureAwait(false))
+        {
+            _last = null;
+            return null;
+        }
 
         if (known > witness.ClientIndex)
             witness.RecordClient(known, time.GetUtcNow());
@@ -39,6 +52,24 @@ internal sealed class LostHistory(string region, IReplica replica, LogWitness wi
             + "Restore the latest state of the database, or start the servers once with -accept-data-loss: then the region continues with what is left, and stops allocations that it does not know.";
         _last = new Report(text, time.GetTimestamp());
         return text;
+    }
+
+    // The leader skips only the indexes that it has heard of before its start, and a client may have asked another server or none.
+    private async Task<bool> TrySkipAsync(RegionLogExtension log, ulong known)
+    {
+        var began = time.GetTimestamp();
+        for (var state = replica.State; state.Index < known; state = await replica.ReadConsistentAsync(CancellationToken.None).ConfigureAwait(false))
+        {
+            if (time.GetElapsedTime(began) > SkipsWithin)
+                return false;
+            var empty = new StateCollected(state.Term, [], [], [], time.GetUtcNow());
+            Task appended = Task.WhenAll(Enumerable.Range(0, (int)Math.Min(known - state.Index, SkippedAtOnce)).Select(_ => log.AppendOwnAsync(empty)));
+            await appended.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (!appended.IsCompletedSuccessfully)
+                return false;
+        }
+
+        return true;
     }
 
     private sealed record Report(string Text, long At);

@@ -37,6 +37,11 @@ public sealed class UpgradeCheckSpecs
     public void Groups_that_are_treated_differently_are_named(string group, string? change) => AssertChange(change, Job("web", group));
 
     [Fact]
+    public void Instances_that_share_a_volume_are_named() => AssertChange(
+        "A database is refused",
+        Job("db", "count = 2\nvolume \"data\" {\ntype = \"host\"\nsource = \"data\"\n}", "volume_mount {\nvolume = \"data\"\ndestination = \"/data\"\n}"));
+
+    [Fact]
     public void A_job_that_loses_the_address_of_a_namesake_is_named()
     {
         const string Service = "network {\nport \"http\" {}\n}\nservice {\nname = \"shop\"\nport = \"http\"\nprovider = \"nomad\"\n";

@@ -15,7 +15,7 @@ public sealed class OlderStateTests(ITestOutputHelper output) : LedgerCase(outpu
         var holder = await DeployAsync();
         await BackUpAsync();
 
-        await Machines.ReturnToSnapshotAsync(Snapshot, holder);
+        await Machines.ReturnToSnapshotAsync(Snapshot);
 
         Assert.Equal(holder, await DeployAsync());
         await BackUpAsync();
@@ -52,12 +52,11 @@ public sealed class OlderStateTests(ITestOutputHelper output) : LedgerCase(outpu
         var later = App.Ledger.Present;
 
         // Until the second node connects, nothing shows that the first one has replaced data.
-        await Machines.ReplaceServersAsync(Snapshot);
+        await Machines.ReturnToSnapshotAsync(Snapshot);
         App.Ledger.Expect(App.Ledger.ContentsSince(began).Except(later));
         Region.Start(first);
         await App.SettleAsync();
         Region.Start(second);
-        await Machines.AcceptLossAsync(second);
 
         var problem = await App.WaitForDataProblemAsync();
         Assert.Contains($"the later one on node n{second}", problem);

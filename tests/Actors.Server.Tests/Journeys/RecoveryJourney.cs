@@ -59,6 +59,18 @@ public sealed class RecoveryJourney
     }
 
     [Fact]
+    public async Task An_accepted_loss_also_admits_a_client_that_this_server_has_not_refused_before()
+    {
+        const ulong Lost = 1_200;
+        await using var server = await TestServer.StartAsync(o => o with { Storage = o.Storage with { AcceptDataLoss = true } });
+        var known = new Dictionary<AllocationId, ulong> { [AllocationId.From(Guid.NewGuid())] = Lost };
+
+        await using var client = await FakeClient.ConnectAsync(server.Link, Samples.Node("client-1"), known: known);
+
+        Assert.True((await client.WelcomeAsync()).Index > Lost);
+    }
+
+    [Fact]
     public async Task A_restarted_server_has_everything_goes_on_with_its_numbers_and_with_what_was_waiting()
     {
         var folder = TestServer.NewFolder();

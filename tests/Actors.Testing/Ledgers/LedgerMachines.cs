@@ -32,29 +32,14 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
         await region.WaitForNodesAsync();
     }
 
-    /// <summary>Loses the servers' state, and continues with a snapshot as the manual says. The holder of the volume must know a later allocation.</summary>
-    public async Task ReturnToSnapshotAsync(string snapshot, int holder)
-    {
-        await ReplaceServersAsync(snapshot);
-        await AcceptLossAsync(holder);
-    }
-
-    public async Task ReplaceServersAsync(string snapshot)
+    /// <summary>Loses the servers' state, and continues with a snapshot as the manual says.</summary>
+    public async Task ReturnToSnapshotAsync(string snapshot)
     {
         await Task.WhenAll(Servers.Select(server => region.Agent(server).KillHardAsync()));
         foreach (var server in Servers) Directory.Delete(region.At($"n{server}", "server"), recursive: true);
         await region.PbmAsync($"operator snapshot restore -data-dir {region.At("n0")} {snapshot}");
-        foreach (var server in Servers) region.Start(server);
-        region.Entry = 0;
-    }
-
-    /// <summary>Waits until a node is refused for what it knows, and starts the servers once with <c>-accept-data-loss</c>.</summary>
-    public async Task AcceptLossAsync(int refused)
-    {
-        var (agent, seen) = (region.Agent(refused), region.Agent(refused).Output.Length);
-        await Eventually.IsSoAsync(() => Task.FromResult(agent.Output[seen..].Contains("has lost data", StringComparison.Ordinal)), $"n{refused} is refused");
-        await Task.WhenAll(Servers.Select(server => region.Agent(server).KillHardAsync()));
         foreach (var server in Servers) region.Start(server, "-accept-data-loss");
+        region.Entry = 0;
     }
 
     /// <summary>Hides the directories of the target, as if their disks were not mounted.</summary>

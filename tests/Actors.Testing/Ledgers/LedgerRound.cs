@@ -252,11 +252,8 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
 
     private async Task LoseStateAsync()
     {
-        await app.DeployAsync();
-        await app.SettleAsync();
-        var holder = await app.FindHolderAsync();
         (var file, app.Job, app.Group) = Draw(_snapshots);
-        await app.Machines.ReturnToSnapshotAsync(file, holder);
+        await app.Machines.ReturnToSnapshotAsync(file);
         await app.DeployAsync();
         await app.SettleAsync();
 

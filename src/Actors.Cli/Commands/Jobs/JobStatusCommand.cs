@@ -150,7 +150,7 @@ internal static class JobStatusCommand
             ? "No running jobs"
             : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
-        VolumeDataView.WarnOfBackups(invocation.Cli, await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false));
+        VolumeDataView.WarnOfProblems(invocation.Cli, await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false));
         await OtherNamespaces.MentionAsync(invocation, api, "/v1/jobs", "jobs").ConfigureAwait(false);
         return 0;
     }

@@ -73,6 +73,9 @@ internal static class UpgradeRules
             region => ((string[])["docker.volumes.selinuxlabel", "podman.volumes.selinuxlabel", "docker.gc.dangling_containers.dry_run"])
                 .Where(key => IneffectiveDriverOptions.IsSet(region.Settings.Client.DriverOptions, key))
                 .Select(key => $"client.drivers.{key}")),
+        new(Third, "A database is refused a second instance on its volume, and other groups get a warning.",
+            "Lower the count and the scaling maximum to 1. If the program can share its files, add meta { single_writer = false } to the group.",
+            InGroups((job, group) => VolumeWriters.DescribeSharing(job, group) is not null)),
         new(Third, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
             InJobs(job => JobValidator.Validate(job).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message))),
         new(Third, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",

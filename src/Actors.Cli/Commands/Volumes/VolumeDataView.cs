@@ -32,7 +32,7 @@ internal static class VolumeDataView
         volume.Data.Backups.Where(backup => !backup.IsMissing).Select(backup => Times.Ago(backup.At, clock)).FirstOrDefault("none");
 
     /// <summary>Writes to standard error, so that scripts still find the tables that they know.</summary>
-    public static void WarnOfBackups(CliContext cli, IReadOnlyList<ApiVolumeStatus> volumes)
+    public static void WarnOfProblems(CliContext cli, IReadOnlyList<ApiVolumeStatus> volumes)
     {
         foreach (var volume in volumes.Where(volume => volume.DataProblem.Length > 0))
             cli.Error.WriteLine($"\nWarning: {volume.DataProblem}.");
@@ -45,7 +45,7 @@ internal static class VolumeDataView
         var texts = volumes.SelectMany(volume => (string[])[volume.Progress, volume.Obstacle]).Except(volumes.Select(volume => volume.DataProblem));
         foreach (var text in texts.Where(text => text != ""))
             cli.Error.WriteLine($"\n{text}.");
-        WarnOfBackups(cli, volumes);
+        WarnOfProblems(cli, volumes);
     }
 
     public static string Whole(Invocation invocation, ApiVolumeStatus volume)

@@ -77,6 +77,6 @@ internal static class VolumeSeed
             ThisMachine.Files.SetMode(volume, ThisMachine.Files.GetMode(ready.FullName));
         }
 
-        if (Directory.Exists(work)) Directory.Delete(work, recursive: true);
+        FileTrees.Delete(work);
     }
 }
