@@ -7,7 +7,15 @@ internal static class DirectoryUsers
 {
     /// <param name="name">The name of the directory. It has the volume's ID, so it is found in any mount namespace.</param>
     /// <returns>The ID of one such process, or null.</returns>
-    public static int? Find(string name) => ProcessTable.Ids().Cast<int?>().FirstOrDefault(pid => PathsOf(pid!.Value).Any(path => path.Split('/').Contains(name)));
+    public static int? Find(string name)
+    {
+        foreach (var pid in ProcessTable.Ids())
+        {
+            if (PathsOf(pid).Exists(path => path.Split('/').Contains(name))) return pid;
+        }
+
+        return null;
+    }
 
     private static List<string> PathsOf(int pid)
     {

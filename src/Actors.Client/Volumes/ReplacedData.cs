@@ -54,13 +54,16 @@ internal sealed class ReplacedData(string root, TimeProvider time)
     public static VolumeCopy Describe(string folder, VolumeCopy copy)
     {
         var mark = new FileInfo(Path.Combine(folder, TimeMark));
-        return copy with { IsKept = File.Exists(Path.Combine(folder, KeptMark)), At = mark.Exists ? mark.LastWriteTimeUtc : Directory.GetLastWriteTimeUtc(folder) };
+        var at = mark.Exists ? mark.LastWriteTimeUtc : Directory.GetLastWriteTimeUtc(folder);
+        return copy with { IsKept = File.Exists(Path.Combine(folder, KeptMark)), At = at };
     }
 
     // Tasks choose the times of their files, so those in the future say nothing.
     private DateTime FindLastChange(string directory)
     {
-        var (top, now) = (new DirectoryInfo(directory), Now);
-        return top.EnumerateFileSystemInfos("*", WithoutLinks).Append(top).Select(entry => entry.LastWriteTimeUtc).Where(at => at <= now).DefaultIfEmpty(now).Max();
+        var now = Now;
+        var top = new DirectoryInfo(directory);
+        var times = top.EnumerateFileSystemInfos("*", WithoutLinks).Append(top).Select(entry => entry.LastWriteTimeUtc);
+        return times.Where(at => at <= now).DefaultIfEmpty(now).Max();
     }
 }

@@ -79,8 +79,11 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     public List<VolumeCopy> FindCopies(IReadOnlyCollection<string> offered)
     {
         var forgotten = Folders(root).Except(offered).Select(path => Parse(path, path)).OfType<VolumeCopy>().Select(copy => copy with { IsKept = true });
-        var replaced = Replaced.Folders().Select(folder => Parse(folder, Path.Combine(folder, Content)) is { } copy ? ReplacedData.Describe(folder, copy) : null);
-        return [.. forgotten.Concat(replaced.OfType<VolumeCopy>()).Where(copy => Directory.Exists(copy.Path))];
+        var replaced = from folder in Replaced.Folders()
+                       let copy = Parse(folder, Path.Combine(folder, Content))
+                       where copy is not null
+                       select ReplacedData.Describe(folder, copy);
+        return [.. forgotten.Concat(replaced).Where(copy => Directory.Exists(copy.Path))];
     }
 
     /// <summary>Deletes replaced data and abandoned stages after their time.</summary>

@@ -115,7 +115,11 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
             if (prunes) pruned.Add(volume.Id);
         }
 
-        await ChangeAsync((_, volume, _) => (pruned.Contains(volume.Id) ? BackupInventory.WithoutExpired(volume) : volume).End(null, Now)).ConfigureAwait(false);
+        await ChangeAsync((_, volume, _) =>
+        {
+            var cleaned = pruned.Contains(volume.Id) ? BackupInventory.WithoutExpired(volume) : volume;
+            return cleaned.End(null, Now);
+        }).ConfigureAwait(false);
     }
 
     // The first backup of a new volume must not begin on the wrong disk either.

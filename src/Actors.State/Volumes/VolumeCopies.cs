@@ -8,7 +8,7 @@ public sealed record NodeCopy(Node Node, VolumeCopy Copy);
 /// <summary>The data of a volume that nodes have beside its present data.</summary>
 public static class VolumeCopies
 {
-    /// <summary>The copies that a restore can take, the latest generation first. While a person must choose, the volume's own directory is one of them.</summary>
+    /// <summary>The copies that a restore can take, the latest generation first. In a dispute, the volume's own directory is one of them.</summary>
     public static IReadOnlyList<NodeCopy> CopiesOf(this RegionState region, HostVolume volume) =>
     [
         .. from node in region.Nodes

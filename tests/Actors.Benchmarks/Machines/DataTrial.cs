@@ -6,7 +6,7 @@ using Actors.Testing.Volumes;
 
 namespace Actors.Benchmarks.Machines;
 
-/// <summary>A site with PostgreSQL keeps its rows through a drain, the loss of the database's machine, and the loss of all machines.</summary>
+/// <summary>A site with PostgreSQL keeps its rows through ordinary commands, a drain, and the loss of its machine and of all machines.</summary>
 internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop laptop, string package, Report report)
 {
     private const string Target = "/var/backups/actors";
@@ -16,6 +16,7 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(3);
 
     private readonly List<int> _acknowledged = [];
+    private int _nextRow;
 
     private TestMachine A => machines[0];
 
@@ -30,6 +31,7 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
     {
         using var alerts = new AlertReceiver(outsideAddress);
         await DeployAsync(alerts);
+        await ChangeUnderLoadAsync();
         await DrainUnderLoadAsync();
         await LoseMachineAsync(alerts);
         await LoseAllMachinesAsync();
@@ -42,6 +44,7 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
         await PbmAsync(Init);
         await A.RunAsync($"echo {alerts.Url} | pbm alert set -url-file -");
         await PbmAsync("var", "put", "bank/secret", "pin=4711");
+        await PbmAsync("operator", "snapshot", "save", laptop.PathOf("before.snap"));
 
         var shop = laptop.PathOf("shop");
         await Programs.RunAsync("bash", Programs.Script("shop"), shop);
@@ -53,13 +56,34 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
         await QueryAsync("create table if not exists receipts (id int); select 'crea' || 'ted'", "created");
     }
 
+    private async Task ChangeUnderLoadAsync()
+    {
+        report.Title("The database is scaled and renamed under load, and the region returns to a state without the site");
+        var shop = laptop.PathOf("shop");
+        BankSteps.Expect((await laptop.TryRunAsync("job", "scale", "shop", "db", "2")).Output, "a second instance would damage its data");
+
+        const string Rename = "s/^  db:$/  database:\\n    networks: { default: { aliases: [db] } }/; s/^      - db$/      - database/";
+        await Programs.RunAsync("sed", "-i", Rename, $"{shop}/compose.yaml");
+        await UnderLoadAsync("up", "-yes", shop);
+        await AuditAsync();
+
+        await UnderLoadAsync("operator", "snapshot", "restore", laptop.PathOf("before.snap"));
+        await PbmAsync("up", "-yes", shop);
+        await AuditAsync();
+    }
+
+    private async Task<string> UnderLoadAsync(params string[] command)
+    {
+        var running = PbmAsync(command);
+        while (!running.IsCompleted)
+            await Task.WhenAll(InsertAsync(_nextRow++), Task.Delay(TimeSpan.FromMilliseconds(100)));
+        return await running;
+    }
+
     private async Task DrainUnderLoadAsync()
     {
         report.Title("Machine c is drained under load");
-        var drain = PbmAsync("node", "drain", "-enable", "-yes", "c");
-        for (var id = 0; !drain.IsCompleted; id++)
-            await Task.WhenAll(InsertAsync(id), Task.Delay(TimeSpan.FromMilliseconds(100)));
-        BankSteps.Expect(await drain, "Volume shop--data", "Drain complete");
+        BankSteps.Expect(await UnderLoadAsync("node", "drain", "-enable", "-yes", "c"), "Volume shop--data", "Drain complete");
         await AuditAsync();
         await PbmAsync("node", "eligibility", "-enable", "c");
         await PbmAsync("volume", "move", "-node", "c", "shop--data");

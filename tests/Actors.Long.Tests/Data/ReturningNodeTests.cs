@@ -78,7 +78,8 @@ public sealed class ReturningNodeTests(ITestOutputHelper output) : LedgerCase(ou
         await Region.PbmAsync($"node purge -yes n{holder}");
         await Region.PbmAsync("volume verify data");
 
-        Assert.DoesNotContain("Complete", (await Region.PbmAsync("volume status data")).Split('\n').Single(line => line.StartsWith("Restore", StringComparison.Ordinal)));
+        var status = await Region.PbmAsync("volume status data");
+        Assert.DoesNotContain("Complete", status.Split('\n').Single(line => line.StartsWith("Restore", StringComparison.Ordinal)));
         Assert.Equal("unavailable", (string?)(await App.ReadVolumeAsync())["State"]);
         await Machines.StartAsync(holder);
         await App.SettleAsync();

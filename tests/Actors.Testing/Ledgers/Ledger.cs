@@ -73,7 +73,8 @@ public sealed class Ledger : IDisposable
     /// <exception cref="InvalidOperationException">No writer has written these rows.</exception>
     public long ContentOf(string rows)
     {
-        lock (_gate) return Follow(rows.Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries)) ?? throw new InvalidOperationException(Damaged(rows));
+        var lines = rows.Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        lock (_gate) return Follow(lines) ?? throw new InvalidOperationException(Damaged(rows));
     }
 
     /// <exception cref="InvalidOperationException">A writer has found the wrong rows, or two have written at once.</exception>

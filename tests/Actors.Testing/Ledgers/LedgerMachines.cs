@@ -76,6 +76,7 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
         }
 
         var mounts = (await File.ReadAllLinesAsync("/proc/self/mounts")).Select(line => line.Split(' ')[1]);
-        foreach (var mount in mounts.Where(path => path.StartsWith(mark, StringComparison.Ordinal)).Reverse()) await VolumeRegion.ShellAsync($"umount -l {mount}");
+        foreach (var mount in mounts.Where(path => path.StartsWith(mark, StringComparison.Ordinal)).Reverse())
+            await VolumeRegion.ShellAsync($"umount -l {mount}");
     }
 }

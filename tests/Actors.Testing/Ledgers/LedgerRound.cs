@@ -82,7 +82,8 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         await TakeAsync("backup", () => OperateAsync("volume backup data"));
         _archives.Add(await ExportAsync("data"));
 
-        var steps = Steps.Where(step => only?.Contains(step.Name) != false).SelectMany(step => Enumerable.Repeat(step, only is null ? step.Weight : 1)).ToArray();
+        var chosen = only is null ? Steps.SelectMany(step => Enumerable.Repeat(step, step.Weight)) : Steps.Where(step => only.Contains(step.Name));
+        var steps = chosen.ToArray();
         _random.Shuffle(steps);
         foreach (var step in Enumerable.Repeat(steps, count).SelectMany(all => all).Take(count))
         {
