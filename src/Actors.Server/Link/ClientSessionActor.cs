@@ -277,6 +277,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         _registeredAt = index;
         _desired = new DesiredSet(_node, hello.ReadsCompressedJobs ? _link.Jobs : _link.PlainJobs);
         _desired.Reset(hello.Known, hello.Resumes);
+        if (_link.Options.Storage.AcceptDataLoss)
+            _desired.DoubtClient();
         _reportsServices = hello.ReadsCompressedJobs;
         if (!_reportsServices)
             ReportServices();

@@ -42,6 +42,13 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
         (_full, _all, _resumed) = (!resumes, true, resumes);
     }
 
+    /// <summary>Sends all allocations again, because the client may know others under the same indexes from a history that was lost.</summary>
+    public void DoubtClient()
+    {
+        foreach (var id in _told.Keys.ToList())
+            _told[id] = ulong.MaxValue;
+    }
+
     /// <summary>Says where to look for news: a node has many allocations, of which few change at a time.</summary>
     /// <param name="allocations">What is desired of them may have changed; null: of any.</param>
     public void Changed(IEnumerable<AllocationId>? allocations)
@@ -70,7 +77,7 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
 
         if (_resumed)
         {
-            _jobsTold.UnionWith(_told.Select(t => (state.FindAllocation(t.Key), t.Value)).Where(t => t.Item1?.AllocModifyIndex <= t.Value).Select(t => (t.Item1!.JobId, t.Item1.JobVersion)));
+            _jobsTold.UnionWith(_told.Select(t => (state.FindAllocation(t.Key), t.Value)).Where(t => t.Item1?.AllocModifyIndex == t.Value).Select(t => (t.Item1!.JobId, t.Item1.JobVersion)));
             _resumed = false;
         }
 
@@ -103,14 +110,19 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
             if (!known && StartOrder.Blocker(state, allocation) is not null)
                 continue;
 
-            var news = !known || told < allocation.AllocModifyIndex;
+            var news = !known || told != allocation.AllocModifyIndex;
             var now = news && room > 0;
             if (news && !now)
                 LookAt(id);
             if (!news && !_full)
                 continue;
 
-            frame.Allocations.Add(Describe(state, allocation, now ? writer : null, ref room));
+            var described = Describe(state, allocation, now ? writer : null, ref room);
+
+            // A client takes only what has a later index than it knows, and it knows no later one than the log's.
+            if (told > allocation.AllocModifyIndex)
+                described.AllocModifyIndex = state.Index + 1;
+            frame.Allocations.Add(described);
             if (now || !news)
                 room -= AddJob(frame, state, allocation);
             if (now)

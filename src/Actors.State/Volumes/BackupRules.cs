@@ -8,7 +8,8 @@ namespace Actors.State.Volumes;
 public static class BackupRules
 {
     /// <summary>What to do about backups that the target lacks.</summary>
-    public const string WhenMissing = "Mount its disk, or correct server.backups.target. If the backups are lost for good: pbm operator reset-backups";
+    public const string WhenMissing =
+        "Mount its disk, start the server that has them, or correct server.backups.target. If the backups are lost for good: pbm operator reset-backups";
 
     /// <summary>The list of backups is in the log, so short intervals must not make it long.</summary>
     private const int MostOfLastDay = 48;

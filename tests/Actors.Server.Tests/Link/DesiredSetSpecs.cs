@@ -49,6 +49,29 @@ public sealed class DesiredSetSpecs
         Assert.False(frame.Allocations.Single(a => a.Id != known.Id.ToString()).AllocationJson.IsEmpty);
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public void What_a_client_knows_from_a_lost_history_is_replaced_once(int ahead)
+    {
+        var state = Stop(Place(Registered(), 1));
+        var stopped = state.AllocationsOfNode(_node.Id).Single();
+        state = Place(state, 0);
+        var known = stopped.AllocModifyIndex + (ulong)ahead;
+        var set = new DesiredSet(_node.Id, new DesiredJobs());
+        set.Reset(new Dictionary<AllocationId, ulong> { [stopped.Id] = known }, resumes: true);
+        if (ahead == 0)
+            set.DoubtClient();
+
+        var frame = set.Next(state)!;
+
+        Assert.True(Assert.Single(frame.Allocations).AllocModifyIndex > known);
+        Assert.Equal([stopped.Id.ToString()], Whole(frame));
+        Assert.Single(frame.Jobs);
+        set.Changed(null);
+        Assert.Null(set.Next(state));
+    }
+
     [Fact]
     public void A_client_that_resumes_gets_only_the_difference()
     {

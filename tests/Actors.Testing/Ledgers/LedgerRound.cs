@@ -306,6 +306,9 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         await Region.StartAsync();
         await DemandReplacementAsync();
 
+        // The other servers get their copies of the backups with the next one.
+        await app.InsistAsync("volume backup data");
+
         // Earlier snapshots name the lost machines, and in an encrypted region their tokens.
         _snapshots.Clear();
         await SaveStateAsync();
