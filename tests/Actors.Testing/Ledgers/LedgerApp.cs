@@ -7,22 +7,19 @@ namespace Actors.Testing.Ledgers;
 /// <summary>An application with one writer of numbered rows on the volume "data", in a region of its own. Needs root and restic.</summary>
 public sealed class LedgerApp : IAsyncDisposable
 {
-    // Dead nodes are noticed within 10 s, also by a new leader.
-    private const string Settings = "server { min-heartbeat-ttl = 2s, heartbeat-grace = 8s, failover-heartbeat-ttl = 40s }";
+    private const string ShortHeartbeats = "server { min-heartbeat-ttl = 2s, heartbeat-grace = 8s, failover-heartbeat-ttl = 40s }";
 
     private static readonly TimeSpan SettlesWithin = TimeSpan.FromMinutes(3);
 
     private int _release;
 
     /// <param name="servers">1 or 3.</param>
-    public LedgerApp(int servers, Action<string> tell)
+    /// <param name="losesNodes">Dead nodes are noticed sooner than by default. On an overloaded machine, living ones may be taken for dead.</param>
+    public LedgerApp(int servers, Action<string> tell, bool losesNodes = true)
     {
-        Servers = servers;
-        Region = new VolumeRegion(isReplicated: servers > 1, tell, Settings);
+        Region = new VolumeRegion(isReplicated: servers > 1, tell, losesNodes ? ShortHeartbeats : "");
         Machines = new LedgerMachines(Region, servers);
     }
-
-    public int Servers { get; }
 
     public VolumeRegion Region { get; }
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json.Nodes;
 using Actors.Testing.Volumes;
 
 namespace Actors.Testing.Ledgers;
@@ -19,17 +20,20 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
         if (region.Entry == number) region.Entry = (number + 1) % servers;
     }
 
-    /// <summary>Starts an agent, and waits until it is connected.</summary>
-    public async Task StartAsync(int number, params string[] arguments)
+    public async Task StartAsync(int number)
     {
-        region.Start(number, arguments);
-        if (Nodes.Contains(number))
-        {
-            await Eventually.BecomesAsync(
-                async () => await region.GetAsync($"/v1/client/metadata?node_id={await region.FindNodeIdAsync(number)}"), _ => true, $"n{number} is connected");
-        }
-
+        region.Start(number);
+        await WaitUntilConnectedAsync();
         await region.WaitForNodesAsync();
+    }
+
+    /// <summary>After the restart of a server, a node counts as ready while it waits for its next attempt to connect.</summary>
+    public async Task WaitUntilConnectedAsync()
+    {
+        foreach (var number in Nodes.Where(number => region.Agent(number).Running))
+            await Eventually.BecomesAsync(() => AskAsync(number), _ => true, $"n{number} is connected", VolumeRegion.Patience);
+
+        async Task<JsonNode> AskAsync(int number) => await region.GetAsync($"/v1/client/metadata?node_id={await region.FindNodeIdAsync(number)}");
     }
 
     /// <summary>Loses the servers' state, and continues with a snapshot as the manual says.</summary>

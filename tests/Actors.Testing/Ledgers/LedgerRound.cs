@@ -56,7 +56,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         var file = Path.Combine(Path.GetTempPath(), $"actors-ledger-{servers}-{seed}.log");
         await using (var log = TextWriter.Synchronized(new StreamWriter(file) { AutoFlush = true }))
         {
-            await using var app = new LedgerApp(servers, log.WriteLine);
+            await using var app = new LedgerApp(servers, log.WriteLine, losesNodes: only is null);
             var round = new LedgerRound(app, seed, log.WriteLine);
             try
             {
@@ -107,6 +107,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
             Ledger.ThrowIfViolated();
         }
 
+        await app.Machines.WaitUntilConnectedAsync();
         await app.SettleAsync();
         Ledger.Expect([]);
         foreach (var backup in await app.ReadBackupsAsync()) _backups.TryAdd(backup, Ledger.ContentsSince(began));
