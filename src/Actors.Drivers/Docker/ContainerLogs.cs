@@ -47,7 +47,7 @@ internal sealed class ContainerLogs : IAsyncDisposable
         while (!_stop.IsCancellationRequested)
         {
             var wasEnded = _ended;
-            var whole = await FollowAsync().ConfigureAwait(false);
+            var whole = await FollowAsync(wasEnded).ConfigureAwait(false);
             if (wasEnded && whole) break;
             if (whole && _ended) continue;
             await Task.Delay(Retry, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -57,7 +57,7 @@ internal sealed class ContainerLogs : IAsyncDisposable
     }
 
     /// <summary>Copies until the stream's end; false when it broke.</summary>
-    private async Task<bool> FollowAsync()
+    private async Task<bool> FollowAsync(bool hasEnded)
     {
         try
         {
@@ -65,7 +65,7 @@ internal sealed class ContainerLogs : IAsyncDisposable
             var since = _copies.Select(c => c.Stamp).Min(StringComparer.Ordinal) ?? "";
             foreach (var copy in _copies) copy.Begin();
             var lastCheckpoint = _time.GetTimestamp();
-            await using var entries = _stream.FollowAsync(_container, _tty, since, _stop.Token).GetAsyncEnumerator(_stop.Token);
+            await using var entries = _stream.FollowAsync(_container, _tty, since, hasEnded, _stop.Token).GetAsyncEnumerator(_stop.Token);
             while (true)
             {
                 var next = entries.MoveNextAsync();

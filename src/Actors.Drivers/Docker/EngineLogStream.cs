@@ -35,13 +35,15 @@ internal sealed class EngineLogStream : IDisposable
     }
 
     /// <summary>The output from the second of a time stamp on, until the container ends.</summary>
+    /// <param name="hasEnded">It has ended already. On a busy machine, Podman cuts off the output of such a container if it is asked to follow.</param>
     /// <exception cref="HttpRequestException">The engine does not answer, or refuses.</exception>
     /// <exception cref="IOException">The stream broke.</exception>
-    public async IAsyncEnumerable<EngineLogEntry> FollowAsync(string container, bool tty, string since, [EnumeratorCancellation] CancellationToken cancellationToken)
+    public async IAsyncEnumerable<EngineLogEntry> FollowAsync(
+        string container, bool tty, string since, bool hasEnded, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var from = since.Length > 0 ? string.Create(CultureInfo.InvariantCulture, $"&since={EngineTime.UnixSecond(since)}") : "";
-        using var response = await _http.GetAsync(
-            $"/containers/{container}/logs?stdout=1&stderr=1&timestamps=1&follow=1{from}", HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
+        var path = $"/containers/{container}/logs?stdout=1&stderr=1&timestamps=1&follow={(hasEnded ? 0 : 1)}{from}";
+        using var response = await _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, cancellationToken).ConfigureAwait(false);
         response.EnsureSuccessStatusCode();
         await using var stream = new BufferedStream(await response.Content.ReadAsStreamAsync(cancellationToken).ConfigureAwait(false), 64 * 1024);
         await foreach (var entry in (tty ? LinesAsync(stream, cancellationToken) : FramesAsync(stream, cancellationToken)).ConfigureAwait(false)) yield return entry;
