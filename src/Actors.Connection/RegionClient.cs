@@ -6,6 +6,7 @@ using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text.Json;
 using Actors.Connection.Answers;
+using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Tracing;
@@ -32,6 +33,20 @@ public abstract class RegionClient : IDisposable
         _http.Timeout = Timeout.InfiniteTimeSpan;
         _http.MaxResponseContentBufferSize = MaxAnswerBytes;
     }
+
+    public JobOperations Jobs => new(this);
+
+    public NodeOperations Nodes => new(this);
+
+    public VolumeOperations Volumes => new(this);
+
+    public VariableOperations Variables => new(this);
+
+    public IngressOperations Ingress => new(this);
+
+    public AccessOperations Access => new(this);
+
+    public MessageOperations Messages => new(this);
 
     public Uri Address => Connection.Address;
 
@@ -144,7 +159,7 @@ public abstract class RegionClient : IDisposable
     protected void UseMachineToken(string file) => _advice = Connection.UseMachineToken(file);
 
     /// <summary>Creates the exception for a request that no agent answered.</summary>
-    protected abstract Exception Failure(string message, Exception? cause = null);
+    protected internal abstract Exception Failure(string message, Exception? cause = null);
 
     /// <summary>Says why a connection failed, and which setting of the program would help.</summary>
     protected abstract string Describe(HttpRequestException e);
@@ -157,7 +172,7 @@ public abstract class RegionClient : IDisposable
     {
     }
 
-    private async Task<Answer> SendAsync(
+    internal async Task<Answer> SendAsync(
         HttpMethod method, string path, ReadOnlyMemory<byte>? body, (string Name, string? Value)[] query,
         CancellationToken cancellation, TimeSpan wait = default)
     {

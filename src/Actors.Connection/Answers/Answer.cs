@@ -11,9 +11,9 @@ public readonly record struct Answer(JsonElement Body, ulong Index)
     /// <summary>The type of a message that <c>/v1/message</c> answered with, or null.</summary>
     public string? MessageType { get; init; }
 
-    public T As<T>() where T : ApiObject, new() => new() { Json = Body };
+    public T As<T>() where T : ApiObject, new() => new() { Json = Body, StateIndex = Index };
 
-    public ApiList<T> AsList<T>() where T : ApiObject, new() => new(Body);
+    public ApiList<T> AsList<T>() where T : ApiObject, new() => new(Body) { StateIndex = Index };
 
     public ApiMap<T> AsMap<T>() where T : ApiObject, new() => new(Body, value => new T { Json = value });
 }

@@ -16,4 +16,17 @@ public sealed class ApiException(HttpStatusCode status, string body) : Exception
 
     /// <summary>What the agent said.</summary>
     public string Body { get; } = body;
+
+    public bool IsNotFound => Status == HttpStatusCode.NotFound;
+
+    public bool IsForbidden => Status == HttpStatusCode.Forbidden;
+
+    /// <summary>A check-and-set failed, or a lock is held.</summary>
+    public bool IsConflict => Status == HttpStatusCode.Conflict;
+
+    /// <summary>The job does not have the modify index that the request expected. The text is part of Nomad's protocol.</summary>
+    public bool IsJobIndexOutdated => Body.Contains("Enforcing job modify index", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>Whether the request was refused because a server of an earlier release lacks this feature.</summary>
+    internal bool LacksFeature(string name) => Body.Contains($"\"{name}\"", StringComparison.Ordinal);
 }

@@ -10,6 +10,9 @@ namespace Actors.Connection.Answers;
 public abstract class ApiValue
 {
     public JsonElement Json { get; init; }
+
+    /// <summary>The index of the state that a whole answer was read from, for the next blocking query. 0 for a part of an answer.</summary>
+    public ulong StateIndex { get; init; }
 }
 
 /// <summary>A member that the agent did not send is empty, zero, false or null, because earlier releases and Nomad lack some.</summary>

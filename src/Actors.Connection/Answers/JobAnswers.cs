@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Connection.Answers;
 
@@ -26,6 +27,9 @@ public sealed class ApiJob : ApiObject
     public string Type => Json.Text("Type");
     public long Version => Json.Number("Version");
     public ApiVersionTag? VersionTag => Child<ApiVersionTag>("VersionTag");
+
+    /// <summary>The whole definition. This starts the serializer, which the properties avoid.</summary>
+    public Job ToJob() => Json.Deserialize(JobJson.Default.Job)!;
 }
 
 public sealed class ApiPeriodic : ApiObject;

@@ -1,0 +1,110 @@
+using System.Globalization;
+using System.Runtime.CompilerServices;
+using System.Text;
+using System.Text.Json;
+using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Connection.Operations;
+
+/// <summary>The agent answers when its state is newer than <paramref name="Index"/>, or when <paramref name="Wait"/> has passed.</summary>
+/// <param name="Index">The <see cref="ApiValue.StateIndex"/> of the previous answer, or 0.</param>
+public sealed record BlockingQuery(ulong Index, TimeSpan Wait);
+
+/// <summary>A path whose interpolated values are escaped. A value with the format <c>path</c> keeps its slashes.</summary>
+[InterpolatedStringHandler]
+internal readonly struct Route(int literalLength, int formattedCount)
+{
+    private readonly StringBuilder _path = new(literalLength + (formattedCount * 36));
+
+    public static implicit operator Route(string constant)
+    {
+        var route = new Route(constant.Length, 0);
+        route.AppendLiteral(constant);
+        return route;
+    }
+
+    public void AppendLiteral(string text) => _path.Append(text);
+
+    public void AppendFormatted(string value, string? format = null)
+    {
+        var escaped = Uri.EscapeDataString(value);
+        _path.Append(format == "path" ? escaped.Replace("%2F", "/", StringComparison.Ordinal) : escaped);
+    }
+
+    public override string ToString() => _path.ToString();
+}
+
+/// <summary>Collects the parts of one request, sends it, and gives the answer its type. A parameter that is null or false is not sent.</summary>
+internal sealed class ApiRequest(RegionClient client, HttpMethod method, string path)
+{
+    private readonly List<(string Name, string? Value)> _query = [];
+    private ReadOnlyMemory<byte>? _body;
+    private TimeSpan _wait;
+    private bool _isOptional;
+
+    public ApiRequest In(string? jobNamespace) => With("namespace", jobNamespace);
+
+    public ApiRequest With(string name, string? value)
+    {
+        _query.Add((name, value));
+        return this;
+    }
+
+    public ApiRequest With(string name, bool isOn) => With(name, isOn ? "true" : null);
+
+    public ApiRequest With(string name, long? number) => With(name, number?.ToString(CultureInfo.InvariantCulture));
+
+    public ApiRequest After(BlockingQuery? query)
+    {
+        if (query is null)
+            return this;
+        _wait = query.Wait;
+        return With("index", query.Index.ToString(CultureInfo.InvariantCulture)).With("wait", GoDuration.Format(query.Wait));
+    }
+
+    public ApiRequest Body(ReadOnlyMemory<byte> json)
+    {
+        _body = json;
+        return this;
+    }
+
+    /// <summary>Sends an object with these members.</summary>
+    public ApiRequest Members(Action<Utf8JsonWriter> write) => Body(JsonText.Write(writer =>
+    {
+        writer.WriteStartObject();
+        write(writer);
+        writer.WriteEndObject();
+    }));
+
+    /// <summary>Takes 404 for an empty answer.</summary>
+    public ApiRequest OrEmpty()
+    {
+        _isOptional = true;
+        return this;
+    }
+
+    public async Task<Answer> SendAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await client.SendAsync(method, path, _body, [.. _query], cancellation, _wait).ConfigureAwait(false);
+        }
+        catch (ApiException e) when (_isOptional && e.IsNotFound)
+        {
+            return new Answer(default, 0);
+        }
+    }
+
+    public async Task<T> ReadAsync<T>(CancellationToken cancellation) where T : ApiObject, new() =>
+        (await SendAsync(cancellation).ConfigureAwait(false)).As<T>();
+
+    public async Task<T?> FindAsync<T>(CancellationToken cancellation) where T : ApiObject, new()
+    {
+        var found = await OrEmpty().ReadAsync<T>(cancellation).ConfigureAwait(false);
+        return found.Exists ? found : null;
+    }
+
+    public async Task<ApiList<T>> ListAsync<T>(CancellationToken cancellation) where T : ApiObject, new() =>
+        (await SendAsync(cancellation).ConfigureAwait(false)).AsList<T>();
+}
