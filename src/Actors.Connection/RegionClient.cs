@@ -164,6 +164,9 @@ public abstract class RegionClient : IDisposable
     /// <summary>Says why a connection failed, and which setting of the program would help.</summary>
     protected abstract string Describe(HttpRequestException e);
 
+    /// <summary>Sends a request that changes nothing, and so may be repeated.</summary>
+    protected internal virtual Task<Answer> SendReadAsync(Func<Task<Answer>> read, CancellationToken cancellation) => read();
+
     protected virtual void OnSending(HttpRequestMessage request)
     {
     }

@@ -2,6 +2,7 @@ using Actors.Aspire.Deploying;
 using Actors.Aspire.Mapping;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Deploy.Model;
 
 namespace Actors.Aspire.Tests;
 
@@ -85,7 +86,8 @@ public sealed class GroupSpecs : TestApp
 
         var job = (await MapAsync()).Job;
 
-        Assert.Equal([["shop-cache-data"], ["shop-in", "shop-out", "shop-c-tmp-work"]], JobVolumes.Partition(job));
+        var sets = VolumePlan.Of(job, [], (_, problem) => Assert.Fail(problem));
+        Assert.Equal([["shop-cache-data"], ["shop-in", "shop-out", "shop-c-tmp-work"]], sets.Select(set => set.Missing.Select(volume => volume.Name)));
         Assert.Equal([VolumeModes.SingleWriter, VolumeModes.MultiWriter], job.TaskGroups.Take(2).Select(group => group.Volumes.Values.Single().AccessMode));
         Assert.True(job.TaskGroups[2].Tasks[0].VolumeMounts.Single().ReadOnly);
     }

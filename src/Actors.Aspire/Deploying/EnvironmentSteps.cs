@@ -1,9 +1,10 @@
+using System.Net;
 using Actors.Aspire.Mapping;
+using Actors.Connection.Answers;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Deploy;
-using Actors.Deploy.Dotnet;
-using Actors.Deploy.Model;
+using Actors.Deploy.Deploying;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Aspire.Hosting.Pipelines;
@@ -18,10 +19,10 @@ namespace Actors.Aspire.Deploying;
 internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
 {
     private readonly SecretParameters _secrets = new();
-    private Dictionary<string, string> _stored = [];
-    private NodeSummary? _nodes;
+    private IReadOnlyDictionary<string, string> _stored = new Dictionary<string, string>();
     private AppJob? _app;
     private Job? _before;
+    private bool _hasReadRegion;
 
     private JobSettings Settings => environment.Settings;
 
@@ -47,9 +48,10 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         if (goal == WellKnownPipelineSteps.Deploy || goal == NameOf("deploy"))
         {
             using var api = Connect(context);
-            await ReadNodesAsync(context, api).ConfigureAwait(false);
+            using var target = CreateTarget(context, api);
+            await ReadRegionAsync(context, target).ConfigureAwait(false);
             if (context.Model.Resources.OfType<ParameterResource>().Any(parameter => parameter.Secret))
-                (_stored, _) = await new JobVariable(api, Settings.VariablePath).ReadAsync(context.CancellationToken).ConfigureAwait(false);
+                _stored = await target.Secrets.ReadAsync(Settings.VariablePath).ConfigureAwait(false);
             _secrets.Supply(context, _stored.GetValueOrDefault);
         }
         else if ((goal == WellKnownPipelineSteps.Publish || goal == NameOf("publish")) && IsOnlyEnvironment(context))
@@ -76,44 +78,31 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         context.Summary.Add("Job file", path);
     }
 
-    // Nothing that runs is changed before all images are in the region.
     private async Task DeployAsync(PipelineStepContext context)
     {
-        var cancellation = context.CancellationToken;
         using var api = Connect(context);
+        using var target = CreateTarget(context, api);
         var app = _app!;
-        if (_nodes is null)
+        if (!_hasReadRegion)
         {
             // A step of the user's own led here.
-            await ReadNodesAsync(context, api).ConfigureAwait(false);
+            await ReadRegionAsync(context, target).ConfigureAwait(false);
             app = await MapAsync(context).ConfigureAwait(false);
         }
 
-        var values = await _secrets.ReadAsync(app.Items, _stored, cancellation).ConfigureAwait(false);
-        var report = new AppReport();
-        app = await JobImages.UploadAsync(context, api, app, _nodes!, report).ConfigureAwait(false);
-        foreach (var found in report.Found)
-            context.ReportingStep.Log(LogLevel.Information, $"Found {found}");
-        foreach (var note in report.Notes)
-            context.ReportingStep.Log(LogLevel.Warning, note);
-        var rollout = new Rollout(context, api, Settings.Id);
-        var current = await rollout.CheckAsync(_before).ConfigureAwait(false);
-        foreach (var volume in await JobVolumes.CreateAsync(api, app, cancellation).ConfigureAwait(false))
-            context.ReportingStep.Log(LogLevel.Information, $"Created the host volume {volume}");
-        await JobVolumes.ConfigureAsync(api, app, cancellation).ConfigureAwait(false);
-        if (values.Count > 0 && await new JobVariable(api, Settings.VariablePath).WriteAsync(values, cancellation).ConfigureAwait(false) is { Count: > 0 } keys)
-            context.ReportingStep.Log(LogLevel.Information, $"Stored {string.Join(", ", keys)} in the variable {Settings.VariablePath}");
-        var rings = new KeyRings(new RegionVariables(api, cancellation), text => context.ReportingStep.Log(LogLevel.Warning, text));
-        var job = await rings.PlanAsync(app.Job, current.Report?.Job, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
-        await rings.StoreAsync().ConfigureAwait(false);
-        await rollout.RunAsync(job, current).ConfigureAwait(false);
+        // Aspire's own builds have run since the job was read.
+        target.Remember(_before);
+        var values = await _secrets.ReadAsync(app.Items, _stored, context.CancellationToken).ConfigureAwait(false);
+        var user = new PipelineUser(context, api, Settings.Id);
+        var deployment = new Deployment(new AppHostInput(target, app, values, context, user), user);
+        user.ShowResult(await deployment.RunAsync().ConfigureAwait(false));
     }
 
     private async Task DestroyAsync(PipelineStepContext context)
     {
         var cancellation = context.CancellationToken;
         using var api = Connect(context);
-        if ((await api.AskAsync<JobFound>(new FindJob(Settings.Id), $"read the job {Settings.Name}", cancellation).ConfigureAwait(false)).Report is null)
+        if ((await api.AskAsync<JobFound>(new FindJob(Settings.Id), cancellation).ConfigureAwait(false)).Report is null)
         {
             context.Summary.Add("Job", $"{Settings.Name} does not exist");
             return;
@@ -127,17 +116,28 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
             throw new DeployException("Nothing was stopped. To skip the confirmation, use --yes.");
         }
 
-        await api.AskAsync<JobChanged>(new DeregisterJob(RegionApi.NewContext(), Settings.Id, Purge: false), $"stop the job {Settings.Name}", cancellation).ConfigureAwait(false);
+        await api.AskAsync<JobChanged>(new DeregisterJob(RegionApi.NewContext(), Settings.Id, Purge: false), cancellation).ConfigureAwait(false);
         context.Summary.Add("Job", $"{Settings.Name} is stopped. Its volumes and its variable remain.");
     }
 
-    private async Task ReadNodesAsync(PipelineStepContext context, RegionApi api)
+    private async Task ReadRegionAsync(PipelineStepContext context, DeployTarget target)
     {
-        _nodes = await RegionNodes.ReadAsync(api, context.CancellationToken).ConfigureAwait(false);
-        _before = (await new Rollout(context, api, Settings.Id).ReadAsync().ConfigureAwait(false)).Report?.Job;
-        environment.Settings = Settings with { Driver = _nodes.ContainerDriver!, Architecture = _nodes.RestrictionFor(_nodes.ContainerDriver!) };
+        var nodes = (await target.ReadNodesAsync().ConfigureAwait(false)).Summary;
+        var driver = nodes.ContainerDriver
+            ?? throw new DeployException($"The region at {target.Region.Address} has no ready node with Docker or Podman. To see why: pbm node status");
+        await target.RememberJobAsync().ConfigureAwait(false);
+        _before = target.JobBefore;
+        _hasReadRegion = true;
+        environment.Settings = Settings with { Driver = driver, Architecture = nodes.RestrictionFor(driver) };
         foreach (var resource in BuiltByAspire(context.Model))
-            JobImages.Prepare(resource, Settings, _nodes);
+            JobImages.Prepare(resource, Settings, nodes);
+    }
+
+    private DeployTarget CreateTarget(PipelineStepContext context, RegionApi api)
+    {
+        var configuration = context.Services.GetRequiredService<IConfiguration>();
+        var options = new DeployOptions("aspire deploy", configuration["AppHost:Directory"]!, name => configuration[name]);
+        return new DeployTarget(api, Settings.Name, Settings.Namespace, options, context.CancellationToken);
     }
 
     private Task<AppJob> MapAsync(PipelineStepContext context) =>
@@ -175,6 +175,11 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
             {
                 // Aspire shows this type as it is.
                 throw new DistributedApplicationException(e.Message);
+            }
+            catch (ApiException e)
+            {
+                var advice = e.IsForbidden || e.Status == HttpStatusCode.Unauthorized ? " Set NOMAD_TOKEN to a token with this right." : "";
+                throw new DistributedApplicationException($"Cannot {verb} the job {Settings.Name}: {e.Body.TrimEnd('.')}.{advice}");
             }
         },
     };

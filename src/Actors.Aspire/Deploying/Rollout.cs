@@ -6,14 +6,12 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
 using Actors.Deploy;
-using Actors.Deploy.Jobs;
-using Actors.JobSpec;
 using Aspire.Hosting.Pipelines;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Aspire.Deploying;
 
-/// <summary>Registers a job and reports each of its groups as a task, until all are healthy or the deployment has failed.</summary>
+/// <summary>Reports each group of a job as a task, until all are healthy or the deployment has failed.</summary>
 internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId id)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
@@ -30,33 +28,10 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
     private Stopwatch? _unplaced;
     private Stopwatch? _undeployed;
 
-    public Task<JobFound> ReadAsync() => FindAsync(0);
-
-    /// <summary>Reads the job again after the build.</summary>
-    /// <param name="before">The job before the build, or null.</param>
-    /// <exception cref="DeployException">Somebody else deployed it meanwhile.</exception>
-    public async Task<JobFound> CheckAsync(Job? before)
+    /// <param name="firstIndex">The index of the region before the job was registered.</param>
+    /// <exception cref="DeployException">The job did not become healthy. The message has the region's explanation.</exception>
+    public async Task FollowAsync(Job job, ulong firstIndex)
     {
-        var found = await FindAsync(0).ConfigureAwait(false);
-        if (found.Report is not { Job: var job } || job.JobModifyIndex == before?.JobModifyIndex) return found;
-        var deployments = await api.FindAsync($"/v1/job/{id.Id}/deployments", "read the deployments of the job", _cancellation).ConfigureAwait(false);
-        if (!Overtaking.HasHappened(before, job, deployments.AsList<ApiDeployment>().Select(item => ((ulong)item.JobVersion, item.StatusDescription)))) return found;
-        var submission = await api.FindAsync($"/v1/job/{id.Id}/submission", "read who deployed the job", _cancellation).ConfigureAwait(false);
-        var origin = submission.As<ApiSubmission>();
-        var happened = Overtaking.Describe(job, origin.SubmittedBy, origin.Commit);
-        throw new DeployException($"{happened} during the build. The job was not changed. To replace that version, deploy again.");
-    }
-
-    /// <exception cref="DeployException">The region refused the job, or the job did not become healthy. The message has the region's explanation.</exception>
-    /// <param name="current">The result of <see cref="CheckAsync"/>.</param>
-    public async Task RunAsync(Job job, JobFound current)
-    {
-        var (firstIndex, expected) = (current.Index, current.Report?.Job.JobModifyIndex ?? 0);
-        var submission = new JobSubmission { Source = JobHcl.Write(job) };
-        var register = new RegisterJob(RegionApi.NewContext(), id, job with { Namespace = id.Namespace }, expected, Submission: submission);
-        var registered = await api.AskAsync<JobChanged>(register, $"register the job {id.Id}", _cancellation).ConfigureAwait(false);
-        foreach (var warning in registered.Warnings)
-            context.ReportingStep.Log(LogLevel.Warning, warning);
         foreach (var group in job.TaskGroups)
             _open[group.Name] = await context.ReportingStep.CreateTaskAsync($"Deploying {group.Name}", _cancellation).ConfigureAwait(false);
 
@@ -72,8 +47,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
                 await ShowAsync(status).ConfigureAwait(false);
             if (isCurrent && found.Report!.Health == JobHealth.Healthy && failing.Count == 0)
                 break;
-            var explained = await api.FindAsync($"/v1/job/{id.Id}/explain", "read the state of the job", _cancellation).ConfigureAwait(false);
-            var explanation = explained.As<ApiExplanation>();
+            var explanation = await ExplainAsync().ConfigureAwait(false);
             _unplaced = explanation.Failed.Count > 0 ? _unplaced ?? Stopwatch.StartNew() : null;
             _undeployed = found.Report?.Deployment is { Active: true } ? null : _undeployed ?? Stopwatch.StartNew();
             if (!isCurrent || found.Report!.Health != JobHealth.Pending || _unplaced?.Elapsed > PlacementLimit || _undeployed?.Elapsed > RecoveryLimit)
@@ -117,14 +91,27 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
     /// <summary>The region's reasons for the groups that are down or lack instances. Servers of earlier releases have none.</summary>
     private async Task<Dictionary<string, string>> FindFailingAsync()
     {
-        var groups = await api.FindAsync($"/v1/jobs/health?job={id.Id}&failing=true", "read the health of the job", _cancellation).ConfigureAwait(false);
-        return groups.AsList<ApiGroupHealth>()
+        var groups = await api.Jobs.ListHealthAsync(id.Id, id.Namespace, _cancellation, onlyFailing: true).ConfigureAwait(false);
+        return groups
             .Where(group => group.Status == "down" || group.Healthy < group.Wanted)
             .ToDictionary(group => group.Group, group => group.Reason.TrimEnd('.'));
     }
 
+    private async Task<ApiExplanation> ExplainAsync()
+    {
+        try
+        {
+            return await api.Jobs.ExplainAsync(id.Id, id.Namespace, _cancellation).ConfigureAwait(false);
+        }
+        catch (ApiException e) when (e.IsNotFound)
+        {
+            // Somebody has purged the job.
+            return new ApiExplanation();
+        }
+    }
+
     private Task<JobFound> FindAsync(ulong after) =>
-        api.AskAsync<JobFound>(new FindJob(id) { AfterIndex = after, Wait = after == 0 ? TimeSpan.Zero : Wait }, $"read the job {id.Id}", _cancellation);
+        api.AskAsync<JobFound>(new FindJob(id) { AfterIndex = after, Wait = after == 0 ? TimeSpan.Zero : Wait }, _cancellation);
 
     private async Task<List<Allocation>> ListAllocationsAsync()
     {
@@ -132,7 +119,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         AllocationsListed page;
         do
         {
-            page = await api.AskAsync<AllocationsListed>(new ListAllocations(id, all.LastOrDefault()?.Id), $"read the allocations of {id.Id}", _cancellation).ConfigureAwait(false);
+            page = await api.AskAsync<AllocationsListed>(new ListAllocations(id, all.LastOrDefault()?.Id), _cancellation).ConfigureAwait(false);
             all.AddRange(page.Allocations);
         }
         while (page.HasMore);

@@ -44,12 +44,13 @@ internal sealed record AppJob(
         return this with { Model = Model with { Services = [.. Model.Services.Select(WithProgram)] } };
     }
 
-    /// <summary>Writes the job of the model.</summary>
+    /// <summary>Sets <see cref="Job"/> and <see cref="Backups"/>.</summary>
     /// <param name="imageVolumes">The <c>VOLUME</c> paths of the images whose configuration is known, by group.</param>
     public AppJob Map(IReadOnlyDictionary<string, IReadOnlyList<string>> imageVolumes, AppReport report)
     {
-        var volumes = new ImageVolumes(Model.Running, RequestFor, folder => $"add WithVolume(\"{folder}\")", report);
-        var complete = Model with { Services = [.. Model.Services.Select(service => volumes.Add(service, imageVolumes.GetValueOrDefault(service.Name)))] };
+        AppService WithVolumes(AppService service) => service.WithMain(main => main with { ImageVolumes = imageVolumes.GetValueOrDefault(service.Name) });
+        var naming = new ImageVolumeNaming(RequestFor, folder => $"add WithVolume(\"{folder}\")");
+        var complete = AppMapper.Complete(Model with { Services = [.. Model.Services.Select(WithVolumes)] }, naming, report);
         return this with { Job = AppMapper.ToJob(complete, report), Backups = BackupPlan.Of(complete) };
 
         // The name that WithVolume gives a volume without a name.

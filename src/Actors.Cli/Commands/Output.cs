@@ -22,6 +22,8 @@ internal static class Output
     /// <summary>A job as a command's argument, with its namespace where that is needed.</summary>
     public static string JobArgument(string ns, string id) => ShellWord.InNamespace(ns, id);
 
+    public static void Note(CliContext cli, string text) => cli.Out.WriteLine($"{cli.Paint(Paint.Yellow, "Note")}     {text}");
+
     /// <summary>An id as long as wanted.</summary>
     public static string Id(string id, bool whole) => whole || id.Length <= ShortId ? id : id[..ShortId];
 

@@ -5,6 +5,7 @@ using Actors.Cli.Petabridge;
 using Actors.Cli.Terminal;
 using Actors.Connection;
 using Actors.Contracts.Text;
+using Actors.Deploy;
 using Actors.Templates;
 using Actors.Tls;
 
@@ -66,7 +67,7 @@ internal static class Pbm
         {
             return await run().ConfigureAwait(false);
         }
-        catch (UsageException e)
+        catch (Exception e) when (e is UsageException or DeployException { IsUsage: true })
         {
             Complain(cli, e.Message);
             if (usageAdvice is not null)
@@ -98,7 +99,7 @@ internal static class Pbm
         {
             return Interrupted;
         }
-        catch (Exception e) when (e is AgentException or ConnectionException or TlsException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is AgentException or ConnectionException or DeployException or TlsException or IOException or UnauthorizedAccessException)
         {
             Complain(cli, e.Message);
             return ErrorCode(command);

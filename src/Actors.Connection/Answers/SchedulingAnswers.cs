@@ -9,6 +9,8 @@ public sealed class ApiChange : ApiObject
     public string NoEffect => Json.Text("NoEffect");
     public long? RevertedJobVersion => OptionalNumber("RevertedJobVersion");
     public string Warnings => Json.Text("Warnings");
+
+    public IEnumerable<string> WarningList => Warnings.Split('\n').Where(line => line.StartsWith("* ", StringComparison.Ordinal)).Select(line => line[2..]);
 }
 
 public sealed class ApiPlan : ApiObject

@@ -88,7 +88,8 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
     {
         try
         {
-            return await client.SendAsync(method, path, _body, [.. _query], cancellation, _wait).ConfigureAwait(false);
+            Task<Answer> Send() => client.SendAsync(method, path, _body, [.. _query], cancellation, _wait);
+            return await (method == HttpMethod.Get ? client.SendReadAsync(Send, cancellation) : Send()).ConfigureAwait(false);
         }
         catch (ApiException e) when (_isOptional && e.IsNotFound)
         {

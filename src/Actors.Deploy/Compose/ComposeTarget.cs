@@ -2,6 +2,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Building;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 using Actors.Deploy.Model;
@@ -63,10 +64,6 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
 /// <param name="IsSeed">It fills a volume, so owners, modes, links and empty folders are kept.</param>
 public sealed record ProjectUpload(string Path, EquatableList<string> Excluded, bool IsSeed = false);
 
-/// <summary>A host volume of a node.</summary>
-/// <param name="Path">Its folder on the node; "" if unknown.</param>
-public sealed record NodeVolume(string Name, string NodeId, string NodeName, string Path);
-
 /// <summary>The job of a compose file, and what the region must have before it runs.</summary>
 /// <param name="Job">Complete if there are no errors, and the target had all builds and uploads.</param>
 /// <param name="Problems">Errors and notes, in the order of the file.</param>
@@ -86,20 +83,7 @@ public sealed record ComposeResult(
     IReadOnlyDictionary<string, BackupSettings> Backups,
     AppReport Report);
 
-/// <summary>An item of a region's variable.</summary>
 /// <param name="Task">The task that reads it.</param>
-/// <param name="Origin">Only a given value replaces the one that the region has.</param>
 /// <param name="Problem">What to report if the value is not given and the region has none, or null.</param>
 public sealed record ComposeSecret(string Task, string Path, string Key, string Value, ValueOrigin Origin, Diagnostic? Problem)
-{
-    public override string ToString() => $"{Path} {Key}";
-}
-
-/// <summary>Volumes that must be on one node, because services use them together.</summary>
-/// <param name="Missing">Those that must be created.</param>
-/// <param name="NodeId">The node that has the others; "" if all are missing.</param>
-/// <param name="Constraints">What the services require of a node.</param>
-public sealed record VolumeSet(IReadOnlyList<NewVolume> Missing, string NodeId, IReadOnlyList<Constraint> Constraints);
-
-/// <param name="Owner">The number of the user of its services, or null if it is unknown.</param>
-public sealed record NewVolume(string Name, int? Owner);
+    : AppSecret(Path, Key, Value, Origin == ValueOrigin.Given);

@@ -2,6 +2,7 @@ using System.Formats.Tar;
 using System.IO.Compression;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Deploy.Building;
 using Actors.Deploy.Images;
 
 namespace Actors.Deploy.Dotnet;
@@ -14,6 +15,19 @@ public static class DotnetImage
     private const string RuntimeConfig = ".runtimeconfig.json";
 
     private static readonly JsonDocumentOptions Lenient = new() { CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
+    /// <summary>The services with the .NET programs of their images.</summary>
+    public static async Task<IReadOnlyList<LocalService>> InspectAsync(IEnumerable<LocalService> services, CancellationToken cancellation)
+    {
+        var inspected = new List<LocalService>();
+        foreach (var service in services)
+        {
+            var dotnet = await ReadAsync(service.Image, service.CompiledAssembly, cancellation).ConfigureAwait(false);
+            inspected.Add(service with { Dotnet = dotnet is not null && service.IsAspNet ? dotnet with { IsAspNet = true } : dotnet });
+        }
+
+        return inspected;
+    }
 
     /// <param name="compiledAssembly">The path on this machine if the image was built from a project, or else null.</param>
     /// <returns>Null: the image runs no .NET program.</returns>

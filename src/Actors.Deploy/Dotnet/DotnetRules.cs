@@ -1,3 +1,4 @@
+using System.Globalization;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Model;
 
@@ -6,11 +7,14 @@ namespace Actors.Deploy.Dotnet;
 /// <summary>Gives .NET programs what they expect from the place where they run. What the input or the settings say is never replaced.</summary>
 internal sealed class DotnetRules(AppModel app, AppReport report)
 {
+    private const string ForwardedHeaders = "ASPNETCORE_FORWARDEDHEADERS_ENABLED";
+
     // HostOptions.ShutdownTimeout.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
     public AppService Apply(AppService service)
     {
+        service = WithForwardedHeaders(WithHttpPort(service));
         service = service with { Programs = [.. service.Programs.Select(program => program.Dotnet is null ? program : ApplyToProgram(service, program))] };
         if (service.Main.Dotnet is not { } dotnet)
             return service;
@@ -20,6 +24,34 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         service = new KestrelRules(service, report).Apply();
         return WithAffinity(WithKeyRing(service));
     }
+
+    private static AppService WithHttpPort(AppService service)
+    {
+        if (!service.Main.IsWebProject || service.MainPort is not { } port)
+            return service;
+        var number = port.Number > 0 ? port.Number.ToString(CultureInfo.InvariantCulture) : $"${{NOMAD_PORT_{port.Label}}}";
+        return service.WithMain(main => main.WithDefault("ASPNETCORE_HTTP_PORTS", number));
+    }
+
+    // TLS ends at the ingress: without this, applications redirect to https forever.
+    private AppService WithForwardedHeaders(AppService service)
+    {
+        var main = service.Main;
+        if (!(main.IsWebProject || main.Dotnet?.IsAspNet == true) || main.Dotnet?.Variables.ContainsKey(ForwardedHeaders) == true)
+            return service;
+        var addresses = service.Ports.Select(port => port.IsMain && service.Settings.Address.Length > 0 ? service.Settings.Address : port.Address)
+            .SelectMany(list => list.Split(',', StringSplitOptions.RemoveEmptyEntries)).ToList();
+
+        // Through a TCP address, visitors could write these headers themselves. But a new default must not break what runs.
+        var hasOnlyHttp = !addresses.Exists(PassesBytes);
+        var isRunningWith = app.FindRunning(service.Name)?.Tasks.Any(task => task.Env.GetValueOrDefault(ForwardedHeaders) == "true") == true;
+        var isWanted = addresses.Count > 0 && (hasOnlyHttp || (main.IsWebProject && isRunningWith));
+        return isWanted ? service.WithMain(_ => main.WithDefault(ForwardedHeaders, "true")) : service;
+    }
+
+    /// <summary>Whether the ingress passes the bytes of a connection to one of these addresses as they are.</summary>
+    internal static bool PassesBytes(string addresses) =>
+        addresses.Contains("tcp://", StringComparison.Ordinal) || addresses.Contains("tls://", StringComparison.Ordinal);
 
     private AppProgram ApplyToProgram(AppService service, AppProgram program)
     {

@@ -45,10 +45,8 @@ internal sealed partial class KestrelRules(AppService service, AppReport report)
             report.AddNote($"{service.Name} speaks only HTTP/2, and the check of its health path uses HTTP/1.1. "
                 + "Remove the path, so that its port is checked.");
 
-        // Behind a TCP address, the bytes pass as they are.
         var address = service.Settings.Address.Length > 0 ? service.Settings.Address : _port.Address;
-        var isTcp = address.Contains("tcp://", StringComparison.Ordinal) || address.Contains("tls://", StringComparison.Ordinal);
-        return isTcp ? changed : changed.WithMainPort(port => port with { Protocol = "h2c" });
+        return DotnetRules.PassesBytes(address) ? changed : changed.WithMainPort(port => port with { Protocol = "h2c" });
     }
 
     private bool IsReachable(string url) => ListenUrl().Match(url.Trim()) is { Success: true } match

@@ -2,6 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Dotnet;
 
@@ -14,6 +15,19 @@ internal static class Migrations
     public const string FilledFile = "data/filled";
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
+
+    /// <summary>Without being asked, only a database that this job has is changed, and only if no program does that itself.</summary>
+    /// <exception cref="DeployException">The settings ask for migrations that the service cannot run.</exception>
+    public static bool AreWanted(AppService service, IReadOnlyList<AppService> all)
+    {
+        var canMigrate = service.Main.Dotnet is { IsHost: true, HasMigrations: true, Version: > 0 } && !service.RunsOnce;
+        if (service.Settings.Migrate == true && !canMigrate)
+            throw new DeployException($"{DeployFile.Name}: {service.Name} cannot migrate. That needs a .NET service with a host and migrations of EF Core.");
+        if (!canMigrate || service.Settings.Migrate is not null || all.Any(other => other.Main.Dotnet?.MigratesItself == true))
+            return service.Settings.Migrate == true;
+        var hasFile = service.Volumes.Count > 0 && ConnectionStrings.FilesOf(service.Main).Any();
+        return (hasFile || service.UsesOwnDatabase) && !ConnectionStrings.MayLeadElsewhere(service.Main);
+    }
 
     /// <exception cref="DeployException">A service has the name that a migration needs.</exception>
     public static List<AppService> Add(IReadOnlyList<AppService> services, StoredImage? hook, AppReport report)

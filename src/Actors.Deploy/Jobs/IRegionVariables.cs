@@ -16,7 +16,7 @@ public enum WriteOutcome
 public interface IRegionVariables
 {
     /// <returns>Null: the caller may not read it.</returns>
-    Task<StoredItems?> ReadAsync(string path);
+    Task<StoredItems?> ReadAsync(string path, string? otherNamespace = null);
 
     /// <summary>Replaces the items, if the variable still has the version in <paramref name="next"/>.</summary>
     Task<WriteOutcome> WriteAsync(string path, StoredItems next);

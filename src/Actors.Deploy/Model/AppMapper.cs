@@ -16,6 +16,14 @@ public static class AppMapper
     private const int HelperMemoryMb = 32;
     private const int HelperCpuMhz = 10;
 
+    /// <summary>Adds what follows from the images: volumes for their data, and migrations. A deployment needs to know that before the job.</summary>
+    /// <exception cref="DeployException">The input contradicts the images, or the job that runs.</exception>
+    public static AppModel Complete(AppModel app, ImageVolumeNaming naming, AppReport report)
+    {
+        var services = app.Services.Select(new ImageVolumes(app.Running, naming, report).Add).ToList();
+        return app with { Services = [.. services.Select(service => service with { Migrates = Migrations.AreWanted(service, services) })] };
+    }
+
     public static Job ToJob(AppModel app, AppReport report)
     {
         var dotnet = new DotnetRules(app, report);

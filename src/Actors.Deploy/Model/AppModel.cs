@@ -46,7 +46,10 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>Its main program runs to completion once for each version.</summary>
     public bool RunsOnce { get; init; }
 
-    /// <summary>Its migrations of EF Core are applied before a new version starts.</summary>
+    /// <summary>The job gives it a connection string of one of its databases.</summary>
+    public bool UsesOwnDatabase { get; init; }
+
+    /// <summary>Its migrations of EF Core are applied before a new version starts. <see cref="AppMapper.Complete"/> decides it.</summary>
     public bool Migrates { get; init; }
 
     /// <summary>An instance that has failed is not replaced.</summary>
@@ -106,6 +109,12 @@ public sealed record AppProgram(JobTask Task)
 
     /// <summary>Null: it is not known to be a .NET program.</summary>
     public DotnetProgram? Dotnet { get; init; }
+
+    /// <summary>It was built from a web project, so no image has chosen its port.</summary>
+    public bool IsWebProject { get; init; }
+
+    /// <summary>The <c>VOLUME</c> paths of its image; null: they are unknown.</summary>
+    public IReadOnlyList<string>? ImageVolumes { get; init; }
 
     /// <summary>Whether the input gives a variable a value. Names are compared as .NET's configuration compares them.</summary>
     public bool Sets(string name)

@@ -4,18 +4,20 @@ using Actors.Deploy.Compose;
 
 namespace Actors.Deploy.Model;
 
+/// <summary>How a kind of input names the volumes that it does not ask for.</summary>
+/// <param name="RequestFor">Names the new volume of a folder.</param>
+/// <param name="RemedyFor">Says how the input gives a folder a volume, such as <c>add WithVolume("/data")</c>.</param>
+public sealed record ImageVolumeNaming(Func<AppService, string, VolumeRequest> RequestFor, Func<string, string> RemedyFor);
+
 /// <summary>Gives a service a volume for each folder in which its image keeps data, where the input has given it none.</summary>
 /// <param name="running">The job that the region has, or null.</param>
-/// <param name="requestFor">Names the new volume of a folder.</param>
-/// <param name="remedyFor">Says how the input gives a folder a volume, such as <c>add WithVolume("/data")</c>.</param>
-public sealed class ImageVolumes(Job? running, Func<AppService, string, VolumeRequest> requestFor, Func<string, string> remedyFor, AppReport report)
+internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppReport report)
 {
     /// <summary>The key in the metadata of a task that lists these folders, so that later deployments keep their volumes.</summary>
     private const string MetaKey = "image_volumes";
 
-    /// <param name="declared">The <c>VOLUME</c> paths of its image; null: they are unknown.</param>
     /// <exception cref="DeployException">The input separates one of these volumes from its folder.</exception>
-    public AppService Add(AppService service, IReadOnlyList<string>? declared)
+    public AppService Add(AppService service)
     {
         if (service.RunsOnce || !NodeSummary.IsContainerDriver(service.Main.Task.Driver) || service.Main.Executable is not null)
             return service;
@@ -26,14 +28,14 @@ public sealed class ImageVolumes(Job? running, Func<AppService, string, VolumeRe
 
         var image = service.Main.Task.Config.GetValueOrDefault("image")?.AsString();
         var isRunning = ImageFolders.IsRunning(running, before, image);
-        foreach (var folder in FindUncovered(service, image, declared))
+        foreach (var folder in FindUncovered(service, image))
         {
             if (service.Count > 1 || service.Settings.Scale?.Max > 1)
                 report.AddNote($"Each instance of {service.Name} has its own {folder}, which is lost when the instance is replaced.");
             else if (isRunning && !before!.VolumeMounts.Any(mount => mount.Destination == folder))
-                report.AddNote(ImageFolders.DescribeUnkept(service.Name, folder, $"stop the job, or {remedyFor(folder)}") + ".");
+                report.AddNote(ImageFolders.DescribeUnkept(service.Name, folder, $"stop the job, or {naming.RemedyFor(folder)}") + ".");
             else
-                service = Mount(service, folder, requestFor(service, folder));
+                service = Mount(service, folder, naming.RequestFor(service, folder));
         }
 
         return service;
@@ -41,11 +43,11 @@ public sealed class ImageVolumes(Job? running, Func<AppService, string, VolumeRe
 
     private static string[] FoldersOf(JobTask task) => task.Meta.GetValueOrDefault(MetaKey, "").Split(':', StringSplitOptions.RemoveEmptyEntries);
 
-    private static IEnumerable<string> FindUncovered(AppService service, string? image, IReadOnlyList<string>? declared)
+    private static IEnumerable<string> FindUncovered(AppService service, string? image)
     {
         var task = service.Main.Task;
         var mounted = task.VolumeMounts.Select(mount => mount.Destination.TrimEnd('/')).ToList();
-        var folders = ImageFolders.Of(image, declared, [], mounted);
+        var folders = ImageFolders.Of(image, service.Main.ImageVolumes, [], mounted);
         var data = task.Env.GetValueOrDefault("PGDATA", KnownImage.PostgresData);
         if (mounted.Where(mount => MountSyntax.IsWithin(data, mount)).MaxBy(mount => mount.Length) is not { } volume)
             return folders;

@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -14,14 +15,12 @@ public static class ImageServices
     private const int MemoryMb = 512;
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>The items of the job's variable that hold the passwords of databases, with the volume that each password belongs to.</summary>
-    public static IReadOnlyList<(string Item, string Volume)> PasswordsOf(AppModel app) =>
+    /// <summary>A new password for each database. It counts only if the region has none.</summary>
+    public static IReadOnlyList<AppSecret> CreatePasswords(AppModel app) =>
     [
-        .. app.Services.Where(service => service.Database is not null).Select(service => (PasswordItem(service.Name), service.Volumes[0].Source)),
+        .. app.Services.Where(service => service.Database is not null).Select(service =>
+            new AppSecret(JobSecrets.PathOf(app.Id), PasswordItem(service.Name), CreatePassword(), IsGiven: false) { Volume = service.Volumes[0].Source }),
     ];
-
-    /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
-    public static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
 
     internal static string PasswordItem(string service) => $"{service.Replace('-', '_')}_password";
 
@@ -32,6 +31,9 @@ public static class ImageServices
     /// <exception cref="DeployException">The settings cannot be met.</exception>
     internal static List<AppService> Read(SourceTarget target, AppReport report) =>
         [.. target.Settings.Services.Where(service => service.Value.Image.Length > 0).Select(service => Read(service.Key, service.Value, target, report))];
+
+    /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
+    private static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
 
     private static AppService Read(string name, ServiceSettings settings, SourceTarget target, AppReport report)
     {
@@ -47,8 +49,9 @@ public static class ImageServices
             Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? database?.MemoryMb ?? MemoryMb },
             KillTimeout = settings.StopTimeout ?? (database is null ? null : StopTimeout),
         };
+        var program = new AppProgram(task) { Secrets = settings.Secrets, ImageVolumes = target.ImageVolumes.GetValueOrDefault(name) };
         var port = settings.Port ?? KnownImage.Of(settings.Image).Ports.FirstOrDefault();
-        var service = new AppService(name, [new AppProgram(task) { Secrets = settings.Secrets }], new AppUpdates(SourceApp.Slow) { Overlaps = false })
+        var service = new AppService(name, [program], new AppUpdates(SourceApp.Slow) { Overlaps = false })
         {
             Count = settings.Count ?? 1,
             Ports = port == 0 ? [] : [new AppPort(target.ServiceName(name), "tcp", port) { IsMain = true, Checks = [SourceApp.CheckOf(settings)] }],

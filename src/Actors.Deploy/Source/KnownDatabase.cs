@@ -34,7 +34,6 @@ internal sealed record KnownDatabase(string Image, string PasswordVariable, stri
         MemoryMb = 2560,
     };
 
-    /// <summary>Where its volume is mounted.</summary>
     public string Folder => KnownImage.Of(Image).Folders[0];
 
     /// <summary>The variable that names the database to create, or null.</summary>

@@ -1,7 +1,5 @@
-using System.Globalization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -78,15 +76,14 @@ public static class SourceApp
         if (added.Find(image => own.Exists(service => service.Name == image.Name)) is { } twice)
             throw new DeployException($"{DeployFile.Name} names an image for \"{twice.Name}\", which is built from source. Give one of them another name.");
         var services = new SourceLinks(target, report).Connect(Ordered(own, added), added);
-        services = [.. services.Select(service => SourceVolume.AddOfImage(service, target, report))];
-        services = [.. services.Select(service => service with { Migrates = Migrates(service, services) })];
-        return new AppModel(target.JobId, target.Namespace, services)
+        var app = new AppModel(target.JobId, target.Namespace, services)
         {
             Constraints = target.Architecture is { } architecture ? [ServiceJob.OnArchitecture(architecture)] : [],
             Environment = target.Environment,
             Running = target.Running,
             VolumeAdvice = folder => $"Add to its service in {DeployFile.Name}: volume = \"{folder}\"",
         };
+        return AppMapper.Complete(app, SourceVolume.NamingFor(target), report);
     }
 
     internal static ServiceCheck CheckOf(ServiceSettings settings) => new()
@@ -96,19 +93,6 @@ public static class SourceApp
         Interval = CheckInterval,
         Timeout = CheckInterval,
     };
-
-    // Without being asked, only a database that this job has is changed, and only if no program does that itself.
-    private static bool Migrates(AppService service, List<AppService> all)
-    {
-        var dotnet = service.Main.Dotnet;
-        var canMigrate = dotnet is { IsHost: true, HasMigrations: true, Version: > 0 } && !service.RunsOnce;
-        if (service.Settings.Migrate == true && !canMigrate)
-            throw new DeployException($"{DeployFile.Name}: {service.Name} cannot migrate. That needs a .NET service with a host and migrations of EF Core.");
-        if (!canMigrate || service.Settings.Migrate is not null || all.Exists(other => other.Main.Dotnet?.MigratesItself == true))
-            return service.Settings.Migrate == true;
-        var hasFile = service.Volumes.Count > 0 && ConnectionStrings.FilesOf(service.Main).Any();
-        return (hasFile || SourceLinks.HasDatabase(service.Main)) && !ConnectionStrings.MayLeadElsewhere(service.Main);
-    }
 
     // Databases, then the programs that run once, then all others.
     private static List<AppService> Ordered(List<AppService> own, List<AppService> added)
@@ -132,7 +116,7 @@ public static class SourceApp
             IsMain = true,
             Checks = [CheckOf(settings)],
         };
-        return new AppService(built.Name, [Program(built, settings, target.Driver, port)], new AppUpdates(limits))
+        return new AppService(built.Name, [Program(built, settings, target)], new AppUpdates(limits))
         {
             Count = settings.Count ?? (isSingle ? 1 : target.Counts.GetValueOrDefault(built.Name, firstCount)),
             RunsOnce = runsOnce,
@@ -141,25 +125,26 @@ public static class SourceApp
         };
     }
 
-    private static AppProgram Program(BuiltService built, ServiceSettings settings, string driver, int? port)
+    private static AppProgram Program(BuiltService built, ServiceSettings settings, SourceTarget target)
     {
         var task = new JobTask
         {
             Name = built.Name,
-            Driver = driver,
+            Driver = target.Driver,
             Meta = EquatableMap.Of((ServiceJob.SourceKey, built.Source)),
             Env = settings.Env,
             Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? MemoryMb },
             KillTimeout = settings.StopTimeout,
         };
-        var program = new AppProgram(task) { Build = built.Image, Executable = built.Program, Secrets = settings.Secrets, Dotnet = built.Dotnet };
-        if (!built.IsAspNet || port is not { } number)
-            return program;
-        var listens = built.Program is null ? number.ToString(CultureInfo.InvariantCulture) : $"${{NOMAD_PORT_{PortLabel}}}";
-        program = program.WithDefault("ASPNETCORE_HTTP_PORTS", listens);
-
-        // TLS ends at the ingress: without this, applications redirect to https forever.
-        return settings.Address.Length > 0 ? program.WithDefault("ASPNETCORE_FORWARDEDHEADERS_ENABLED", "true") : program;
+        return new AppProgram(task)
+        {
+            Build = built.Image,
+            Executable = built.Program,
+            Secrets = settings.Secrets,
+            Dotnet = built.Dotnet,
+            IsWebProject = built.IsAspNet,
+            ImageVolumes = target.ImageVolumes.GetValueOrDefault(built.Name),
+        };
     }
 
     private static UpdateStrategy Within(TimeSpan deadline) => new()

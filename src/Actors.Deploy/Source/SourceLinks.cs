@@ -35,8 +35,6 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         return [.. own.Select(service => callers.Contains(service.Name) ? Link(service, own, images) : service), .. images];
     }
 
-    public static bool HasDatabase(AppProgram program) => program.Task.Templates.Any(template => template.Destination == ConnectionsFile);
-
     private static bool CallsProjects(AppService service) => service.Settings.Discovery ?? service.Main.Dotnet?.HasHttpClient == true;
 
     private bool IsCaller(AppService service, List<AppService> own, List<AppService> images)
@@ -93,7 +91,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             report.AddFound(caller.Name, $"may call {image.Name} ({host}:{port})");
         }
 
-        return caller.WithMain(_ => main) with { Network = _hasNames ? new NetworkResource { Mode = "bridge" } : null };
+        return caller.WithMain(_ => main) with { UsesOwnDatabase = connections.Count > 0, Network = _hasNames ? new NetworkResource { Mode = "bridge" } : null };
     }
 
     private IEnumerable<(string Name, string Expression)> ConnectionsTo(AppService image, AppService caller, List<AppService> images)

@@ -54,12 +54,10 @@ internal static class SourceVolume
         return mounted with { Volumes = [RequestFor(name)] };
     }
 
-    /// <summary>Keeps the folders in which the service's image has data. The first one gets the service's volume, unless that is in use.</summary>
-    /// <exception cref="DeployException">The settings separate one of these volumes from its folder.</exception>
-    public static AppService AddOfImage(AppService service, SourceTarget target, AppReport report)
+    /// <summary>The first folder in which a service's image has data gets the service's volume, unless that is in use.</summary>
+    public static ImageVolumeNaming NamingFor(SourceTarget target)
     {
-        var volumes = new ImageVolumes(target.Running, RequestForFolder, folder => $"add to its service in {DeployFile.Name}: volume = \"{folder}\"", report);
-        return volumes.Add(service, target.ImageVolumes.GetValueOrDefault(service.Name));
+        return new ImageVolumeNaming(RequestForFolder, folder => $"add to its service in {DeployFile.Name}: volume = \"{folder}\"");
 
         VolumeRequest RequestForFolder(AppService owner, string folder) =>
             RequestFor(owner.Volumes.Count == 0 ? NameOf(owner, target) : VolumeNames.OfUnnamed(target.JobId, target.Namespace, owner.Name, folder));

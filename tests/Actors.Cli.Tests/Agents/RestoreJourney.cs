@@ -1,6 +1,6 @@
-using Actors.Cli.Commands.Deploy;
 using Actors.Cli.Http;
 using Actors.Cli.Tests.Following;
+using Actors.Deploy.Deploying;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Agents;
@@ -32,7 +32,7 @@ public sealed class RestoreJourney
         await using (var old = await RunningAgent.StartAsync(folder.At("old"), null, "-config", config))
         {
             using var api = new ApiClient($"http://{old.Api.Address}");
-            await UpSteps.StoreOf(api, folder.Path).PushFilesAsync("default/files", "1", config, default);
+            await DeployTarget.CreateUploader(api, folder.Path).PushFilesAsync("default/files", "1", config, default);
             Assert.DoesNotContain("incomplete", await old.Api.PbmAsync("image list"), StringComparison.Ordinal);
             await old.Api.PbmAsync("run -", input: Job);
             await old.Api.PbmAsync($"operator snapshot save {backup}");

@@ -1,4 +1,4 @@
-using Actors.Cli.Commands.Jobs;
+using Actors.Deploy.Deploying;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Deploy;

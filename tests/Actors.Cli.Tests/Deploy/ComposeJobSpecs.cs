@@ -135,7 +135,7 @@ public sealed class ComposeJobSpecs : TestCompose
         const string Text = "services:\n  a: { image: a, volumes: ['one:/1', 'two:/2'] }\n  b: { image: b, volumes: ['two:/2', 'three:/3'] }\nvolumes: { one: , two: , three: }";
         NodeVolume[] volumes = [new("prod--shop--one", "id-1", "node-1", ""), new("prod--shop--three", "id-2", "node-2", "")];
         var set = Assert.Single(Valid(Text, Target with { Namespace = "prod", Volumes = volumes[..1] }).Volumes);
-        Assert.Equal(("id-1", "prod--shop--two prod--shop--three"), (set.NodeId, string.Join(' ', set.Missing.Select(volume => volume.Name))));
+        Assert.Equal(("id-1", "prod--shop--two prod--shop--three"), (set.Node?.NodeId, string.Join(' ', set.Missing.Select(volume => volume.Name))));
         Assert.Contains("is on node-2, and is used together with prod--shop--one on node-1", Assert.Single(Create(Text, Target with { Namespace = "prod", Volumes = volumes }).Problems).Message, StringComparison.Ordinal);
     }
 

@@ -14,7 +14,7 @@ internal sealed class MemoryVariables : IRegionVariables, ITemplateFunctions
 
     public IReadOnlyCollection<string> Names => ["nomadVar", "nomadVarExists", "env"];
 
-    public Task<StoredItems?> ReadAsync(string path) =>
+    public Task<StoredItems?> ReadAsync(string path, string? otherNamespace = null) =>
         Task.FromResult(IsForbidden ? null : Stored.GetValueOrDefault(path) ?? new StoredItems(new Dictionary<string, string>(), 0));
 
     public Task<WriteOutcome> WriteAsync(string path, StoredItems next)

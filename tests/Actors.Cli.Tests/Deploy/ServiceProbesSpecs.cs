@@ -1,6 +1,6 @@
 using System.Text.Json;
-using Actors.Cli.Commands.Deploy;
 using Actors.Connection.Answers;
+using Actors.Deploy.Verifying;
 
 namespace Actors.Cli.Tests.Deploy;
 

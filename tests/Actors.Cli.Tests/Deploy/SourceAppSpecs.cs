@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Actors.Deploy;
 using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
@@ -139,10 +140,11 @@ public sealed class SourceAppSpecs : TestSource
 
         async Task<IReadOnlyList<string>> StoreAsync(IReadOnlyList<VolumeSet> newVolumes)
         {
-            var passwords = new DatabasePasswords(_region, Read(Target(Database), web));
-            var items = await passwords.PlanAsync(newVolumes);
-            await passwords.StoreAsync();
-            return items;
+            var secrets = new RegionSecrets(_region, "shop", "default", "pbm up");
+            var plan = await secrets.PlanAsync(ImageServices.CreatePasswords(Read(Target(Database), web)), newVolumes);
+            var stored = new List<string>();
+            await secrets.StoreAsync(plan.Changes, (_, keys) => stored.AddRange(keys));
+            return stored;
         }
     }
 

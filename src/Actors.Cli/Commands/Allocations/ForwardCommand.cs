@@ -2,8 +2,8 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
+using Actors.Deploy.Deploying;
 using Actors.State.Access;
 
 namespace Actors.Cli.Commands.Allocations;
@@ -30,7 +30,7 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         var names = invocation.Arguments[0].Split('/', 2);
         using var api = new ApiClient(invocation);
         var (job, place) = await Lookup.JobAsync(api, names[0], invocation.Cancellation).ConfigureAwait(false);
-        await MissingRights.CheckAsync(api, [Requirement.InNamespace(place, Capabilities.AllocForward)], [], invocation.Cancellation).ConfigureAwait(false);
+        await DeployRights.CheckAsync(api, [Requirement.InNamespace(place, Capabilities.AllocForward)], [], invocation.Cancellation).ConfigureAwait(false);
         await new ForwardCommand(invocation, api, job, place, names.ElementAtOrDefault(1), port).ListenAsync(local).ConfigureAwait(false);
         return 0;
     }

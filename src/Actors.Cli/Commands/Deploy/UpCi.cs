@@ -3,12 +3,12 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using Actors.Agent;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Contracts;
 using Actors.Deploy;
 using Actors.Deploy.Ci;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Machine;
@@ -17,7 +17,7 @@ using Actors.Tls;
 namespace Actors.Cli.Commands.Deploy;
 
 /// <summary><c>pbm up -ci github</c>: lets one branch of a repository deploy the application. It can be repeated, and deploys nothing itself.</summary>
-internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSettings settings)
+internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSettings settings)
 {
     private const string MethodPath = $"/v1/acl/auth-method/{GitHubAccess.Method}";
 
@@ -57,9 +57,9 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         var cli = invocation.Cli;
         cli.Out.WriteLine($"Written  {workflow.Path}");
         if (api.Address.IsLoopback)
-            UpSteps.Note(cli, $"Only a runner on this machine reaches {Address}. For GitHub's runners, repeat the command with the region's public address in -address.");
+            Output.Note(cli, $"Only a runner on this machine reaches {Address}. For GitHub's runners, repeat the command with the region's public address in -address.");
         if (workflow.Download is null)
-            UpSteps.Note(cli, $"Set the variable {GitHubWorkflow.DownloadVariable} of the repository to an address from which the workflow can download pbm-linux-x64.tar.gz.");
+            Output.Note(cli, $"Set the variable {GitHubWorkflow.DownloadVariable} of the repository to an address from which the workflow can download pbm-linux-x64.tar.gz.");
         cli.Out.WriteLine($"The branch {access.Branch} of {access.Repository} may deploy into the namespace {access.Namespace}. No secret is stored. Commit the workflow and push it.");
         return 0;
     }
@@ -80,10 +80,10 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
         var place = settings.Namespace(invocation);
         if (app.Kind == AppKind.JobFile)
         {
-            var job = settings.Apply((await JobSource.LoadAsync(invocation with { Flags = settings.WithVariables(invocation.Flags) }, app.Path).ConfigureAwait(false)).Job, invocation.Cli);
+            var job = (await settings.LoadJobAsync(invocation, app).ConfigureAwait(false)).Job;
             var volumes = job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.IsHost()).Select(volume => volume.Source);
             return (
-                new GitHubAccess(repository, branch, job.Id, place ?? (job.Namespace.Length > 0 ? job.Namespace : JobId.DefaultNamespace))
+                new GitHubAccess(repository, branch, job.Id, job.Namespace)
                 {
                     Volumes = [.. volumes.Distinct()],
                     StoresSecrets = KeyRings.AreUsedBy(job),
@@ -110,7 +110,8 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
     // The prefix covers the volumes that the file gets later.
     private async Task<GitHubAccess> AddComposeAsync(GitHubAccess access)
     {
-        var known = await new ComposeVolumes(invocation, api, await RegionNodes.ExamineAsync(invocation, api).ConfigureAwait(false), access.Namespace).ReadAsync().ConfigureAwait(false);
+        using var target = new DeployTarget(api, access.JobId, access.Namespace, settings.ToOptions(invocation, app), invocation.Cancellation);
+        var known = await target.Volumes.ReadAsync().ConfigureAwait(false);
         var job = ComposeJob.Create(ComposeProject.Read(invocation, app.Path), new ComposeTarget(access.JobId, access.Namespace, "docker") { Profiles = invocation.Flags.List("profile"), Volumes = known }).Job;
         var prefix = ComposeJob.VolumePrefix(access.JobId, access.Namespace);
         var named = job.TaskGroups.SelectMany(group => group.Volumes.Keys).Where(name => !name.StartsWith(prefix, StringComparison.Ordinal));
@@ -161,7 +162,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, UpSett
 
         invocation.Cli.Out.WriteLine($"Access   auth method {GitHubAccess.Method}, policy {access.PolicyName}, and a binding rule");
         foreach (var rule in rules.Where(rule => rule.Selector != access.Selector))
-            UpSteps.Note(invocation.Cli, $"{rule.Description} may deploy too. To end that: pbm acl binding-rule delete {rule.Id}");
+            Output.Note(invocation.Cli, $"{rule.Description} may deploy too. To end that: pbm acl binding-rule delete {rule.Id}");
     }
 
     private async Task WritePolicyAsync(GitHubAccess access)

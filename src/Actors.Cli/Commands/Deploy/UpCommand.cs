@@ -3,8 +3,10 @@ using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Contracts;
 using Actors.Deploy;
-using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Source;
 using Actors.JobSpec;
 
 namespace Actors.Cli.Commands.Deploy;
@@ -37,69 +39,50 @@ internal static class UpCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
-        var folder = Directory.CreateTempSubdirectory("pbm-up-").FullName;
-        try
-        {
-            var app = ComposeProject.FindApp(invocation);
-            var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-            invocation = invocation.ChooseContext(settings.Values.Context);
-            using var api = new ApiClient(invocation);
-            if (app.Kind != AppKind.Compose && ComposeProject.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } misplaced)
-                throw new UsageException($"-{misplaced.Name} needs a compose file, found {Path.GetFileName(app.Path)}");
-            if (!invocation.Flags.Has("ci") && UpCi.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } alone)
-                throw new UsageException($"-{alone.Name} needs -ci github");
-            return await (app.Kind switch
-            {
-                _ when invocation.Flags.Has("ci") => new UpCi(invocation, api, app, settings).RunAsync(),
-                AppKind.JobFile => RunJobFileAsync(invocation, api, app, settings, folder),
-                AppKind.Compose => new UpCompose(invocation, api, app, settings, folder).RunAsync(),
-                _ => new UpSource(invocation, api, app, settings, folder).RunAsync(),
-            }).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is DeployException or IOException or UnauthorizedAccessException)
-        {
-            throw new CommandFailedException(e.Message, 1, e);
-        }
-        finally
-        {
-            Directory.Delete(folder, recursive: true);
-        }
+        var app = ComposeProject.FindApp(invocation);
+        var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
+        invocation = invocation.ChooseContext(settings.Values.Context);
+        using var api = new ApiClient(invocation);
+        CheckFlags(invocation, app);
+        if (invocation.Flags.Has("ci"))
+            return await new UpCi(invocation, api, app, settings).RunAsync().ConfigureAwait(false);
+
+        var user = new UpTerminal(invocation, api, app);
+        var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
+        using var target = input.Target;
+        var result = await new Deployment(input, user).RunAsync().ConfigureAwait(false);
+        user.ShowResult(result);
+        return (int)result.End;
     }
 
-    // The job file says everything; only what it names as source is built.
-    private static async Task<int> RunJobFileAsync(Invocation invocation, ApiClient api, App app, UpSettings settings, string folder)
+    private static void CheckFlags(Invocation invocation, App app)
     {
-        if (invocation.Flags.IsOn("write"))
+        if (app.Kind != AppKind.Compose && ComposeProject.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } misplaced)
+            throw new UsageException($"-{misplaced.Name} needs a compose file, found {Path.GetFileName(app.Path)}");
+        if (invocation.Flags.Has("ci"))
+            return;
+        if (UpCi.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } alone)
+            throw new UsageException($"-{alone.Name} needs -ci github");
+        if (app.Kind == AppKind.JobFile && invocation.Flags.IsOn("write"))
             throw new UsageException($"-write: {Path.GetFileName(app.Path)} exists already");
-        var run = invocation with { Flags = settings.WithVariables(invocation.Flags) };
-        var loaded = await JobSource.LoadAsync(run, app.Path).ConfigureAwait(false);
-        var place = settings.Namespace(invocation) ?? (loaded.Job.Namespace is { Length: > 0 } own ? own : JobId.DefaultNamespace);
-        loaded = loaded with { Job = settings.Apply(loaded.Job with { Namespace = place }, invocation.Cli) };
-        await new UpRights(invocation, api, loaded.Job.Id, place).CheckJobAsync(loaded.Job).ConfigureAwait(false);
-        await UpSteps.CheckVariablesAsync(invocation, api, loaded.Job.Id, place, RequiredVariables.Of(loaded.Job)).ConfigureAwait(false);
-        var guard = await VersionGuard.BeginAsync(invocation, api, loaded.Job.Id, place, app.Folder).ConfigureAwait(false);
-        var tasks = loaded.Job.TaskGroups.SelectMany(group => group.Tasks).Where(task => task.Meta.ContainsKey(ServiceJob.SourceKey)).ToList();
-        if (tasks.Count == 0)
-            return await UpSteps.SubmitAsync(run, api, app, loaded, place, guard).ConfigureAwait(false);
-        var drivers = tasks.Select(task => task.Driver).Distinct().ToList();
-        if (drivers.Count > 1)
-            throw new DeployException($"All tasks that \"pbm up\" builds must have the same driver. Found: {string.Join(", ", drivers)}");
-        var nodes = await RegionNodes.ReadAsync(invocation, api, BuiltJobs.ArchitectureOf(loaded.Job)).ConfigureAwait(false);
-        var builder = new AppBuilder(nodes, drivers[0], folder) { Settings = settings.Values.Build };
+    }
 
-        // The same names as without a job file, so that one written by -write finds its images again.
-        var names = loaded.Job.TaskGroups.Reverse().SelectMany(group => group.Tasks.Select(task => (Source: task.Meta.GetValueOrDefault(ServiceJob.SourceKey), group.Name))).Where(task => task.Source is not null).GroupBy(task => task.Source!).ToDictionary(task => task.Key, task => task.Last().Name, StringComparer.Ordinal);
-        var services = new List<BuiltService>();
-        foreach (var sources in names.Keys.Order(StringComparer.Ordinal).GroupBy(UpCompose.FileOf))
+    private static async Task<AppInput> ReadInputAsync(Invocation invocation, ApiClient api, App app, AppSettings settings, UpTerminal user)
+    {
+        var jobNamespace = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
+        if (app.Kind == AppKind.JobFile)
         {
-            var built = await UpSteps.BuildAsync(invocation, app, nodes, () => sources.Key is null
-                ? builder.BuildAsync(app.Folder, [.. sources], invocation.Cancellation)
-                : builder.BuildServicesAsync(sources.Key, UpCompose.BuildsOf(invocation, app.Folder, sources.Key, sources), invocation.Cancellation)).ConfigureAwait(false);
-            if (sources.Key is null)
-                built = built with { Services = [.. built.Services.Select(service => service with { Name = names[service.Source] })] };
-            services.AddRange(await UpSteps.UploadAsync(invocation, api, built, $"{place}/{App.NameOf(loaded.Job.Id)}", settings.Tag, folder).ConfigureAwait(false));
+            var loaded = await settings.LoadJobAsync(invocation, app).ConfigureAwait(false);
+            return new JobFileInput(TargetOf(loaded.Job.Id, loaded.Job.Namespace), app, settings, user, loaded.ToDocument());
         }
 
-        return await UpSteps.SubmitAsync(run, api, app, loaded with { Job = BuiltJobs.With(loaded.Job, services, nodes.ArchitectureFor(drivers[0])) }, place, guard).ConfigureAwait(false);
+        if (app.Kind != AppKind.Compose)
+            return new SourceInput(TargetOf(settings.JobId(app.Name), jobNamespace), app, settings, user);
+        var file = user.ReadCompose(app.Path);
+        foreach (var line in file.FurtherFiles)
+            invocation.Cli.Out.WriteLine($"Merged   {line}");
+        return new ComposeInput(TargetOf(settings.JobId(file.Name), jobNamespace), app, settings, user, file, invocation.Flags.List("profile"));
+
+        DeployTarget TargetOf(string id, string ns) => new(api, id, ns, settings.ToOptions(invocation, app), invocation.Cancellation);
     }
 }

@@ -1,52 +1,52 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
-using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Cli.Commands.Deploy;
 
 /// <summary>Shows in one line for each service what a deployment would change.</summary>
 internal static class UpPlan
 {
-    /// <summary>Shows the plan and asks, unless nothing would change or <c>-yes</c> was given.</summary>
-    /// <param name="unplaced">Groups that no node can take yet, because their volumes are created after the confirmation.</param>
-    /// <returns>Whether to run it, and whether an earlier version runs.</returns>
-    /// <exception cref="CommandFailedException">Nobody can be asked.</exception>
-    public static async Task<(bool Run, bool HasPrevious)> ConfirmAsync(Invocation invocation, ApiClient api, Job job, string place, IReadOnlyCollection<string>? unplaced = null)
+    public static void Show(Invocation invocation, DeploymentPlan plan)
     {
         var cli = invocation.Cli;
-        void Body(Utf8JsonWriter writer)
+        var job = plan.Document.Job;
+        var diff = plan.Changes.Diff ?? new();
+        ShowSecrets(cli, plan.Secrets);
+        foreach (var set in plan.Volumes)
         {
-            writer.WriteStartObject();
-            writer.WritePropertyName("Job");
-            JsonSerializer.Serialize(writer, job, JobJson.Default.Job);
-            writer.WriteBoolean("Diff", true);
-            writer.WriteEndObject();
+            var node = set.Node is null ? "" : $", {set.Node.NodeName}";
+            cli.Out.WriteLine($"Volume   + {string.Join(", ", set.Missing.Select(volume => volume.Name))}: the data will be on one node{node}");
         }
 
-        var plan = (await api.PutAsync(
-            $"/v1/job/{Uri.EscapeDataString(job.Id)}/plan", Body, invocation.Cancellation, ("namespace", place)).ConfigureAwait(false)).As<ApiPlan>();
-        var diff = plan.Diff ?? new();
-        var hasPrevious = diff.Type != "Added";
-        var lines = diff.TaskGroups.Select(group => Line(group, job, cli)).ToList();
-        for (var i = 0; i < lines.Count; i++)
-            cli.Out.WriteLine((i == 0 ? "Plan     " : "         ") + lines[i]);
+        foreach (var (index, group) in diff.TaskGroups.Index())
+            cli.Out.WriteLine((index == 0 ? "Plan     " : "         ") + Line(group, job, cli));
         if (invocation.Flags.IsOn("verbose"))
             cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
-        foreach (var line in Failures(plan, unplaced ?? []))
+        foreach (var line in PlacementFailures.Describe(plan.Changes.FailedGroups.Where(group => !plan.WaitsForVolume(group.Name)), plan.Changes.Failed))
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
         foreach (var sharing in job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>())
-            UpSteps.Note(cli, sharing);
-        foreach (var line in plan.Sizing)
+            Output.Note(cli, sharing);
+        foreach (var line in plan.Changes.Sizing)
             cli.Out.WriteLine("Sizing   " + line);
-        var isUnchanged = diff.Type == "None" && unplaced is not { Count: > 0 };
-        return (isUnchanged || Confirmation.Ask(invocation), hasPrevious);
     }
 
-    private static IEnumerable<string> Failures(ApiPlan plan, IReadOnlyCollection<string> unplaced) =>
-        PlacementFailures.Describe(plan.FailedGroups.Where(group => !unplaced.Contains(group.Name)), plan.Failed);
+    private static void ShowSecrets(CliContext cli, SecretPlan secrets)
+    {
+        foreach (var changed in secrets.Changes.GroupBy(secret => secret.Path))
+        {
+            var replaced = KeysOf(changed.Intersect(secrets.Replacing));
+            var line = $"Secret   {KeysOf(changed)} → variable {changed.Key}";
+            cli.Out.WriteLine(replaced.Length == 0 ? line : $"{line} (replaces the value of {replaced})");
+        }
+
+        foreach (var kept in secrets.Kept.GroupBy(secret => secret.Path))
+            cli.Out.WriteLine($"Secret   {KeysOf(kept)}: not set here, so variable {kept.Key} keeps its value");
+
+        static string KeysOf(IEnumerable<AppSecret> some) => string.Join(", ", some.Select(secret => secret.Key));
+    }
 
     private static string Line(ApiDiff diff, Job job, CliContext cli)
     {

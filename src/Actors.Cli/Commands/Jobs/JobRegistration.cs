@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Actors.Cli.Http;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Cli.Commands.Jobs;
 

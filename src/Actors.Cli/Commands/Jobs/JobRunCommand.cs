@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Cli.Commands.Jobs;
 

@@ -3,7 +3,9 @@ using System.Text.Json;
 using Actors.Agent;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
 using Actors.JobSpec;
 using Actors.Machine;
 using Actors.Server.Admission;
@@ -20,6 +22,13 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
 {
     /// <summary>What the variable files define, as one file.</summary>
     public string VariableFile { get; init; } = "";
+
+    public JobDocument ToDocument()
+    {
+        var format = IsJson ? "json" : "hcl2";
+        var submission = new JobSubmission { Source = Text, Format = format, VariableFlags = Variables.ToEquatableMap(), Variables = VariableFile };
+        return new JobDocument(Job, submission) { Warnings = Warnings };
+    }
 
     /// <summary>Writes the job as the API takes it.</summary>
     public void WriteJob(Utf8JsonWriter writer) => JsonSerializer.Serialize(writer, Job, JobJson.Default.Job);

@@ -121,9 +121,9 @@ internal static class MachineCommands
         ContextCommands.MakeCurrent(invocation.Cli, name);
         invocation.Cli.Out.WriteLine($"Saved    context \"{name}\". Keep a copy of {keyFile}: backups cannot be read without it.");
         if (site.Or(layout.Machines[0].Facts).ForServers is null && site.Settings.Server.Backups.Target is null)
-            Deploy.UpSteps.Note(invocation.Cli, "The region makes no backups yet. Set server.backups.target with: pbm machine upgrade -server-config <file>");
+            Output.Note(invocation.Cli, "The region makes no backups yet. Set server.backups.target with: pbm machine upgrade -server-config <file>");
         if (recoveryKey is not null)
-            Deploy.UpSteps.Note(invocation.Cli, "Services start as soon as their volumes are restored. To follow that: pbm status");
+            Output.Note(invocation.Cli, "Services start as soon as their volumes are restored. To follow that: pbm status");
         return await ProveAsync(invocation, context, layout).ConfigureAwait(false);
     }
 
@@ -178,11 +178,11 @@ internal static class MachineCommands
         }
 
         if (layout.Machines.Count > 1 && !layout.IsPrivate)
-            Deploy.UpSteps.Note(cli, "The machines share no private network, and connections between services are not encrypted. Use a VPN, and -interface.");
+            Output.Note(cli, "The machines share no private network, and connections between services are not encrypted. Use a VPN, and -interface.");
         foreach (var machine in layout.Machines.Select(machine => machine.Facts).Where(facts => !facts.HasData))
         {
             foreach (var port in machine.ListeningPorts.Intersect(["80", "443"]))
-                Deploy.UpSteps.Note(cli, $"Another program has port {port} on {machine.Name}, so the ingress cannot use it there.");
+                Output.Note(cli, $"Another program has port {port} on {machine.Name}, so the ingress cannot use it there.");
         }
 
         return Confirmation.Ask(invocation);

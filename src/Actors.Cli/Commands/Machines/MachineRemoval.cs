@@ -70,7 +70,7 @@ internal sealed class MachineRemoval(Invocation invocation, ApiClient api, Regio
         var promotions = layout.Servers.Where(server => server.NeedsToken).Select(server => $"; {server.Facts.Name} becomes a server");
         invocation.Cli.Out.WriteLine($"Plan     {(IsGone ? "" : "drain and ")}remove {name} from context \"{context.Name}\"{string.Concat(promotions)}");
         if (layout.Servers.Count == 2)
-            Deploy.UpSteps.Note(invocation.Cli, "Two servers remain. Until you add a machine, the region takes no changes while either of them is away.");
+            Output.Note(invocation.Cli, "Two servers remain. Until you add a machine, the region takes no changes while either of them is away.");
     }
 
     private async Task RetireAsync(RegionLayout layout, List<ApiNode> nodes)

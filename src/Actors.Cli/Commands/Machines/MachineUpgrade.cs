@@ -59,7 +59,7 @@ internal static class MachineUpgrade
         await invocation.RunAsync(UpgradeCheckCommand.Make()).ConfigureAwait(false);
         cli.Out.WriteLine($"Plan     upgrade {string.Join(", then ", turns.Select(turn => turn.Machine.Name))}");
         if (nodes.Select(node => node.Name).Except(turns.Select(turn => turn.Node?.Name)).ToList() is [_, ..] others)
-            Deploy.UpSteps.Note(cli, $"These nodes are not upgraded unless you name their machines: {string.Join(", ", others)}");
+            Output.Note(cli, $"These nodes are not upgraded unless you name their machines: {string.Join(", ", others)}");
         if (!Confirmation.Ask(invocation))
             return 1;
 

@@ -1,12 +1,12 @@
 using System.ComponentModel;
 using System.Diagnostics;
 
-namespace Actors.Cli.Commands.Jobs;
+namespace Actors.Deploy.Deploying;
 
 /// <param name="Commit">The commit and its subject, or null when the folder is in no git repository.</param>
 /// <param name="User">Who deploys. The region shows the name of the token instead, if it has one.</param>
 /// <param name="IsForUser">A CI system or an assistant deploys for the user, so the name of its token is not enough.</param>
-internal sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
+public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
 {
     private const string WithChanges = " (with changes)";
 

@@ -4,7 +4,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using Actors.Ingress;
 
-namespace Actors.Cli.Commands.Deploy;
+namespace Actors.Deploy.Verifying;
 
 /// <summary>Sends one request to a public address, through the ingress of one node.</summary>
 internal static class AddressRequest

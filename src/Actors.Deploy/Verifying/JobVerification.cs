@@ -1,17 +1,22 @@
 using System.Diagnostics;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Jobs;
-using Actors.Cli.Http;
-using Actors.Cli.Terminal;
+using Actors.Connection.Answers;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Ingress;
 
-namespace Actors.Cli.Commands.Deploy;
+namespace Actors.Deploy.Verifying;
 
-/// <summary>Shows where the services of a job run and what their addresses answer.</summary>
-internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, string place)
+/// <summary>Whether a group works for its users.</summary>
+/// <param name="Instances">Such as <c>2 of 2 healthy on node-1, node-2</c>.</param>
+/// <param name="Addresses">Each with its answer.</param>
+/// <param name="Reach">Null: it runs, but not in the version that was deployed.</param>
+public sealed record GroupVerdict(
+    string Name, string Instances, bool HasHealthyInstance, IReadOnlyList<string> Addresses, IReadOnlyList<string> Problems, Reach? Reach);
+
+/// <summary>Finds out where the services of a job run and what their addresses answer.</summary>
+internal sealed class JobVerification(DeployTarget target, Job job)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
 
@@ -23,14 +28,26 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
-    private readonly CliContext _cli = invocation.Cli;
-    private readonly CancellationToken _cancellation = invocation.Cancellation;
+    private readonly CancellationToken _cancellation = target.Cancellation;
 
     /// <summary>Waits for instances that are still starting, and asks the addresses.</summary>
-    /// <returns>Whether all groups work.</returns>
-    public async Task<bool> VerifyAsync()
+    public async Task<IReadOnlyList<GroupVerdict>> VerifyAsync()
     {
-        var (begun, lastStarting) = (Stopwatch.GetTimestamp(), Stopwatch.GetTimestamp());
+        var groups = await WaitForInstancesAsync().ConfigureAwait(false);
+        var probes = ServiceProbes.RunAsync(target, [.. job.TaskGroups.SelectMany(PublishedTcpPorts)]);
+        var verdicts = await Task.WhenAll(groups.Select(group => VerifyAsync(group, probes))).ConfigureAwait(false);
+        await probes.ConfigureAwait(false);
+        return verdicts;
+    }
+
+    /// <summary>What runs after a rollout that did not succeed. No address is asked.</summary>
+    public async Task<IReadOnlyList<GroupVerdict>> ReadRemainsAsync() =>
+        (await ReadAsync().ConfigureAwait(false)).ConvertAll(group => ToVerdict(group, [], group.IsComplete ? null : Reach.Fails));
+
+    private async Task<List<Group>> WaitForInstancesAsync()
+    {
+        var begun = Stopwatch.GetTimestamp();
+        var lastStarting = begun;
         var groups = await ReadAsync().ConfigureAwait(false);
         while (groups.FindAll(group => !group.IsComplete) is { Count: > 0 } lacking && Stopwatch.GetElapsedTime(begun) < StartLimit)
         {
@@ -40,64 +57,36 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
             groups = await ReadAsync().ConfigureAwait(false);
         }
 
-        var probes = ServiceProbes.RunAsync(api, job.Id, place, [.. job.TaskGroups.SelectMany(PublishedTcpPorts)], _cancellation);
-        var rows = (await Task.WhenAll(groups.Select(group => VerifyAsync(group, probes))).ConfigureAwait(false)).ToList();
-        await probes.ConfigureAwait(false);
-        Show(rows);
-        return rows.TrueForAll(row => row.Reach != Reach.Fails);
-    }
-
-    /// <summary>Shows what runs after a deployment that did not succeed. Nothing gets a tick.</summary>
-    /// <param name="isPrevious">What runs is the previous version.</param>
-    public async Task ShowRemainsAsync(bool isPrevious)
-    {
-        var groups = await ReadAsync().ConfigureAwait(false);
-        if (isPrevious && groups.Exists(group => group.Healthy.Count > 0))
-            _cli.Out.WriteLine("The previous version is still running:");
-        Show([.. groups.Select(group => new Row(group, [], group.IsComplete ? null : Reach.Fails))]);
+        return groups;
     }
 
     private async Task<List<Group>> ReadAsync()
     {
         if (job.Type is JobTypes.Batch or JobTypes.SysBatch) return [];
-        var verdicts = (await JobHealthView.OfJobAsync(api, job.Id, place, _cancellation).ConfigureAwait(false)).Groups;
-        var listed = await JobStatusCommand.PartAsync(invocation, api, $"/v1/job/{Uri.EscapeDataString(job.Id)}", place, "allocations", ("resources", "true")).ConfigureAwait(false);
-        List<ApiAllocation> live = [.. listed.AsList<ApiAllocation>().Where(IsLive)];
+        var verdicts = await target.Region.Jobs.ListHealthAsync(job.Id, target.Namespace, _cancellation).ConfigureAwait(false);
+        var listed = await target.Region.Jobs.ListAllocationsAsync(job.Id, target.Namespace, _cancellation, withResources: true).ConfigureAwait(false);
+        List<ApiAllocation> live = [.. listed.Where(IsLive)];
         return [.. job.TaskGroups.Select(group => Group.Of(
             group, verdicts.FirstOrDefault(verdict => verdict.Group == group.Name) ?? new(), live.FindAll(allocation => allocation.TaskGroup == group.Name)))];
 
         static bool IsLive(ApiAllocation allocation) => allocation.DesiredStatus == "run" && allocation.ClientStatus is "running" or "pending";
     }
 
-    private void Show(List<Row> rows)
+    private static GroupVerdict ToVerdict(Group group, AddressAnswer[] answers, Reach? reach)
     {
-        var names = rows.Select(row => row.Group.Definition.Name.Length).DefaultIfEmpty().Max();
-        var counts = rows.Select(row => row.Group.Text.Length).DefaultIfEmpty().Max();
-        foreach (var (group, answers, reach) in rows)
-        {
-            var mark = reach switch
-            {
-                Reach.Works => _cli.Paint(Paint.Green, "✓"),
-                Reach.Unknown => _cli.Paint(Paint.Yellow, "?"),
-                Reach.Fails => _cli.Paint(Paint.Red, "✗"),
-                _ => "-",
-            };
-            var addresses = string.Join(", ", answers.Select(answer => answer.Text).Where(text => text.Length > 0));
-            _cli.Out.WriteLine($"{mark} {group.Definition.Name.PadRight(names)}  {group.Text.PadRight(counts)}  {addresses}".TrimEnd());
-
-            var reason = reach == Reach.Fails ? group.Reason : "";
-            var further = answers.Select(answer => answer.Problem).Where(problem => !reason.Contains(problem, StringComparison.Ordinal));
-            foreach (var problem in further.Prepend(reason).Where(problem => problem.Length > 0).Distinct())
-                _cli.Out.WriteLine($"    {problem}");
-        }
+        var reason = reach == Reach.Fails ? group.Reason : "";
+        var further = answers.Select(answer => answer.Problem).Where(problem => !reason.Contains(problem, StringComparison.Ordinal));
+        var problems = further.Prepend(reason).Where(problem => problem.Length > 0).Distinct();
+        var addresses = answers.Select(answer => answer.Text).Where(text => text.Length > 0);
+        return new GroupVerdict(group.Definition.Name, group.Text, group.Healthy.Count > 0, [.. addresses], [.. problems], reach);
     }
 
-    private async Task<Row> VerifyAsync(Group group, Task<ServiceProbes> probing)
+    private async Task<GroupVerdict> VerifyAsync(Group group, Task<ServiceProbes> probing)
     {
-        if (!group.IsComplete) return new Row(group, [], Reach.Fails);
+        if (!group.IsComplete) return ToVerdict(group, [], Reach.Fails);
         var answers = await AskAsync(group, probing).ConfigureAwait(false);
         if ((await probing.ConfigureAwait(false)).FindBrokenRoute(group.Definition.Name) is { } broken) answers = [.. answers, broken];
-        return new Row(group, answers, group.IsDown ? Reach.Fails : answers.Select(answer => answer.Reach).DefaultIfEmpty().Max());
+        return ToVerdict(group, answers, group.IsDown ? Reach.Fails : answers.Select(answer => answer.Reach).DefaultIfEmpty().Max());
     }
 
     // The public addresses if the service has some, else the first instance that answers this machine.
@@ -123,7 +112,7 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
         if (await FindInstanceAsync(ports.Select(AddressOf)).ConfigureAwait(false) is { } found) return [found];
 
         // The firewall admits only nodes to this port, so a first deployment without an address ends here.
-        var forward = $"pbm forward {Output.JobArgument(place, $"{job.Id}/{group.Definition.Name}")} {ShellWord.Quote(ports[0].Label)}";
+        var forward = $"pbm forward {ShellWord.InNamespace(target.Namespace, $"{job.Id}/{group.Definition.Name}")} {ShellWord.Quote(ports[0].Label)}";
         var silent = new AddressAnswer($"{AddressOf(ports[0])} (no HTTP response). It has no public address. To reach it: {forward}", Reach.Works);
         return [(await probing.ConfigureAwait(false)).Confirm(silent, group.Definition.Name, ports[0].Label)];
 
@@ -140,7 +129,7 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
     {
         var nodes = group.Healthy.SelectMany(
             PortsOf, (allocation, port) => new IngressNode(allocation.NodeId, allocation.NodeName, port.HostIp));
-        var answer = await new AddressProbe(api, job.Id, place, _cancellation).AskAsync(address, [.. nodes]).ConfigureAwait(false);
+        var answer = await new AddressProbe(target).AskAsync(address, [.. nodes]).ConfigureAwait(false);
         return IsTcp(address) ? (await probing.ConfigureAwait(false)).Confirm(answer, group.Definition.Name, portLabel) : answer;
     }
 
@@ -179,9 +168,6 @@ internal sealed class UpResult(Invocation invocation, ApiClient api, Job job, st
 
         return null;
     }
-
-    /// <param name="Reach">Null: it is not this command's version.</param>
-    private sealed record Row(Group Group, IReadOnlyList<AddressAnswer> Answers, Reach? Reach);
 
     /// <param name="Healthy">Its healthy instances of the newest version.</param>
     /// <param name="IsStarting">An instance may still become healthy.</param>

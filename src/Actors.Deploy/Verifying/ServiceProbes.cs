@@ -1,7 +1,8 @@
 using System.Diagnostics;
-using Actors.Cli.Http;
+using Actors.Connection.Answers;
+using Actors.Deploy.Deploying;
 
-namespace Actors.Cli.Commands.Deploy;
+namespace Actors.Deploy.Verifying;
 
 /// <summary>What the nodes found when they connected to the services of a job. This machine may have no way to their ports.</summary>
 internal sealed class ServiceProbes(List<ApiProbe> results)
@@ -12,16 +13,15 @@ internal sealed class ServiceProbes(List<ApiProbe> results)
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
     /// <param name="published">The ports that users connect to with TCP. Others may be declared although nothing listens there.</param>
-    public static async Task<ServiceProbes> RunAsync(
-        ApiClient api, string job, string place, IReadOnlyList<(string Group, string PortLabel)> published, CancellationToken cancellation)
+    public static async Task<ServiceProbes> RunAsync(DeployTarget target, IReadOnlyList<(string Group, string PortLabel)> published)
     {
         var begun = Stopwatch.GetTimestamp();
         while (true)
         {
-            var results = await ReadAsync(api, job, place, cancellation).ConfigureAwait(false);
+            var results = await ReadAsync(target).ConfigureAwait(false);
             var mayImprove = results.Exists(result => IsUnreachable(result) || (IsRefused(result) && published.Contains(PortOf(result))));
             if (!mayImprove || Stopwatch.GetElapsedTime(begun) > Patience) return new ServiceProbes(results);
-            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+            await Task.Delay(Pause, target.Cancellation).ConfigureAwait(false);
         }
     }
 
@@ -49,12 +49,11 @@ internal sealed class ServiceProbes(List<ApiProbe> results)
 
     private static bool IsRefused(ApiProbe result) => result.Result == "Refused";
 
-    private static async Task<List<ApiProbe>> ReadAsync(ApiClient api, string job, string place, CancellationToken cancellation)
+    private static async Task<List<ApiProbe>> ReadAsync(DeployTarget target)
     {
         try
         {
-            var answer = await api.GetAsync("/v1/jobs/probe", cancellation, ("job", job), ("namespace", place)).ConfigureAwait(false);
-            return [.. answer.AsList<ApiProbe>()];
+            return [.. await target.Region.Jobs.ProbeAsync(target.JobId, target.Namespace, target.Cancellation).ConfigureAwait(false)];
         }
         catch (ApiException)
         {

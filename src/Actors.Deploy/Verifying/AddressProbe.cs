@@ -1,13 +1,14 @@
 using System.Diagnostics;
 using System.Net;
-using Actors.Cli.Http;
+using Actors.Connection.Answers;
 using Actors.Contracts.Text;
+using Actors.Deploy.Deploying;
 using Actors.Ingress;
 
-namespace Actors.Cli.Commands.Deploy;
+namespace Actors.Deploy.Verifying;
 
 /// <summary>What is known of an address, the best first.</summary>
-internal enum Reach
+public enum Reach
 {
     Works,
 
@@ -28,8 +29,10 @@ internal sealed record AddressAnswer(string Text, Reach Reach, string Problem = 
 internal sealed record IngressNode(string Id, string Name, string Ip);
 
 /// <summary>Asks public addresses through the ingress of nodes. Host names are not resolved, because they may still lead to another place.</summary>
-internal sealed class AddressProbe(ApiClient api, string job, string place, CancellationToken cancellation)
+internal sealed class AddressProbe(DeployTarget target)
 {
+    private const string PublicAddressKey = "public-address";
+
     /// <summary>Of the nodes that run the service, and again of the others.</summary>
     private const int MaxNodes = 5;
 
@@ -40,6 +43,8 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    private readonly CancellationToken _cancellation = target.Cancellation;
 
     /// <param name="running">The nodes that run the service.</param>
     public async Task<AddressAnswer> AskAsync(PublicAddress address, IReadOnlyList<IngressNode> running)
@@ -71,7 +76,7 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
     /// <returns>Null if the node runs neither the service nor an ingress.</returns>
     private async Task<AddressAnswer?> AskNodeAsync(PublicAddress written, IngressNode node, bool runsService)
     {
-        var facts = (await FindAsync($"/v1/node/{node.Id}").ConfigureAwait(false))?.As<ApiNode>();
+        var facts = await TryAsync(target.Region.Nodes.GetAsync(node.Id, _cancellation)).ConfigureAwait(false);
         var onNode = written.On(IngressPorts.FromAttributes(name => facts?.Attributes[name]));
         var begun = Stopwatch.GetTimestamp();
         while (true)
@@ -85,7 +90,7 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
             var address = onNode.Host.Length > 0 ? onNode : onNode with { Host = HostText.Bracket(ip) };
             if (listener?.Problem is { Length: > 0 } problem)
                 return new AddressAnswer(address.ToString(), Reach.Fails, $"Node {node.Name}: {problem}") { IsPortClosed = true };
-            if (bound is not null && IPAddress.IsLoopback(bound) && !api.Address.IsLoopback)
+            if (bound is not null && IPAddress.IsLoopback(bound) && !target.Region.Address.IsLoopback)
             {
                 var advice = $"The ingress of node {node.Name} listens only on {ip}. To change that, set client.ingress.address.";
                 return new AddressAnswer($"{address} (not asked)", Reach.Unknown, advice);
@@ -94,24 +99,24 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
             // Until the proxy has tried to open the port, an answer may be that of another program.
             if (listener is not null || facts is null || elapsed > ProxyLimit)
             {
-                var answer = await AddressRequest.SendAsync(address, node with { Ip = ip }, cancellation).ConfigureAwait(false);
+                var answer = await AddressRequest.SendAsync(address, node with { Ip = ip }, _cancellation).ConfigureAwait(false);
                 if (answer.Reach != Reach.Fails || elapsed > Patience) return answer;
             }
 
-            await Task.Delay(Pause, cancellation).ConfigureAwait(false);
+            await Task.Delay(Pause, _cancellation).ConfigureAwait(false);
         }
     }
 
     // The node's own address may be in a private network.
     private static string? PublicAddressOf(ApiNode? node) =>
-        IPAddress.TryParse(node?.Meta[Machines.RegionLayout.PublicAddressKey], out var ip) ? ip.ToString() : null;
+        IPAddress.TryParse(node?.Meta[PublicAddressKey], out var ip) ? ip.ToString() : null;
 
     private static IPAddress? BoundAddress(ApiListener? listener) =>
         IPAddress.TryParse(listener?.Address?.Address, out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) ? ip : null;
 
     private async Task<ApiListener?> FindListenerAsync(IngressNode node, PublicAddress address)
     {
-        var proxy = (await FindAsync("/v1/client/ingress/stats", ("node_id", node.Id)).ConfigureAwait(false))?.As<ApiProxy>();
+        var proxy = await TryAsync(target.Region.Ingress.GetStatisticsAsync(node.Id, _cancellation)).ConfigureAwait(false);
         return proxy?.Ports.FirstOrDefault(port => port.Address is { } at && IsFor(at));
 
         bool IsFor(ApiListenerAddress at) =>
@@ -121,9 +126,9 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
     // Datacenters may be separated on purpose.
     private async Task<IEnumerable<IngressNode>> FindOtherNodesAsync(IReadOnlyList<IngressNode> running)
     {
-        if (await FindAsync("/v1/nodes").ConfigureAwait(false) is not { } nodes) return [];
+        if (await TryAsync(target.Region.Nodes.ListAsync(_cancellation)).ConfigureAwait(false) is not { } nodes) return [];
         var ids = running.Select(node => node.Id).ToHashSet();
-        var ready = nodes.AsList<ApiNode>().Where(node => node.Status == "ready").ToLookup(node => ids.Contains(node.Id));
+        var ready = nodes.Where(node => node.Status == "ready").ToLookup(node => ids.Contains(node.Id));
         var datacenters = ready[true].Select(node => node.Datacenter).ToHashSet();
         return ready[false]
             .Where(node => datacenters.Count == 0 || datacenters.Contains(node.Datacenter))
@@ -132,17 +137,17 @@ internal sealed class AddressProbe(ApiClient api, string job, string place, Canc
 
     private async Task<string?> FindConflictAsync(PublicAddress address)
     {
-        var routes = (await FindAsync("/v1/ingress/routes", ("namespace", place)).ConfigureAwait(false))?.AsList<ApiRoute>();
-        var own = routes?.Where(route => route.Url == address.ToString() && route.Jobs.Contains(job)).ToList();
+        var routes = await TryAsync(target.Region.Ingress.ListRoutesAsync(target.Namespace, _cancellation)).ConfigureAwait(false);
+        var own = routes?.Where(route => route.Url == address.ToString() && route.Jobs.Contains(target.JobId)).ToList();
         return own is { Count: > 0 } && own.TrueForAll(route => route.Conflict.Length > 0) ? own[0].Conflict : null;
     }
 
     // The token may lack the right to read nodes, and a node has no statistics before its proxy runs.
-    private async Task<Answer?> FindAsync(string path, params (string, string?)[] query)
+    private static async Task<T?> TryAsync<T>(Task<T> request) where T : class
     {
         try
         {
-            return await api.GetAsync(path, cancellation, query).ConfigureAwait(false);
+            return await request.ConfigureAwait(false);
         }
         catch (ApiException)
         {

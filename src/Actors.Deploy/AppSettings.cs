@@ -1,0 +1,63 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Jobs;
+using Actors.Ingress;
+using Actors.JobSpec;
+
+namespace Actors.Deploy;
+
+/// <summary>The settings of an application in the environment that was asked for.</summary>
+/// <param name="Values">Those of <c>deploy.hcl</c>; empty without that file.</param>
+/// <param name="Environment">The environment's name, or null.</param>
+/// <param name="HasPlace">The environment has a namespace or a name of its own, so its job cannot replace that of another one.</param>
+public sealed record AppSettings(DeploySettings Values, string? Environment, bool HasPlace)
+{
+    /// <summary>Images of environments are apart, so that a deployment to one does not change what is new in another.</summary>
+    public string Tag => Environment is null ? ServiceJob.Tag : App.NameOf(Environment);
+
+    /// <summary>The ID of the application's job.</summary>
+    /// <param name="otherwise">The application's own name.</param>
+    public string JobId(string otherwise)
+    {
+        var name = Values.Name.Length > 0 ? Values.Name : otherwise;
+        return Environment is null || HasPlace ? name : $"{name}-{App.NameOf(Environment)}";
+    }
+
+    /// <summary>A job file's job with the counts, addresses and environment variables of the settings.</summary>
+    /// <exception cref="DeployException">The settings are for a group that does not exist.</exception>
+    public Job Apply(Job job, Action<string> note)
+    {
+        CheckServices([.. job.TaskGroups.Select(group => group.Name)]);
+        foreach (var (name, _) in Values.Services.Where(service => HasOtherKeys(service.Value)))
+            note($"{DeployFile.Name}, service \"{name}\": only count, address, redirect, drain and env have an effect, because the job file sets the rest.");
+        return job with
+        {
+            Id = JobId(job.Id),
+            TaskGroups = job.TaskGroups.Map(group => Values.Services.TryGetValue(group.Name, out var settings) ? Apply(group, settings) : group),
+        };
+    }
+
+    /// <exception cref="DeployException">The settings are for a service that does not exist.</exception>
+    internal void CheckServices(IReadOnlyList<string> known)
+    {
+        if (Values.Services.Keys.Except(known).FirstOrDefault() is not { } unknown)
+            return;
+        throw new DeployException($"{DeployFile.Name} has settings for the service \"{unknown}\", which does not exist; there are: {string.Join(", ", known)}");
+    }
+
+    private static bool HasOtherKeys(ServiceSettings settings) =>
+        settings with { Count = null, Address = "", Redirect = "", Drain = null, Env = EquatableMap<string>.Empty } != new ServiceSettings();
+
+    private static TaskGroup Apply(TaskGroup group, ServiceSettings settings)
+    {
+        bool IsPublic(Service service) => service.Meta.ContainsKey(RuleReader.AddressKey) || group.Services.Count == 1;
+        EquatableMap<string> WithEnv(JobTask task) => settings.Env.Aggregate(task.Env, (all, variable) => all.SetItem(variable.Key, variable.Value));
+        return group with
+        {
+            Count = settings.Count ?? group.Count,
+            Scaling = settings.Scale?.ToPolicy() ?? group.Scaling,
+            Services = group.Services.Map(service => IsPublic(service) ? service with { Meta = settings.AddIngress(service.Meta) } : service),
+            Tasks = group.Tasks.Map(task => task with { Env = WithEnv(task) }),
+        };
+    }
+}

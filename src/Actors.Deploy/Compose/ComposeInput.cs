@@ -1,0 +1,180 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Building;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Source;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Compose;
+
+/// <summary>A compose file. It is read again whenever the region or a build has told more.</summary>
+public sealed class ComposeInput(DeployTarget target, App app, AppSettings settings, IFolderUser user, ComposeFile file, IReadOnlyList<string> profiles)
+    : FolderInput(target, app, settings, user)
+{
+    private ComposeTarget _known = new(target.JobId, target.Namespace, "docker") { Profiles = profiles, Settings = settings.Values };
+    private ComposeResult _result = null!;
+
+    public override IReadOnlyList<RequiredVariable> RequiredVariables => SourceApp.VariablesOf(Target.JobId, Settings.Values);
+
+    public override async Task CheckRightsAsync()
+    {
+        Read();
+        try
+        {
+            await Target.Rights.CheckComposeAsync(_result).ConfigureAwait(false);
+            await Target.ReadNodesAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            // The mistakes of the file can be corrected without a region.
+            RefuseErrors(_result.Problems);
+            throw;
+        }
+    }
+
+    public override async Task CheckAsync()
+    {
+        await ReadRegionAsync().ConfigureAwait(false);
+        await CheckNameAsync().ConfigureAwait(false);
+        Read();
+        foreach (var path in _result.Secrets.Select(secret => secret.Path).Distinct())
+            await Target.Secrets.ReadAsync(path).ConfigureAwait(false);
+        RefuseErrors(FindProblems());
+        Settings.CheckServices(_result.Services);
+        await Target.Rights.CheckChangesAsync(_result).ConfigureAwait(false);
+    }
+
+    // The images tell further ports and volumes.
+    public override async Task<IReadOnlyList<LocalService>> BuildAsync()
+    {
+        if (_result.Builds.Count == 0)
+            return [];
+        var nodes = (await Target.ReadNodesAsync().ConfigureAwait(false)).Summary;
+        var builder = new AppBuilder(nodes, _known.Driver, Target.WorkFolder);
+        var built = await BuildAsync(nodes, () => builder.BuildServicesAsync(Path.GetFileName(App.Path), _result.Builds, Target.Cancellation))
+            .ConfigureAwait(false);
+        var images = built.Services.ToDictionary(service => ServiceOf(service.Source), service => service.Image);
+        _known = _known with
+        {
+            Architecture = built.Architecture,
+            ImageVolumes = _known.ImageVolumes.Concat(images.ToDictionary(image => image.Key, image => image.Value.Volumes)).ToDictionary(),
+            ImagePorts = _known.ImagePorts.Concat(images.ToDictionary(image => image.Key, image => image.Value.ExposedPorts)).ToDictionary(),
+        };
+        return await DotnetImage.InspectAsync(built.Services, Target.Cancellation).ConfigureAwait(false);
+    }
+
+    public override async Task<Release> CreateReleaseAsync(IReadOnlyList<BuiltService> uploaded)
+    {
+        _known = _known with
+        {
+            Built = uploaded.ToDictionary(service => ServiceOf(service.Source), service => service.Image),
+            Dotnet = uploaded.ToDictionary(service => ServiceOf(service.Source), service => service.Dotnet),
+            Uploads = await UploadFilesAsync().ConfigureAwait(false),
+            HasSecret = Target.Secrets.Has,
+        };
+        Read();
+        RefuseErrors(_result.Problems);
+        User.ShowReport(_result.Report);
+        foreach (var same in InOrder(FindProblems()).GroupBy(note => (note.Span?.File, note.Message)))
+            User.ShowNote($"{same.Key.File}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key.Message}.");
+        var document = await User.ParseJobAsync(JobFileName, Write(_result.Job)).ConfigureAwait(false);
+        User.CheckSaving(JobFileName);
+        return new Release(document) { Backups = _result.Backups, Secrets = _result.Secrets };
+    }
+
+    // The versions of the secrets are known only when they are stored.
+    public override async Task<JobDocument> CompleteAsync(JobDocument planned)
+    {
+        var text = Write(planned.Job);
+        await User.SaveJobAsync(JobFileName, text).ConfigureAwait(false);
+        return await User.ParseJobAsync(JobFileName, text).ConfigureAwait(false);
+    }
+
+    private static string ServiceOf(string source) => source[(source.LastIndexOf('#') + 1)..];
+
+    private static IEnumerable<Diagnostic> InOrder(IEnumerable<Diagnostic> problems) =>
+        problems.OrderBy(problem => problem.Span?.File, StringComparer.Ordinal).ThenBy(problem => problem.Span?.Offset);
+
+    private void Read() => _result = ComposeJob.Create(file, _known);
+
+    private string Write(Job job) => JobHcl.Write(ComposeJob.WithSecretVersions(_result with { Job = job }, Target.Secrets.VersionsOf(_result.Secrets)));
+
+    /// <summary>Those of the file, and the secrets that neither this machine nor the region has.</summary>
+    private List<Diagnostic> FindProblems()
+    {
+        var absent = _result.Secrets.Where(secret => Target.Secrets.ValueOf(secret.Path, secret.Key) is null);
+        return [.. _result.Problems, .. absent.Select(secret => secret.Problem).OfType<Diagnostic>()];
+    }
+
+    /// <exception cref="DeployException">There are errors: they were shown.</exception>
+    private void RefuseErrors(IReadOnlyList<Diagnostic> problems)
+    {
+        var errors = InOrder(problems).Where(problem => problem.Severity == DiagnosticSeverity.Error).ToList();
+        foreach (var error in errors)
+            User.ShowError(file, error);
+        if (errors.Count > 0)
+            throw new DeployException($"{Path.GetFileName(App.Path)} has {errors.Count} problem{(errors.Count == 1 ? "" : "s")}. Nothing was started.");
+    }
+
+    private async Task ReadRegionAsync()
+    {
+        var nodes = await Target.ReadNodesAsync().ConfigureAwait(false);
+        var driver = Target.Options.Driver ?? nodes.Summary.ContainerDriver
+            ?? throw new DeployException("A compose file needs nodes with Docker or Podman, and no node that is ready has one.");
+        if (!NodeSummary.IsContainerDriver(driver))
+            throw new DeployException($"-driver: a compose file needs docker or podman, found {driver}") { IsUsage = true };
+        var ports = new Dictionary<string, IReadOnlyList<int>>();
+        var folders = new Dictionary<string, IReadOnlyList<string>>();
+        foreach (var users in _result.Images.GroupBy(image => image.Value, image => image.Key))
+        {
+            var (exposed, declared) = await Target.FindImageAsync(driver, users.Key).ConfigureAwait(false);
+            foreach (var service in users)
+            {
+                ports[service] = exposed;
+                if (declared is not null)
+                    folders[service] = declared;
+            }
+        }
+
+        _known = _known with
+        {
+            Driver = driver,
+            Environment = Settings.Environment,
+            Running = Target.JobBefore,
+            ImagePorts = ports,
+            ImageVolumes = folders,
+            Volumes = await Target.Volumes.ReadAsync().ConfigureAwait(false),
+            Counts = await Target.ReadCountsAsync().ConfigureAwait(false),
+            Nodes = nodes.AttributesOf(driver),
+        };
+    }
+
+    // A second job would start on empty volumes.
+    private async Task CheckNameAsync()
+    {
+        var former = Settings.JobId(file.NameOfMainFile);
+        if (former == Target.JobId || Target.JobBefore is not null)
+            return;
+        var hasVolumes = _known.Volumes!.Any(volume => volume.Name.StartsWith(VolumeNames.PrefixOf(former, Target.Namespace), StringComparison.Ordinal));
+        if (hasVolumes || (await Target.ReadRunningGroupsAsync(former).ConfigureAwait(false)).Count > 0)
+        {
+            throw new DeployException($"The merged files name the project {file.Name}, but the region has it as {former}. Nothing was started. "
+                + $"To keep its volumes and secrets, add -p {file.NameOfMainFile}. For a second job, add -p {file.Name}.");
+        }
+    }
+
+    private async Task<Dictionary<ProjectUpload, StoredImage>> UploadFilesAsync()
+    {
+        var uploads = new Dictionary<ProjectUpload, StoredImage>();
+        foreach (var upload in _result.Uploads)
+        {
+            var repository = $"{Repositories}/files/{App.NameOf(Path.GetRelativePath(App.Folder, upload.Path))}";
+            var packed = await ProjectFiles.PackAsync(upload, Target.WorkFolder, Target.Cancellation).ConfigureAwait(false);
+            uploads[upload] = await Target.Images.PushAsync(repository, Target.Options.Tag, packed, Target.Cancellation).ConfigureAwait(false);
+        }
+
+        return uploads;
+    }
+}

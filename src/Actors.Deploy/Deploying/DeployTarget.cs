@@ -1,0 +1,145 @@
+using Actors.Connection;
+using Actors.Connection.Answers;
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Building;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+
+namespace Actors.Deploy.Deploying;
+
+/// <param name="Command">What the user ran, such as <c>pbm up</c>.</param>
+/// <param name="Folder">The folder of the application. Its commit is stored with the job.</param>
+/// <param name="Variable">Reads an environment variable.</param>
+public sealed record DeployOptions(string Command, string Folder, Func<string, string?> Variable)
+{
+    public string Tag { get; init; } = ServiceJob.Tag;
+
+    /// <summary>Null: that of most nodes.</summary>
+    public string? Architecture { get; init; }
+
+    /// <summary>Null: the one that the job has, or the best one of the nodes.</summary>
+    public string? Driver { get; init; }
+
+    /// <summary>Replace a version that somebody else deploys meanwhile. Null: the command has no such option.</summary>
+    public bool? Forces { get; init; }
+
+    /// <summary>End as soon as the region has accepted the job.</summary>
+    public bool Detaches { get; init; }
+}
+
+/// <summary>The job that a deployment changes, and what the deployment has read from its region.</summary>
+public sealed class DeployTarget : IDisposable
+{
+    private readonly DirectoryInfo _work = Directory.CreateTempSubdirectory("pbm-up-");
+    private RegionNodes? _nodes;
+    private bool _hasRemembered;
+
+    public DeployTarget(RegionClient region, string jobId, string jobNamespace, DeployOptions options, CancellationToken cancellation)
+    {
+        Region = region;
+        JobId = jobId;
+        Namespace = jobNamespace;
+        Options = options;
+        Cancellation = cancellation;
+        Variables = new RegionVariables(this);
+        Secrets = new RegionSecrets(Variables, jobId, jobNamespace, options.Command);
+        Images = CreateUploader(region, WorkFolder);
+    }
+
+    public RegionClient Region { get; }
+
+    public string JobId { get; }
+
+    public string Namespace { get; }
+
+    public DeployOptions Options { get; }
+
+    public CancellationToken Cancellation { get; }
+
+    /// <summary>For what is built. It is deleted with this object.</summary>
+    public string WorkFolder => _work.FullName;
+
+    public RegionSecrets Secrets { get; }
+
+    public RegionVolumes Volumes => new(this);
+
+    public DeployRights Rights => new(this);
+
+    public ImageUploader Images { get; }
+
+    /// <summary>The job before the build, also a stopped one; null: there was none, or the token may not read it.</summary>
+    public Job? JobBefore { get; private set; }
+
+    internal bool MayReadJob { get; private set; } = true;
+
+    internal IRegionVariables Variables { get; }
+
+    /// <summary>The uploader repeats a request after an <see cref="HttpRequestException"/>, which each client reports with a type of its own.</summary>
+    public static ImageUploader CreateUploader(RegionClient region, string folder) => new(
+        async (request, cancellation) =>
+        {
+            try
+            {
+                return await region.SendRawAsync(request, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is not OperationCanceledException)
+            {
+                throw new HttpRequestException(e.Message, e);
+            }
+        },
+        folder);
+
+    /// <summary>Sets <see cref="JobBefore"/>, for a deployment whose build began earlier.</summary>
+    public void Remember(Job? job)
+    {
+        JobBefore = job;
+        _hasRemembered = true;
+    }
+
+    /// <summary>Reads <see cref="JobBefore"/>, unless it is set.</summary>
+    public async Task RememberJobAsync()
+    {
+        if (_hasRemembered)
+            return;
+        try
+        {
+            Remember(await FindJobAsync(JobId).ConfigureAwait(false));
+        }
+        catch (ApiException e) when (e.IsForbidden)
+        {
+            // A token may submit jobs without reading them.
+            MayReadJob = false;
+        }
+    }
+
+    /// <summary>Asks the region at the first call.</summary>
+    /// <param name="required">The architecture that a job file requires, or null.</param>
+    public async Task<RegionNodes> ReadNodesAsync(string? required = null) => _nodes ??= await RegionNodes.ReadAsync(this, required).ConfigureAwait(false);
+
+    public void Dispose() => _work.Delete(recursive: true);
+
+    internal async Task<Job?> FindJobAsync(string id) => (await Region.Jobs.FindAsync(id, Namespace, Cancellation).ConfigureAwait(false))?.ToJob();
+
+    /// <summary>None if the job is stopped or does not exist.</summary>
+    internal async Task<IReadOnlyList<TaskGroup>> ReadRunningGroupsAsync(string id) =>
+        await FindJobAsync(id).ConfigureAwait(false) is { Stop: not true } job ? job.TaskGroups : [];
+
+    /// <summary>The counts that the groups have now. Somebody may have scaled the job during the build.</summary>
+    internal async Task<Dictionary<string, int>> ReadCountsAsync() =>
+        (await ReadRunningGroupsAsync(JobId).ConfigureAwait(false)).ToDictionary(group => group.Name, group => group.Count ?? 1, StringComparer.Ordinal);
+
+    /// <summary>Reads an image that is not built from the region or from the engine of this machine. Nothing is pulled.</summary>
+    /// <returns>Its ports, and its <c>VOLUME</c> paths or null if they are unknown.</returns>
+    public async Task<(IReadOnlyList<int> Ports, IReadOnlyList<string>? Volumes)> FindImageAsync(string engine, string name)
+    {
+        if (RegionImage.Parse(name) is { } image)
+        {
+            var version = image.Digest.Length > 0 ? image.Digest : image.Tag;
+            if (await Images.FindConfigurationAsync(image.Repository, version, Cancellation).ConfigureAwait(false) is { } stored)
+                return (stored.ExposedPorts, stored.Volumes);
+        }
+
+        return ([], await EngineImage.FindVolumesAsync(engine, name, WorkFolder, Cancellation).ConfigureAwait(false));
+    }
+}

@@ -1,0 +1,116 @@
+using Actors.Connection.Answers;
+using Actors.Deploy.Building;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Verifying;
+
+namespace Actors.Deploy.Deploying;
+
+/// <summary>Deploys an application from any input. Before the plan is confirmed, the region gets nothing but images.</summary>
+public sealed class Deployment(AppInput input, IDeploymentUser user)
+{
+    private readonly DeployTarget _target = input.Target;
+    private readonly VersionGuard _guard = new(input.Target, user.ShowNote);
+    private readonly KeyRings _keyRings = new(input.Target.Variables, user.ShowNote);
+
+    /// <exception cref="DeployException">A step failed.</exception>
+    /// <exception cref="ApiException">The region refused a request.</exception>
+    public async Task<DeploymentResult> RunAsync()
+    {
+        try
+        {
+            await CheckAsync().ConfigureAwait(false);
+            var built = await input.BuildAsync().ConfigureAwait(false);
+            var release = await UploadAsync(built).ConfigureAwait(false);
+            var plan = await PlanAsync(release).ConfigureAwait(false);
+            if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
+                return await DeclineAsync(plan).ConfigureAwait(false);
+            await PrepareAsync(plan).ConfigureAwait(false);
+            var registration = await RegisterAsync(plan).ConfigureAwait(false);
+            return await VerifyAsync(plan, registration).ConfigureAwait(false);
+        }
+        catch (HttpRequestException e)
+        {
+            // Only the image store lets this type through.
+            var reason = e.GetBaseException().Message.TrimEnd('.');
+            throw new DeployException($"Cannot upload to {_target.Region.Address}: {reason}. Deploy again: layers that have arrived are kept.", e);
+        }
+    }
+
+    private async Task CheckAsync()
+    {
+        await input.CheckRightsAsync().ConfigureAwait(false);
+        await _target.RememberJobAsync().ConfigureAwait(false);
+        await input.CheckAsync().ConfigureAwait(false);
+        await _target.Secrets.CheckAsync(input.RequiredVariables).ConfigureAwait(false);
+    }
+
+    private async Task<Release> UploadAsync(IReadOnlyList<LocalService> built)
+    {
+        var uploaded = new List<BuiltService>();
+        foreach (var service in built)
+        {
+            var tag = service.Program is null ? _target.Options.Tag : $"{_target.Options.Tag}-program";
+            var push = _target.Images.PushAsync(input.RepositoryOf(service), tag, service.Image, _target.Cancellation);
+            var image = await user.FollowUploadAsync(service.Name, push).ConfigureAwait(false);
+            uploaded.Add(new BuiltService(service.Name, service.Source, image, service.Program, service.Port, service.IsAspNet) { Dotnet = service.Dotnet });
+        }
+
+        if (uploaded.Count > 0)
+            user.ShowUploads(uploaded);
+        return await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
+    }
+
+    private async Task<DeploymentPlan> PlanAsync(Release release)
+    {
+        await _guard.CheckAsync().ConfigureAwait(false);
+        var volumes = await _target.Volumes.PlanAsync(release.Document.Job, release.CreatesVolume).ConfigureAwait(false);
+        var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
+        var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
+        var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
+        return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, release.Backups);
+    }
+
+    private async Task<DeploymentResult> DeclineAsync(DeploymentPlan plan)
+    {
+        await input.CompleteAsync(plan.Document).ConfigureAwait(false);
+        return new DeploymentResult(RolloutEnd.Succeeded, []);
+    }
+
+    // No volume may lack its password. Other secrets come last, because the version that runs reads them too.
+    private async Task PrepareAsync(DeploymentPlan plan)
+    {
+        // The question may have been open for long.
+        await _guard.CheckAsync().ConfigureAwait(false);
+        var isPassword = plan.Secrets.Changes.ToLookup(secret => secret.Volume is not null);
+        await _target.Secrets.StoreAsync(isPassword[true], user.ShowStoredSecrets).ConfigureAwait(false);
+        await _target.Volumes.CreateAsync(plan.Volumes, user).ConfigureAwait(false);
+        await _target.Volumes.ConfigureAsync(plan.Backups, user).ConfigureAwait(false);
+        await _target.Secrets.StoreAsync(isPassword[false], user.ShowStoredSecrets).ConfigureAwait(false);
+        await _keyRings.StoreAsync().ConfigureAwait(false);
+    }
+
+    private async Task<Registration> RegisterAsync(DeploymentPlan plan)
+    {
+        var document = await input.CompleteAsync(plan.Document).ConfigureAwait(false);
+        var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
+        return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin)).ConfigureAwait(false));
+    }
+
+    private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration)
+    {
+        var job = registration.Document.Job;
+        var end = await user.FollowRolloutAsync(registration).ConfigureAwait(false);
+        if (_target.Options.Detaches || job.Stop == true)
+            return new DeploymentResult(end, []);
+        if (job.Multiregion is null)
+            await _guard.CheckLatestAsync((ulong)registration.Change.JobModifyIndex).ConfigureAwait(false);
+
+        var verification = new JobVerification(_target, job);
+        if (end == RolloutEnd.Succeeded)
+            return new DeploymentResult(end, await verification.VerifyAsync().ConfigureAwait(false));
+        var remains = await verification.ReadRemainsAsync().ConfigureAwait(false);
+        var isPreviousRunning = end == RolloutEnd.Failed && !plan.IsNewJob && remains.Any(group => group.HasHealthyInstance);
+        return new DeploymentResult(end, remains) { IsPreviousRunning = isPreviousRunning };
+    }
+}

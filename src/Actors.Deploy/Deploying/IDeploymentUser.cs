@@ -1,0 +1,91 @@
+using Actors.Connection.Answers;
+using Actors.Contracts.Volumes;
+using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
+using Actors.Deploy.Verifying;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Deploying;
+
+/// <summary>The terminal of <c>pbm</c>, or the pipeline of Aspire. It asks and prints.</summary>
+public interface IDeploymentUser
+{
+    void ShowNote(string text);
+
+    void ShowWarning(string text);
+
+    void ShowReport(AppReport report);
+
+    /// <param name="subject">The name of the file or of the projects.</param>
+    Task<BuiltApp> FollowBuildAsync(string subject, Func<Task<BuiltApp>> build);
+
+    Task<StoredImage> FollowUploadAsync(string service, Task<StoredImage> upload);
+
+    void ShowUploads(IReadOnlyList<BuiltService> services);
+
+    Task<bool> ConfirmAsync(DeploymentPlan plan);
+
+    void ShowCreatedVolume(string name, string node);
+
+    void ShowStoredSecrets(string path, IEnumerable<string> keys);
+
+    /// <summary>Shows the progress of the region until the rollout has ended.</summary>
+    Task<RolloutEnd> FollowRolloutAsync(Registration registration);
+}
+
+/// <summary>The user of an application that is a folder of files.</summary>
+public interface IFolderUser : IDeploymentUser
+{
+    ComposeFile ReadCompose(string path);
+
+    void ShowError(ComposeFile file, Diagnostic error);
+
+    /// <summary>Reads a generated job file as it would read a saved one.</summary>
+    Task<JobDocument> ParseJobAsync(string name, string text);
+
+    /// <summary>Fails if <see cref="SaveJobAsync"/> would replace a file.</summary>
+    void CheckSaving(string name);
+
+    /// <summary>Saves a generated job file, if the user asked for that.</summary>
+    Task SaveJobAsync(string name, string text);
+}
+
+/// <summary>What a deployment would change.</summary>
+/// <param name="Changes">What the region would do with the job.</param>
+/// <param name="Volumes">Those that are created after the confirmation.</param>
+public sealed record DeploymentPlan(
+    JobDocument Document, ApiPlan Changes, IReadOnlyList<VolumeSet> Volumes, SecretPlan Secrets, IReadOnlyDictionary<string, BackupSettings> Backups)
+{
+    public bool IsNewJob => Changes.Diff?.Type == DiffTypes.Added;
+
+    public bool IsUnchanged => Changes.Diff?.Type == DiffTypes.None && Volumes.Count == 0;
+
+    /// <summary>Whether no node can take a group yet, because one of its volumes is new.</summary>
+    public bool WaitsForVolume(string group) => Document.Job.TaskGroups.Where(candidate => candidate.Name == group)
+        .SelectMany(candidate => candidate.Volumes.Values)
+        .Any(request => Volumes.Any(set => set.Creates(request.Source)));
+}
+
+/// <param name="Change">The answer of the region.</param>
+public sealed record Registration(JobDocument Document, ApiChange Change);
+
+/// <summary>The values are the exit codes of <c>pbm</c>.</summary>
+public enum RolloutEnd
+{
+    Succeeded = 0,
+    Failed = 1,
+    Unplaced = 2,
+}
+
+/// <param name="Groups">None if the deployment was declined, or did not wait.</param>
+public sealed record DeploymentResult(RolloutEnd Rollout, IReadOnlyList<GroupVerdict> Groups)
+{
+    /// <summary>The rollout failed, and <see cref="Groups"/> are those of the previous version.</summary>
+    public bool IsPreviousRunning { get; init; }
+
+    /// <summary>The end of the rollout, unless a group does not work for its users.</summary>
+    public RolloutEnd End => Rollout == RolloutEnd.Succeeded && Groups.Any(group => group.Reach == Reach.Fails) ? RolloutEnd.Failed : Rollout;
+}
