@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 
 namespace Actors.Machine;
@@ -37,25 +36,16 @@ public static class GnuTar
 
     private static Process Start(string directory, IEnumerable<string> arguments)
     {
-        var start = new ProcessStartInfo("tar", ["--file=-", "--numeric-owner", "--warning=none", .. arguments])
+        var tar = new HostCommand("tar", ["--file=-", "--numeric-owner", "--warning=none", .. arguments])
         {
-            WorkingDirectory = directory,
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
+            Directory = directory,
+            StartProblem = $"Cannot run GNU tar on {Environment.MachineName}. Install it there, for example with: apt install tar",
         };
-        start.Environment.Remove("TAR_OPTIONS");
+        tar.Environment.Remove("TAR_OPTIONS");
 
         // Tar converts the names of PAX archives between UTF-8 and the character set of the locale.
-        start.Environment["LC_ALL"] = "C.UTF-8";
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception e)
-        {
-            throw new IOException($"Cannot run GNU tar on {Environment.MachineName}. Install it there, for example with: apt install tar", e);
-        }
+        tar.Environment["LC_ALL"] = "C.UTF-8";
+        return tar.Start();
     }
 
     private static async Task<List<string>> ReadFirstLinesAsync(StreamReader reader)

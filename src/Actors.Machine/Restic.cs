@@ -1,4 +1,3 @@
-using System.ComponentModel;
 using System.Diagnostics;
 using System.Text.Json;
 
@@ -62,6 +61,7 @@ public sealed class Restic(string repository, string password)
     private async Task RunAsync(IReadOnlyList<string> arguments, string directory, Func<StreamReader, Task> read, CancellationToken cancellationToken)
     {
         using var process = Start(arguments, directory);
+        process.StandardInput.Close();
         var errors = ReadLastLinesAsync(process.StandardError);
         var output = read(process.StandardOutput);
         await using (cancellationToken.Register(process.Kill).ConfigureAwait(false))
@@ -85,26 +85,18 @@ public sealed class Restic(string repository, string password)
 
     private Process Start(IReadOnlyList<string> arguments, string directory)
     {
-        var start = new ProcessStartInfo("restic", ["--quiet", "--no-cache", $"--insecure-tls={IsOfOwnAgent}", .. arguments])
+        var restic = new HostCommand("restic", ["--quiet", "--no-cache", $"--insecure-tls={IsOfOwnAgent}", .. arguments])
         {
-            WorkingDirectory = directory,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
+            Directory = directory,
+            StartProblem = $"Cannot run restic on {Environment.MachineName}. Install it there, for example with: apt install restic",
         };
-        foreach (var name in start.Environment.Keys.Where(name => name.StartsWith("RESTIC_", StringComparison.Ordinal)).ToList())
-            start.Environment.Remove(name);
-        foreach (var (name, value) in Variables) start.Environment[name] = value;
-        start.Environment["RESTIC_REPOSITORY"] = repository;
-        start.Environment["RESTIC_PASSWORD"] = password;
-        if (IsOfOwnAgent) start.Environment["NO_PROXY"] = "*";
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception e)
-        {
-            throw new IOException($"Cannot run restic on {Environment.MachineName}. Install it there, for example with: apt install restic", e);
-        }
+        var environment = restic.Environment;
+        foreach (var name in environment.Keys.Where(name => name.StartsWith("RESTIC_", StringComparison.Ordinal)).ToList()) environment.Remove(name);
+        foreach (var (name, value) in Variables) environment[name] = value;
+        environment["RESTIC_REPOSITORY"] = repository;
+        environment["RESTIC_PASSWORD"] = password;
+        if (IsOfOwnAgent) environment["NO_PROXY"] = "*";
+        return restic.Start();
     }
 
     private static async Task<Queue<string>> ReadLastLinesAsync(StreamReader reader)

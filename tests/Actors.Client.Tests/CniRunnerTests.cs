@@ -1,4 +1,5 @@
 using Actors.Client.Networks;
+using Actors.Machine;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -31,7 +32,7 @@ public sealed class CniRunnerTests : IDisposable
         // A file that this process writes may still be open in a child that another test forks, and then cannot be executed.
         var script = Path.Combine(_plugins.FullName, "script");
         await File.WriteAllTextAsync(script, FailsOnce);
-        (await HostCommand.RunAsync("install", [script, Path.Combine(_plugins.FullName, plugin)], CancellationToken.None)).Checked("install failed");
+        (await new HostCommand("install", script, Path.Combine(_plugins.FullName, plugin)).RunAsync(CancellationToken.None)).Checked("install failed");
 
         var network = CniNetwork.Parse($$"""{"name": "test", "type": "{{plugin}}"}""", "test");
         var attachment = new CniAttachment("id", "", [], new Dictionary<string, string>());

@@ -10,6 +10,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Services;
+using Actors.Machine;
 using Actors.Testing;
 using Xunit;
 
@@ -254,5 +255,5 @@ public sealed class NetworkTests : IAsyncLifetime
     }
 
     private static async Task<string> ShellAsync(string script) =>
-        (await HostCommand.RunAsync("/bin/sh", ["-c", script], CancellationToken.None)).Output;
+        (await new HostCommand("/bin/sh", "-c", script).RunAsync(CancellationToken.None)).Output;
 }

@@ -1,5 +1,3 @@
-using System.Diagnostics;
-using System.Text;
 using Actors.Machine;
 
 namespace Actors.Client.Artifacts;
@@ -48,6 +46,10 @@ internal static class GitGetter
         {
             throw new ArtifactException($"git did not finish within {timeout}", recoverable: true);
         }
+        catch (HostCommandException e)
+        {
+            throw new ArtifactException($"this node has no git: {e.InnerException?.Message}", recoverable: false, e);
+        }
         finally
         {
             if (key is not null) File.Delete(key);
@@ -73,57 +75,28 @@ internal static class GitGetter
 
     private static async Task RunAsync(string[] arguments, string work, string? key, CancellationToken cancellationToken)
     {
-        var start = new ProcessStartInfo("git") { WorkingDirectory = work, RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true };
-        // Neither hooks nor helpers nor anything of the machine's own settings; no protocol that runs a program. Submodules can't name a repository of this machine.
-        foreach (var setting in (string[])["core.hooksPath=/dev/null", "protocol.ext.allow=never", $"protocol.file.allow={(arguments.Any(a => a.StartsWith("file:", StringComparison.Ordinal)) ? "always" : "never")}", "core.fsmonitor=false", "credential.helper="])
+        // No hooks, helpers or settings of the machine, and no protocol that runs a program. Submodules cannot name a repository of this machine.
+        var files = arguments.Any(argument => argument.StartsWith("file:", StringComparison.Ordinal)) ? "always" : "never";
+        string[] settings =
+            ["core.hooksPath=/dev/null", "protocol.ext.allow=never", $"protocol.file.allow={files}", "core.fsmonitor=false", "credential.helper="];
+        var git = new HostCommand("git", [.. settings.SelectMany(setting => new[] { "-c", setting }), .. arguments])
         {
-            start.ArgumentList.Add("-c");
-            start.ArgumentList.Add(setting);
-        }
-
-        foreach (var argument in arguments) start.ArgumentList.Add(argument);
-        start.Environment["GIT_TERMINAL_PROMPT"] = "0";
-        start.Environment["GIT_CONFIG_NOSYSTEM"] = "1";
-        start.Environment["GIT_CONFIG_GLOBAL"] = "/dev/null";
-        start.Environment["HOME"] = work;
-        start.Environment["GIT_SSH_COMMAND"] = $"ssh -o BatchMode=yes -o StrictHostKeyChecking=accept-new{(key is null ? "" : $" -o IdentitiesOnly=yes -i {key}")}";
-        using var process = Start(start);
-        process.StandardInput.Close();
-        var errors = ReadAsync(process.StandardError, cancellationToken);
-        var output = ReadAsync(process.StandardOutput, cancellationToken);
-        try
-        {
-            await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            throw;
-        }
-
-        await output.ConfigureAwait(false);
-        var said = await errors.ConfigureAwait(false);
-        if (process.ExitCode != 0) throw new ArtifactException($"git {arguments[arguments[0] == "-C" ? 2 : 0]} failed: {said.Trim().ReplaceLineEndings("; ")}", recoverable: true);
-    }
-
-    private static Process Start(ProcessStartInfo start)
-    {
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (System.ComponentModel.Win32Exception e)
-        {
-            throw new ArtifactException($"this node has no git: {e.Message}", recoverable: false, e);
-        }
-    }
-
-    private static async Task<string> ReadAsync(StreamReader reader, CancellationToken cancellationToken)
-    {
-        var text = new StringBuilder();
-        var buffer = new char[4096];
-        while (await reader.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is var read and > 0)
-            if (text.Length < MaxErrorText) text.Append(buffer, 0, Math.Min(read, MaxErrorText - text.Length));
-        return text.ToString();
+            Directory = work,
+            Within = Timeout.InfiniteTimeSpan,
+            MaxOutputBytes = MaxErrorText,
+            KeepsOnlyEnd = true,
+            Environment =
+            {
+                ["GIT_TERMINAL_PROMPT"] = "0",
+                ["GIT_CONFIG_NOSYSTEM"] = "1",
+                ["GIT_CONFIG_GLOBAL"] = "/dev/null",
+                ["HOME"] = work,
+                ["GIT_SSH_COMMAND"] = $"ssh -o BatchMode=yes -o StrictHostKeyChecking=accept-new{(key is null ? "" : $" -o IdentitiesOnly=yes -i {key}")}",
+            },
+        };
+        var outcome = await git.RunAsync(cancellationToken).ConfigureAwait(false);
+        if (outcome.ExitCode == 0) return;
+        var verb = arguments[arguments[0] == "-C" ? 2 : 0];
+        throw new ArtifactException($"git {verb} failed: {outcome.Error.Trim().ReplaceLineEndings("; ")}", recoverable: true);
     }
 }

@@ -61,14 +61,16 @@ internal sealed class NetworkFingerprint(NetworkOptions options)
         var version = "unknown";
         try
         {
-            var words = (await HostCommand.RunAsync(path, [], cancellationToken, environment: NoCommand).ConfigureAwait(false)).Error.Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
+            var about = await new HostCommand(path) { Environment = { ["CNI_COMMAND"] = "" } }.RunAsync(cancellationToken).ConfigureAwait(false);
+            var words = about.Error.Split((char[])[' ', '\n'], StringSplitOptions.RemoveEmptyEntries);
             version = words.FirstOrDefault(w => w.Length > 1 && w[0] == 'v' && char.IsAsciiDigit(w[1])) ?? "";
 
             // Those of Debian end with "CNI protocol versions supported: 0.1.0, …, 1.0.0".
             if (version.Length == 0 && words.Contains("supported:") && Version.TryParse(words[^1], out _)) version = words[^1];
             if (version.Length == 0)
             {
-                var told = await HostCommand.RunAsync(path, [], cancellationToken, "{}", Ask).ConfigureAwait(false);
+                var ask = new HostCommand(path) { Environment = { ["CNI_COMMAND"] = "VERSION" } };
+                var told = await ask.RunAsync("{}", cancellationToken).ConfigureAwait(false);
                 version = (JsonNode.Parse(told.Output)?["supportedVersions"] as JsonArray)?.LastOrDefault()?.GetValue<string>() ?? "unknown";
             }
         }
@@ -81,9 +83,6 @@ internal sealed class NetworkFingerprint(NetworkOptions options)
         Versions[path] = (written, version);
         return version;
     }
-
-    private static readonly Dictionary<string, string> NoCommand = new() { ["CNI_COMMAND"] = "" };
-    private static readonly Dictionary<string, string> Ask = new() { ["CNI_COMMAND"] = "VERSION" };
 
     private static bool IsInPath(string program) => (Environment.GetEnvironmentVariable("PATH") ?? "/usr/sbin:/usr/bin:/sbin:/bin")
         .Split(':', StringSplitOptions.RemoveEmptyEntries).Any(folder => File.Exists(Path.Combine(folder, program)));

@@ -1,4 +1,5 @@
 using Actors.Client.Networks;
+using Actors.Machine;
 
 namespace Actors.Client.Firewall;
 
@@ -26,7 +27,7 @@ internal sealed class BridgeForwarding(NetworkOptions options, bool admitsAll)
         if (saved.Contains(Comment, StringComparison.Ordinal)) return;
 
         // It fails if the chain exists. Any other reason makes the next command fail too.
-        await HostCommand.RunAsync("iptables", ["-w", "5", "-N", CniNetwork.AdminChain], cancellationToken).ConfigureAwait(false);
+        await new HostCommand("iptables", "-w", "5", "-N", CniNetwork.AdminChain).RunAsync(cancellationToken).ConfigureAwait(false);
         string[] marked = admitsAll ? [] : ["-m", "mark", "--mark", $"{Mark}/{Mark}"];
         string[] rule = ["-A", CniNetwork.AdminChain, "-o", options.BridgeName, "-m", "conntrack", "--ctstate", "DNAT", .. marked, "-j", "ACCEPT"];
         await AddAsync(rule, Comment, cancellationToken).ConfigureAwait(false);
@@ -47,19 +48,19 @@ internal sealed class BridgeForwarding(NetworkOptions options, bool admitsAll)
     {
         foreach (var chain in chains.Where(chain => chain is { Hook: "forward", DropsByDefault: true, IsOfIptables: false, Family: "ip" or "inet" }))
         {
-            var listed = await HostCommand.RunAsync("nft", ["list", "chain", chain.Family, chain.Table, chain.Name], cancellationToken).ConfigureAwait(false);
+            var listed = await new HostCommand("nft", "list", "chain", chain.Family, chain.Table, chain.Name).RunAsync(cancellationToken).ConfigureAwait(false);
             if (listed.Checked($"nft cannot list chain {chain.Name} of table {chain.Table}").Contains(Comment, StringComparison.Ordinal)) continue;
 
             var bridge = $"\"{options.BridgeName}\"";
             var published = admitsAll ? "ct status dnat" : $"ct status dnat meta mark and {Mark} != 0";
             string[] matches = [$"iifname {bridge}", $"oifname {bridge} ct state established,related", $"oifname {bridge} {published}"];
             var script = string.Concat(matches.Select(match => $"add rule {chain.Family} {chain.Table} {chain.Name} {match} accept comment \"{Comment}\"\n"));
-            var added = await HostCommand.RunAsync("nft", ["-f", "-"], cancellationToken, script).ConfigureAwait(false);
+            var added = await new HostCommand("nft", "-f", "-").RunAsync(script, cancellationToken).ConfigureAwait(false);
             added.Checked($"nft cannot add rules to chain {chain.Name} of table {chain.Table}");
         }
     }
 
     private static async Task AddAsync(string[] rule, string comment, CancellationToken cancellationToken) =>
-        (await HostCommand.RunAsync("iptables", ["-w", "5", .. rule, "-m", "comment", "--comment", comment], cancellationToken).ConfigureAwait(false))
+        (await new HostCommand("iptables", ["-w", "5", .. rule, "-m", "comment", "--comment", comment]).RunAsync(cancellationToken).ConfigureAwait(false))
             .Checked("iptables cannot add a rule for the bridge");
 }

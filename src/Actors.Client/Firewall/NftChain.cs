@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Actors.Client.Networks;
+using Actors.Machine;
 
 namespace Actors.Client.Firewall;
 
@@ -13,7 +13,7 @@ internal sealed record NftChain(string Family, string Table, string Name, string
     /// <exception cref="IOException">nft is missing, or failed.</exception>
     public static async Task<IReadOnlyList<NftChain>> ListAsync(CancellationToken cancellationToken)
     {
-        var outcome = await HostCommand.RunAsync("nft", ["--json", "list", "chains"], cancellationToken).ConfigureAwait(false);
+        var outcome = await new HostCommand("nft", "--json", "list", "chains").RunAsync(cancellationToken).ConfigureAwait(false);
         try
         {
             return Parse(outcome.Checked("nft cannot list the chains"));

@@ -118,7 +118,7 @@ internal sealed partial class NodeFirewall
 
             var script = table.ToScript();
             if (script == _writtenScript) return;
-            (await HostCommand.RunAsync("nft", ["-f", "-"], cancellationToken, script).ConfigureAwait(false)).Checked("nft cannot write the table");
+            (await new HostCommand("nft", "-f", "-").RunAsync(script, cancellationToken).ConfigureAwait(false)).Checked("nft cannot write the table");
             _writtenScript = script;
         }
         catch (IOException) when (!table.IsNeeded)
@@ -144,7 +144,7 @@ internal sealed partial class NodeFirewall
 
         // Networks that are made while the rules are read must not count as damaged.
         var connected = _bridged.Values.Where(scope => scope.Facts.Network is not null).ToList();
-        var saved = (await HostCommand.RunAsync("iptables-save", [], cancellationToken).ConfigureAwait(false)).Checked("iptables cannot list the rules");
+        var saved = (await new HostCommand("iptables-save").RunAsync(cancellationToken).ConfigureAwait(false)).Checked("iptables cannot list the rules");
         var forwarding = Forwarding();
         await forwarding.EnsureIptablesAsync(saved, cancellationToken).ConfigureAwait(false);
         _hasForwarding = true;

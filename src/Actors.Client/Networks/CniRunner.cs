@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Machine;
 
 namespace Actors.Client.Networks;
 
@@ -85,15 +86,19 @@ internal sealed class CniRunner(string path)
     {
         var type = TypeOf(network, plugin);
         var program = Find(type) ?? throw new IOException($"there is no CNI plugin \"{type}\" in {path} (Debian has it in containernetworking-plugins)");
-        var outcome = await HostCommand.RunAsync(program, [], cancellationToken, network.Request(plugin, attachment.Ports, previous).ToJsonString(), new Dictionary<string, string>
+        var call = new HostCommand(program)
         {
-            ["CNI_COMMAND"] = command,
-            ["CNI_CONTAINERID"] = attachment.Id,
-            ["CNI_NETNS"] = attachment.Namespace,
-            ["CNI_IFNAME"] = type == "loopback" ? "lo" : Interface,
-            ["CNI_PATH"] = path,
-            ["CNI_ARGS"] = string.Join(';', attachment.Arguments.Select(a => $"{a.Key}={a.Value}").Prepend("IgnoreUnknown=true")),
-        }).ConfigureAwait(false);
+            Environment =
+            {
+                ["CNI_COMMAND"] = command,
+                ["CNI_CONTAINERID"] = attachment.Id,
+                ["CNI_NETNS"] = attachment.Namespace,
+                ["CNI_IFNAME"] = type == "loopback" ? "lo" : Interface,
+                ["CNI_PATH"] = path,
+                ["CNI_ARGS"] = string.Join(';', attachment.Arguments.Select(a => $"{a.Key}={a.Value}").Prepend("IgnoreUnknown=true")),
+            },
+        };
+        var outcome = await call.RunAsync(network.Request(plugin, attachment.Ports, previous).ToJsonString(), cancellationToken).ConfigureAwait(false);
         if (outcome.ExitCode != 0) throw new IOException($"CNI plugin {type} failed to {(command == "ADD" ? "add" : "delete")} network \"{network.Name}\": {Reason(outcome)}");
         return outcome.Output.AsSpan().Trim().Length == 0 ? null : JsonNode.Parse(outcome.Output);
     }

@@ -3,6 +3,7 @@ using Actors.Client.Allocations.Hooks;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Networks;
 
@@ -78,7 +79,8 @@ internal sealed class GroupNames
     private static async Task RedirectAsync(string network, CancellationToken cancellationToken)
     {
         const string Script = """for protocol in tcp udp; do rule="OUTPUT -t nat -w 5 -d $0 -p $protocol -j REDIRECT --to-ports $1"; iptables -C $rule 2>/dev/null || iptables -A $rule || exit; done""";
-        (await HostCommand.RunAsync("nsenter", [$"--net={network}", "/bin/sh", "-c", Script, JobNames.Block, $"{JobNames.ProxyPort}"], cancellationToken).ConfigureAwait(false))
+        (await new HostCommand("nsenter", $"--net={network}", "/bin/sh", "-c", Script, JobNames.Block, $"{JobNames.ProxyPort}")
+            .RunAsync(cancellationToken).ConfigureAwait(false))
             .Checked("iptables did not add a rule to the group's network");
     }
 }

@@ -8,6 +8,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Client.Networks;
 
@@ -231,10 +232,10 @@ internal sealed class NetworkManager(NetworkOptions options, NodeId node, IReadO
         foreach (var table in (string[])["nat", "filter"])
         {
             foreach (var arguments in OwnedRules.Removal(await TableAsync(table, cancellationToken).ConfigureAwait(false), name, addresses))
-                await HostCommand.RunAsync("iptables", ["-w", "5", "-t", table, .. arguments], cancellationToken).ConfigureAwait(false);
+                await new HostCommand("iptables", ["-w", "5", "-t", table, .. arguments]).RunAsync(cancellationToken).ConfigureAwait(false);
         }
     }
 
     private static async Task<string> TableAsync(string table, CancellationToken cancellationToken) =>
-        (await HostCommand.RunAsync("iptables-save", ["-t", table], cancellationToken).ConfigureAwait(false)).Checked($"the table {table} could not be read");
+        (await new HostCommand("iptables-save", "-t", table).RunAsync(cancellationToken).ConfigureAwait(false)).Checked($"the table {table} could not be read");
 }

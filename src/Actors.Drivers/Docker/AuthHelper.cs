@@ -1,5 +1,5 @@
-using System.Diagnostics;
 using System.Text.Json;
+using Actors.Machine;
 using Docker.DotNet.Models;
 
 namespace Actors.Drivers.Docker;
@@ -19,23 +19,14 @@ internal static class AuthHelper
         var program = Path.IsPathRooted(helper) ? helper : Prefix + helper;
         try
         {
-            using var process = Process.Start(new ProcessStartInfo(program, ["get"]) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true })
-                ?? throw new DriverException($"the credential helper {program} could not be started", recoverable: true);
-            process.StandardInput.Write(registry == "docker.io" ? "https://index.docker.io/v1/" : registry);
-            process.StandardInput.Close();
-            var (output, errors) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-            if (!process.WaitForExit(AnswerWithin))
-            {
-                process.Kill();
-                throw new DriverException($"the credential helper {program} did not answer within {AnswerWithin.TotalSeconds:0} s", recoverable: true);
-            }
-
-            var text = output.GetAwaiter().GetResult();
-            if (process.ExitCode != 0)
+            var server = registry == "docker.io" ? "https://index.docker.io/v1/" : registry;
+            var outcome = new HostCommand(program, "get") { Within = AnswerWithin }.RunAsync(server, CancellationToken.None).GetAwaiter().GetResult();
+            var text = outcome.Output;
+            if (outcome.ExitCode != 0)
             {
                 // This is how helpers say that they know nothing of a registry.
                 if (text.Contains("credentials not found", StringComparison.OrdinalIgnoreCase)) return null;
-                throw new DriverException($"the credential helper {program} failed: {(text.Length > 0 ? text : errors.GetAwaiter().GetResult()).Trim()}", recoverable: true);
+                throw new DriverException($"the credential helper {program} failed: {(text.Length > 0 ? text : outcome.Error).Trim()}", recoverable: true);
             }
 
             using var answer = JsonDocument.Parse(text);
@@ -43,9 +34,13 @@ internal static class AuthHelper
             // A helper that has a token instead of a password says so by this name.
             return user == "<token>" ? new AuthConfig { IdentityToken = secret, ServerAddress = registry } : new AuthConfig { Username = user, Password = secret, ServerAddress = registry };
         }
-        catch (Exception e) when (e is System.ComponentModel.Win32Exception or IOException or JsonException or KeyNotFoundException)
+        catch (HostCommandException e) when (e.Failure == CommandFailure.TimedOut)
         {
-            throw new DriverException($"the credential helper {program} can't be asked: {e.Message}", recoverable: true, e);
+            throw new DriverException($"the credential helper {program} did not answer within {AnswerWithin.TotalSeconds:0} s", recoverable: true);
+        }
+        catch (Exception e) when (e is IOException or JsonException or KeyNotFoundException)
+        {
+            throw new DriverException($"the credential helper {program} can't be asked: {e.GetBaseException().Message}", recoverable: true, e);
         }
     }
 }

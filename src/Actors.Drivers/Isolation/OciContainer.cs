@@ -118,18 +118,13 @@ internal sealed class OciContainer(OciRuntime runtime, TaskConfig task)
 
     private static async Task RunAsync(IReadOnlyList<string> command, CancellationToken cancellationToken)
     {
-        using var process = Process.Start(new ProcessStartInfo(command[0], command.Skip(1)) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true })
-            ?? throw new DriverException("the operating system started no process", recoverable: true);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(RemoveWithin);
         try
         {
-            await process.WaitForExitAsync(deadline.Token).ConfigureAwait(false);
+            await new HostCommand(command[0], command.Skip(1)) { Within = RemoveWithin }.RunAsync(cancellationToken).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
+        catch (HostCommandException e) when (e.Failure == CommandFailure.TimedOut)
         {
             // What it could not do in this time is done by hand.
-            process.Kill();
         }
     }
 }

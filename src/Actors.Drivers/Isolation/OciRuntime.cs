@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Actors.Machine;
 
 namespace Actors.Drivers.Isolation;
@@ -32,21 +31,6 @@ internal sealed record OciRuntime(string Name, string Path, string Version, bool
     /// <summary>The last word of the first line: <c>runc version 1.1.5</c>.</summary>
     private static string VersionOf(string text) => text.Split('\n')[0].Split(' ')[^1];
 
-    private static string? Ask(string path, params string[] args)
-    {
-        try
-        {
-            using var process = Process.Start(new ProcessStartInfo(path, args) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true });
-            if (process is null) return null;
-            var output = process.StandardOutput.ReadToEndAsync();
-            if (process.WaitForExit(AnswerWithin) && process.ExitCode == 0) return output.GetAwaiter().GetResult();
-            process.Kill();
-            return null;
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            // Not a program of this machine's kind.
-            return null;
-        }
-    }
+    private static string? Ask(string path, params string[] args) =>
+        new HostCommand(path, args) { Within = AnswerWithin }.TryRun() is { ExitCode: 0 } outcome ? outcome.Output : null;
 }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Actors.Machine;
 
 namespace Actors.Drivers.Java;
@@ -10,7 +9,6 @@ namespace Actors.Drivers.Java;
 /// <param name="Machine">The virtual machine's name.</param>
 internal sealed record JavaRuntime(string Path, string Version, string Runtime, string Machine)
 {
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(30);
     private static readonly Lock Gate = new();
     private static (string Path, DateTime Changed, JavaRuntime Runtime)? _found;
 
@@ -46,21 +44,5 @@ internal sealed record JavaRuntime(string Path, string Version, string Runtime, 
         return quoted.Length < 3 ? null : new JavaRuntime(path, quoted[1], lines.ElementAtOrDefault(first + 1) ?? "", lines.ElementAtOrDefault(first + 2) ?? "");
     }
 
-    private static JavaRuntime? Ask(string program)
-    {
-        try
-        {
-            using var process = Process.Start(new ProcessStartInfo(program, ["-version"]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true });
-            if (process is null) return null;
-            var text = process.StandardError.ReadToEndAsync();
-            if (process.WaitForExit(AnswerWithin)) return Parse(program, text.GetAwaiter().GetResult());
-            process.Kill();
-            return null;
-        }
-        catch (System.ComponentModel.Win32Exception)
-        {
-            // Not a program of this machine's kind.
-            return null;
-        }
-    }
+    private static JavaRuntime? Ask(string program) => new HostCommand(program, "-version").TryRun() is { } outcome ? Parse(program, outcome.Error) : null;
 }

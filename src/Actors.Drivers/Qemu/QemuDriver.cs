@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Actors.Contracts.Collections;
@@ -185,16 +184,7 @@ public sealed class QemuDriver : ITaskDriver
     /// <summary>The number in <c>QEMU emulator version 7.2.22 (…)</c>.</summary>
     private static string Version(string emulator)
     {
-        using var process = Process.Start(new ProcessStartInfo(emulator, ["--version"]) { RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true });
-        if (process is null) return "";
-        var text = process.StandardOutput.ReadToEndAsync();
-        if (!process.WaitForExit(AnswerWithin))
-        {
-            process.Kill();
-            return "";
-        }
-
-        var words = text.GetAwaiter().GetResult().Split([' ', '\n']);
+        var words = new HostCommand(emulator, "--version") { Within = AnswerWithin }.TryRun()?.Output.Split([' ', '\n']) ?? [];
         var at = Array.IndexOf(words, "version");
         return at >= 0 && at + 1 < words.Length ? words[at + 1] : "";
     }

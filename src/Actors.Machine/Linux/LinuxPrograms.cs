@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Globalization;
 
 namespace Actors.Machine.Linux;
@@ -75,9 +74,6 @@ public static class LinuxPrograms
     private static IReadOnlyList<string> FindFreshSignals()
     {
         const string Reset = "--default-signal=INT,QUIT,PIPE";
-        if (HostPrograms.Find("env") is not { } env) return [];
-        using var probe = Process.Start(
-            new ProcessStartInfo(env, [Reset, "true"]) { RedirectStandardError = true, RedirectStandardOutput = true, RedirectStandardInput = true });
-        return probe is not null && probe.WaitForExit(TimeSpan.FromSeconds(30)) && probe.ExitCode == 0 ? [env, Reset] : [];
+        return HostPrograms.Find("env") is { } env && new HostCommand(env, Reset, "true").Succeeds() ? [env, Reset] : [];
     }
 }

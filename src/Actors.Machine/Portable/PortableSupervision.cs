@@ -72,12 +72,8 @@ internal class PortableSupervision : ISupervision
 
     public ISpoolGuard? CreateSpoolGuard() => null;
 
-    protected virtual bool Send(SupervisedProcess process, int signal)
-    {
-        using var kill = Process.Start("/bin/sh", ["-c", string.Create(CultureInfo.InvariantCulture, $"kill -s {Names[signal]} {process.Pid} 2>/dev/null")]);
-        kill.WaitForExit();
-        return kill.ExitCode == 0;
-    }
+    protected virtual bool Send(SupervisedProcess process, int signal) =>
+        new HostCommand("/bin/sh", "-c", string.Create(CultureInfo.InvariantCulture, $"kill -s {Names[signal]} {process.Pid}")).Succeeds();
 
     private static long StartOf(Process process) => process.StartTime.ToUniversalTime().Ticks;
 

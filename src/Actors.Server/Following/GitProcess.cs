@@ -1,7 +1,6 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
+using Actors.Machine;
 
 namespace Actors.Server.Following;
 
@@ -23,7 +22,6 @@ public sealed record GitLimits(TimeSpan Deadline, long MaxBytes)
 internal sealed partial class GitProcess : IDisposable
 {
     private const int MaxOutputBytes = 16 << 20;
-    private const int MaxErrorBytes = 1 << 20;
 
     private static readonly TimeSpan MeasureEvery = TimeSpan.FromMilliseconds(100);
     private static readonly string[] Inherited = ["PATH", "SSL_CERT_FILE", "SSL_CERT_DIR", "https_proxy", "HTTPS_PROXY", "http_proxy", "no_proxy", "NO_PROXY", "SystemRoot"];
@@ -38,13 +36,11 @@ internal sealed partial class GitProcess : IDisposable
     {
         (_source, _work, _limits, _time, _began) = (source, Path.GetFullPath(work), limits, time, time.GetTimestamp());
         Dispose();
-        if (OperatingSystem.IsWindows()) Directory.CreateDirectory(_work);
-        else Directory.CreateDirectory(_work, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        PrivateFiles.CreateDirectory(_work);
         foreach (var (name, text) in new[] { ("key", source.SshKey), ("known_hosts", source.KnownHosts), ("ca.pem", source.CaCert) }.Where(file => file.Item2.Length > 0))
         {
-            var path = Path.Combine(_work, name);
-            File.WriteAllText(path, text.ReplaceLineEndings("\n").TrimEnd() + "\n");
-            if (!OperatingSystem.IsWindows()) File.SetUnixFileMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            using var file = PrivateFiles.Create(Path.Combine(_work, name));
+            file.Write(Encoding.UTF8.GetBytes(text.ReplaceLineEndings("\n").TrimEnd() + "\n"));
         }
     }
 
@@ -59,39 +55,47 @@ internal sealed partial class GitProcess : IDisposable
     /// <exception cref="GitException">It failed, or exceeded a limit.</exception>
     public async Task<byte[]> RunAsync(IReadOnlyList<string> arguments, string input, CancellationToken cancellationToken)
     {
-        using var git = Start(arguments);
+        using var abort = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        var running = CommandOf(arguments).RunAsync(input, abort.Token);
         try
         {
-            var output = ReadAsync(git.StandardOutput.BaseStream, MaxOutputBytes, cancellationToken);
-            var errors = ReadAsync(git.StandardError.BaseStream, MaxErrorBytes, cancellationToken);
-            var ended = Task.WhenAll(output, errors, WriteAsync(git.StandardInput, input), git.WaitForExitAsync(cancellationToken));
-            do
-            {
-                await ended.WaitAsync(MeasureEvery, _time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-                cancellationToken.ThrowIfCancellationRequested();
-                if (output.IsFaulted) await output.ConfigureAwait(false);
-                if (errors.IsFaulted) await errors.ConfigureAwait(false);
-                if (MeasureBytes() > _limits.MaxBytes) throw new GitException($"The newest commit is larger than {_limits.MaxBytes >> 20} MiB. Keep the job files in a smaller repository.");
-                if (!ended.IsCompleted && _time.GetElapsedTime(_began) > _limits.Deadline) throw new GitException($"git did not finish within {_limits.Deadline.TotalSeconds:0} s. Check the connection from the leader to the git server.");
-            }
-            while (!ended.IsCompleted);
-
-            await ended.ConfigureAwait(false);
-            return git.ExitCode == 0
-                ? await output.ConfigureAwait(false)
-                : throw new GitException(Explain(Encoding.UTF8.GetString(await errors.ConfigureAwait(false)), git.ExitCode)) { IsExitCode = true };
+            await WatchLimitsAsync(running).ConfigureAwait(false);
+            var git = await running.ConfigureAwait(false);
+            return git.ExitCode == 0 ? git.OutputBytes : throw new GitException(Explain(git.Error, git.ExitCode)) { IsExitCode = true };
+        }
+        catch (HostCommandException e) when (e.Failure == CommandFailure.NotStarted)
+        {
+            throw new GitException("Cannot start git on the leader. Install git 2.31 or later on all servers.", e);
+        }
+        catch (HostCommandException)
+        {
+            throw new GitException($"git printed more than {MaxOutputBytes >> 20} MiB. Follow a folder with fewer or smaller files.");
         }
         finally
         {
-            if (!git.HasExited) git.Kill(entireProcessTree: true);
-            await git.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
+            await abort.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAny(running).ConfigureAwait(false);
         }
     }
 
-    private Process Start(IReadOnlyList<string> arguments)
+    private async Task WatchLimitsAsync(Task running)
     {
-        var start = new ProcessStartInfo("git", arguments) { WorkingDirectory = _work, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
-        var environment = start.Environment;
+        do
+        {
+            await running.WaitAsync(MeasureEvery, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (MeasureBytes() > _limits.MaxBytes)
+                throw new GitException($"The newest commit is larger than {_limits.MaxBytes >> 20} MiB. Keep the job files in a smaller repository.");
+            if (!running.IsCompleted && _time.GetElapsedTime(_began) > _limits.Deadline)
+                throw new GitException(
+                    $"git did not finish within {_limits.Deadline.TotalSeconds:0} s. Check the connection from the leader to the git server.");
+        }
+        while (!running.IsCompleted);
+    }
+
+    private HostCommand CommandOf(IReadOnlyList<string> arguments)
+    {
+        var git = new HostCommand("git", arguments) { Directory = _work, Within = Timeout.InfiniteTimeSpan, MaxOutputBytes = MaxOutputBytes };
+        var environment = git.Environment;
         foreach (var name in environment.Keys.Except(Inherited).ToList()) environment.Remove(name);
         environment["HOME"] = _work;
         environment["GIT_CEILING_DIRECTORIES"] = Path.GetDirectoryName(_work);
@@ -109,14 +113,7 @@ internal sealed partial class GitProcess : IDisposable
         if (_source.CaCert.Length > 0) settings.Add(("http.sslCAInfo", Path.Combine(_work, "ca.pem")));
         environment["GIT_CONFIG_COUNT"] = $"{settings.Count}";
         foreach (var (i, (key, value)) in settings.Index()) (environment[$"GIT_CONFIG_KEY_{i}"], environment[$"GIT_CONFIG_VALUE_{i}"]) = (key, value);
-        try
-        {
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception e)
-        {
-            throw new GitException("Cannot start git on the leader. Install git 2.31 or later on all servers.", e);
-        }
+        return git;
     }
 
     private string Explain(string errors, int exitCode)
@@ -146,31 +143,6 @@ internal sealed partial class GitProcess : IDisposable
             // git renamed a file meanwhile. The last measurement is made after it has ended.
             return 0;
         }
-    }
-
-    private static async Task WriteAsync(StreamWriter writer, string input)
-    {
-        try
-        {
-            await using (writer.ConfigureAwait(false)) await writer.WriteAsync(input).ConfigureAwait(false);
-        }
-        catch (IOException)
-        {
-            // git has ended, and its exit code says why.
-        }
-    }
-
-    private static async Task<byte[]> ReadAsync(Stream stream, int limit, CancellationToken cancellationToken)
-    {
-        using var all = new MemoryStream();
-        var buffer = new byte[16 * 1024];
-        while (await stream.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is var read and > 0)
-        {
-            if (all.Length + read > limit) throw new GitException($"git printed more than {limit >> 20} MiB. Follow a folder with fewer or smaller files.");
-            all.Write(buffer, 0, read);
-        }
-
-        return all.ToArray();
     }
 
     [GeneratedRegex(@" after \d+ ms|fatal: ")]

@@ -1,7 +1,7 @@
 using System.ComponentModel;
-using System.Diagnostics;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
+using Actors.Machine;
 using Actors.Scheduling.Capacity;
 using Actors.Server.Following;
 
@@ -10,7 +10,7 @@ namespace Actors.Server.Machines;
 /// <summary>Passes a change as JSON to an operator's command or URL.</summary>
 internal sealed class MachineHook(string region, string pool, PoolOptions options, TimeProvider time) : IMachineProvider
 {
-    private const int TailCharacters = 1024;
+    private const int TailBytes = 16 * 1024;
 
     private static readonly TimeSpan CommandWithin = TimeSpan.FromMinutes(10);
 
@@ -47,71 +47,31 @@ internal sealed class MachineHook(string region, string pool, PoolOptions option
 
     private async Task RunAsync(string action, JsonObject body, CancellationToken cancellationToken)
     {
-        cancellationToken.ThrowIfCancellationRequested();
-        using var process = Start(action);
-        var errors = ReadLastLineAsync(process.StandardError);
-        _ = ReadLastLineAsync(process.StandardOutput);
-        try
+        var program = options.Command[0];
+        var command = new HostCommand(program, [.. options.Command.Skip(1), action])
         {
-            await WriteInputAsync(process, body).ConfigureAwait(false);
-            await process.WaitForExitAsync(cancellationToken).WaitAsync(CommandWithin, time, cancellationToken).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            throw new MachineException($"{options.Command[0]} {action} did not end within {CommandWithin.TotalMinutes:0} minutes");
-        }
-        finally
-        {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
-        }
-
-        if (process.ExitCode == 0) return;
-        await Task.WhenAny(errors, Task.Delay(OutputWithin, time, cancellationToken)).ConfigureAwait(false);
-        var said = errors.IsCompletedSuccessfully ? await errors.ConfigureAwait(false) : "";
-        throw new MachineException($"{options.Command[0]} {action} ended with exit code {process.ExitCode}{(said.Length > 0 ? $" ({said})" : "")}");
-    }
-
-    private Process Start(string action)
-    {
-        var start = new ProcessStartInfo(options.Command[0], [.. options.Command.Skip(1), action])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-            WorkingDirectory = "/",
+            Directory = "/",
+            Within = CommandWithin,
+            Time = time,
+            MaxOutputBytes = TailBytes,
+            KeepsOnlyEnd = true,
+            OutputWithin = OutputWithin,
         };
 
         // The agent's environment may have its secrets.
-        start.Environment.Clear();
+        command.Environment.Clear();
         try
         {
-            return Process.Start(start)!;
+            var outcome = await command.RunAsync(body.ToJsonString() + Environment.NewLine, cancellationToken).ConfigureAwait(false);
+            if (outcome.ExitCode == 0) return;
+            var said = ForeignText.Line(outcome.Error.TrimEnd().Split('\n')[^1]);
+            throw new MachineException($"{program} {action} ended with exit code {outcome.ExitCode}{(said.Length > 0 ? $" ({said})" : "")}");
         }
-        catch (Win32Exception e)
+        catch (HostCommandException e)
         {
-            throw new MachineException($"cannot start {start.FileName} ({new Win32Exception(e.NativeErrorCode).Message})");
+            throw new MachineException(e.InnerException is Win32Exception cause
+                ? $"cannot start {program} ({new Win32Exception(cause.NativeErrorCode).Message})"
+                : $"{program} {action} did not end within {CommandWithin.TotalMinutes:0} minutes");
         }
-    }
-
-    private static async Task WriteInputAsync(Process process, JsonObject body)
-    {
-        try
-        {
-            await using var input = process.StandardInput;
-            await input.WriteLineAsync(body.ToJsonString()).ConfigureAwait(false);
-        }
-        catch (IOException)
-        {
-            // The command need not read it.
-        }
-    }
-
-    private static async Task<string> ReadLastLineAsync(StreamReader output)
-    {
-        using var reader = output;
-        var (buffer, tail) = (new char[TailCharacters], "");
-        while (await reader.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var read)
-            tail = string.Concat(tail.AsSpan(Math.Max(0, tail.Length - TailCharacters)), buffer.AsSpan(0, read));
-        return ForeignText.Line(tail.TrimEnd().Split('\n')[^1]);
     }
 }
