@@ -125,7 +125,10 @@ public static partial class Inodes
     public static void FlushDirectory(string path)
     {
         using var directory = Libc.OpenPlain(path + "/.", FileAccess.Read, default, out _) ?? throw Failure("open", path);
-        Flush(directory, path);
+
+        // Some network and shared file systems cannot flush directories.
+        const int NotSupported = 22;
+        if (SyncFile(directory) != 0 && Marshal.GetLastPInvokeError() != NotSupported) throw Failure("flush", path);
     }
 
     /// <summary>Makes everything on the file system of a directory durable.</summary>

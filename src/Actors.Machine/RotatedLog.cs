@@ -110,9 +110,7 @@ public sealed class RotatedLog : IDisposable
     public void Checkpoint(string source)
     {
         if (!_dirty && source == Source) return;
-        var temporary = _checkpointPath + ".new";
-        File.WriteAllText(temporary, string.Create(CultureInfo.InvariantCulture, $"{_index} {_length} {source}\n"));
-        File.Move(temporary, _checkpointPath, overwrite: true);
+        AtomicFile.Write(_checkpointPath, string.Create(CultureInfo.InvariantCulture, $"{_index} {_length} {source}\n"), AtomicFileOptions.NoFlush);
         Source = source;
         _dirty = false;
     }

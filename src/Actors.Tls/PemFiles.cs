@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Actors.Machine;
 
 namespace Actors.Tls;
 
@@ -52,7 +53,12 @@ public static class PemFiles
     {
         try
         {
-            Write(file, text, isSecret, FileMode.CreateNew);
+            var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
+            using var stream = ThisMachine.Files.Open(file, options, isSecret ? OwnerOnly : AllMayRead);
+            stream.Write(Encoding.UTF8.GetBytes(text));
+
+            // A region cannot replace its CA's key after a power failure.
+            stream.Flush(flushToDisk: true);
         }
         catch (IOException e)
         {
@@ -61,25 +67,8 @@ public static class PemFiles
     }
 
     /// <summary>Writes a file at once: whoever reads it gets the old text or the new one.</summary>
-    public static void Replace(string file, string text, bool isSecret)
-    {
-        var next = file + ".new";
-        File.Delete(next);
-        Write(next, text, isSecret, FileMode.CreateNew);
-        File.Move(next, file, overwrite: true);
-    }
-
-    private static void Write(string file, string text, bool isSecret, FileMode mode)
-    {
-        var options = new FileStreamOptions { Mode = mode, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows())
-            options.UnixCreateMode = isSecret ? OwnerOnly : AllMayRead;
-        using var stream = new FileStream(file, options);
-        stream.Write(Encoding.UTF8.GetBytes(text));
-
-        // A region cannot replace its CA's key after a power failure.
-        stream.Flush(flushToDisk: true);
-    }
+    public static void Replace(string file, string text, bool isSecret) =>
+        AtomicFile.Write(file, text, isSecret ? AtomicFileOptions.OwnerOnly : AtomicFileOptions.None);
 
     /// <exception cref="TlsException">The file can't be read.</exception>
     public static string Read(string file)

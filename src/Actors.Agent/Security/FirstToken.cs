@@ -58,14 +58,7 @@ internal static class FirstToken
             if (access.FindToken(secret, time.GetUtcNow()) is null || (File.Exists(file) && access.FindToken((await File.ReadAllTextAsync(file, cancellationToken).ConfigureAwait(false)).Trim(), time.GetUtcNow()) is not null))
                 return;
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);
-            var part = file + ".part";
-            await using (var stream = PrivateFiles.Create(part))
-            {
-                await stream.WriteAsync(Encoding.ASCII.GetBytes(secret + "\n"), cancellationToken).ConfigureAwait(false);
-                stream.Flush(flushToDisk: true);
-            }
-
-            File.Move(part, file, overwrite: true);
+            AtomicFile.Write(file, secret + "\n", AtomicFileOptions.OwnerOnly);
             await output.WriteLineAsync($"==> Callers need access tokens. Users who can read {file} need no further setting: sudo pbm status\n").ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

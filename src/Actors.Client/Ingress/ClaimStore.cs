@@ -52,8 +52,7 @@ internal sealed partial class ClaimStore(string file, ILogger log)
         try
         {
             // It has the hashes of passwords.
-            using (var beside = PrivateFiles.Create(file + ".new")) beside.Write(packed);
-            File.Move(file + ".new", file, overwrite: true);
+            AtomicFile.Write(file, packed, AtomicFileOptions.OwnerOnly | AtomicFileOptions.NoFlush);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

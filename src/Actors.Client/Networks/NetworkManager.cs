@@ -46,8 +46,7 @@ internal sealed class NetworkManager(NetworkOptions options, NodeId node, IReadO
         try
         {
             var network = await MakeAsync(scope, cancellationToken).ConfigureAwait(false);
-            await File.WriteAllTextAsync(file + ".new", JsonSerializer.Serialize(network, NetworkJson.Default.AllocationNetwork), cancellationToken).ConfigureAwait(false);
-            File.Move(file + ".new", file, overwrite: true);
+            AtomicFile.Write(file, JsonSerializer.Serialize(network, NetworkJson.Default.AllocationNetwork), AtomicFileOptions.NoFlush);
             return network;
         }
         catch

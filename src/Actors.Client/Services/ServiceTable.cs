@@ -4,6 +4,7 @@ using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Services;
+using Actors.Machine;
 using Google.Protobuf;
 
 namespace Actors.Client.Services;
@@ -168,9 +169,7 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
             Whole = true,
             ChangeDeflated = UnsafeByteOperations.UnsafeWrap(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(new ServiceTableChange([.. current.All], []), ContractsJson.Default.ServiceTableChange))),
         };
-        var beside = file + ".new";
-        using (var stream = File.Create(beside)) whole.WriteTo(stream);
-        File.Move(beside, file, overwrite: true);
+        AtomicFile.Write(file, whole.ToByteArray(), AtomicFileOptions.NoFlush);
     }
 
     /// <summary>Reads what was saved; a file that is missing or damaged is as none.</summary>

@@ -1,7 +1,7 @@
-using Actors.Machine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Actors.Machine;
 
 namespace Actors.Drivers.Isolation;
 
@@ -43,9 +43,7 @@ internal sealed class OciContainer(OciRuntime runtime, TaskConfig task)
         // It may have ended already: then its id is nobody's, or another's.
         var stat = ReadStat(pid);
         if (stat is null || ProcessStat.Parse(stat) is not { } process || !ProcessTable.IsInGroup(pid, task.AllocationId.ToString())) return supervised;
-        var path = Path.Combine(task.Paths.Control, ControlFiles.PidFile);
-        File.WriteAllText(path + ".new", stat);
-        File.Move(path + ".new", path, overwrite: true);
+        AtomicFile.Write(Path.Combine(task.Paths.Control, ControlFiles.PidFile), stat, AtomicFileOptions.NoFlush);
         return supervised with { Pid = pid, PidStart = process.StartTicks };
     }
 

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Machine;
 
 namespace Actors.Drivers.Mock;
 
@@ -32,8 +33,7 @@ internal sealed record MockRecord(DateTimeOffset Started, DateTimeOffset? Ended,
         try
         {
             Directory.CreateDirectory(control);
-            File.WriteAllText(path + ".new", JsonSerializer.Serialize(record));
-            File.Move(path + ".new", path, overwrite: true);
+            AtomicFile.Write(path, JsonSerializer.Serialize(record), AtomicFileOptions.NoFlush);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {

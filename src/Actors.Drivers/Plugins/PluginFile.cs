@@ -1,7 +1,7 @@
-using Actors.Machine;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using Actors.Machine;
 
 namespace Actors.Drivers.Plugins;
 
@@ -54,11 +54,7 @@ internal sealed record PluginFile(int Pid, long StartTicks, string Boot, string 
         }
     }
 
-    public void Write(string path)
-    {
-        File.WriteAllText(path + ".new", JsonSerializer.Serialize(this));
-        File.Move(path + ".new", path, overwrite: true);
-    }
+    public void Write(string path) => AtomicFile.Write(path, JsonSerializer.Serialize(this), AtomicFileOptions.NoFlush);
 
     /// <summary>Kills the process, and waits for its end.</summary>
     public async Task KillAsync(TimeSpan within, TimeSpan look)

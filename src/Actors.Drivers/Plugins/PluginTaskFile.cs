@@ -21,9 +21,7 @@ internal sealed record PluginTaskFile(string Id, int Version = 0, string? State 
     public static void Write(TaskConfig task, PluginTaskFile file)
     {
         ThisMachine.Files.CreateDirectory(task.Paths.Control, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        var path = PathOf(task);
-        File.WriteAllText(path + ".new", file.ToJson());
-        File.Move(path + ".new", path, overwrite: true);
+        AtomicFile.Write(PathOf(task), file.ToJson(), AtomicFileOptions.NoFlush);
     }
 
     public static void Delete(TaskConfig task)

@@ -25,8 +25,6 @@ internal abstract class BackupTarget
 
 internal sealed class DirectoryTarget(string directory) : BackupTarget
 {
-    private const string Unfinished = ".part";
-
     public override Task<IReadOnlyList<(string Name, long Bytes)>> ListAsync(CancellationToken cancellationToken)
     {
         var folder = new DirectoryInfo(directory);
@@ -36,22 +34,9 @@ internal sealed class DirectoryTarget(string directory) : BackupTarget
     public override async Task SaveAsync(string name, StateBackup backup, CancellationToken cancellationToken)
     {
         PrivateFiles.CreateDirectory(directory);
-        var file = Path.Combine(directory, name);
-        try
-        {
-            await using (var part = PrivateFiles.Create(file + Unfinished))
-            {
-                await backup.Content.CopyToAsync(part, cancellationToken).ConfigureAwait(false);
-                part.Flush(flushToDisk: true);
-            }
-
-            File.Move(file + Unfinished, file, overwrite: true);
-        }
-        finally
-        {
-            // What does not fit would fill the disk with each attempt.
-            File.Delete(file + Unfinished);
-        }
+        using var file = new AtomicFile(Path.Combine(directory, name), AtomicFileOptions.OwnerOnly);
+        await backup.Content.CopyToAsync(file.Content, cancellationToken).ConfigureAwait(false);
+        file.Commit();
     }
 
     public override Task DeleteAsync(string name, CancellationToken cancellationToken)

@@ -1,4 +1,5 @@
 using Actors.Contracts.Images;
+using Actors.Machine;
 using Actors.Server.Storage;
 using Actors.State.Images;
 
@@ -172,7 +173,7 @@ public sealed class ImageStore(string dataDirectory, ImageOptions options, TimeP
         KeepRecent(upload.Namespace, digest);
         var path = PathOf(digest);
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        File.Move(PathOf(upload), path, overwrite: true);
+        AtomicFile.Move(PathOf(upload), path);
         _checks.Accept(path);
     }
 

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Threading.Channels;
+using Actors.Machine;
 using Actors.Server.Hosting;
 using Akka.Actor;
 using Akka.Cluster;
@@ -275,8 +276,7 @@ internal sealed class RegionDirectory(IDirectoryOwner node, TimeProvider time, I
             try
             {
                 Directory.CreateDirectory(Path.GetDirectoryName(FilePath)!);
-                await File.WriteAllBytesAsync(FilePath + ".new", JsonSerializer.SerializeToUtf8Bytes([.. Others], ServerJson.Default.ListRegionServer), _stopping.Token).ConfigureAwait(false);
-                File.Move(FilePath + ".new", FilePath, overwrite: true);
+                AtomicFile.Write(FilePath, JsonSerializer.SerializeToUtf8Bytes([.. Others], ServerJson.Default.ListRegionServer));
             }
             catch (IOException e)
             {

@@ -26,25 +26,20 @@ internal static class ProfileFile
 
     public static void Write(string path, Dictionary<ulong, TaskProfile> profiles)
     {
-        var unfinished = path + ".part";
-        using (var file = PrivateFiles.Create(unfinished))
+        using var file = new AtomicFile(path, AtomicFileOptions.OwnerOnly);
+        using var checksum = SHA256.Create();
+        using (var writer = new BinaryWriter(new BufferedStream(new CryptoStream(file.Content, checksum, CryptoStreamMode.Write, leaveOpen: true))))
         {
-            using var checksum = SHA256.Create();
-            using (var writer = new BinaryWriter(new BufferedStream(new CryptoStream(file, checksum, CryptoStreamMode.Write, leaveOpen: true))))
+            writer.Write(Format);
+            writer.Write(profiles.Count);
+            foreach (var (key, profile) in profiles)
             {
-                writer.Write(Format);
-                writer.Write(profiles.Count);
-                foreach (var (key, profile) in profiles)
-                {
-                    writer.Write(key);
-                    profile.Write(writer);
-                }
+                writer.Write(key);
+                profile.Write(writer);
             }
-
-            file.Write(checksum.Hash);
-            file.Flush(flushToDisk: true);
         }
 
-        File.Move(unfinished, path, overwrite: true);
+        file.Content.Write(checksum.Hash);
+        file.Commit();
     }
 }

@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Contracts.Variables;
+using Actors.Machine;
 using Actors.State.Variables;
 using Microsoft.Extensions.Logging;
 
@@ -237,16 +238,6 @@ public sealed partial class Keyring(KeyringOptions options, TimeProvider time, I
         if (new FileInfo(path) is { Exists: true, Length: > 0 }) return;
         if (Path.GetDirectoryName(path) is { Length: > 0 } folder) Directory.CreateDirectory(folder);
 
-        // A full disk must not leave half a key.
-        var part = path + ".part";
-        var file = new FileStreamOptions { Mode = FileMode.Create, Access = FileAccess.Write };
-        if (!OperatingSystem.IsWindows()) file.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        using (var stream = new FileStream(part, file))
-        {
-            stream.Write(Encoding.ASCII.GetBytes(Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeySize))));
-            stream.Flush(flushToDisk: true);
-        }
-
-        File.Move(part, path, overwrite: true);
+        AtomicFile.Write(path, Convert.ToBase64String(RandomNumberGenerator.GetBytes(KeySize)), AtomicFileOptions.OwnerOnly);
     }
 }

@@ -10,6 +10,8 @@ internal static class TaskFile
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
     private const UnixFileMode Readable = OwnerOnly | UnixFileMode.GroupRead | UnixFileMode.OtherRead;
 
+    private static readonly Lock Remembering = new();
+
     /// <summary>Writes a file at once or not at all: no reader sees half of it.</summary>
     /// <param name="path">The file on the host, inside the allocation's directory.</param>
     /// <param name="user">Its owner; null with <paramref name="group"/>: the task's user.</param>
@@ -57,10 +59,8 @@ internal static class TaskFile
     public static void Remember(TaskStart start, string name, ReadOnlySpan<byte> content)
     {
         ThisMachine.Files.CreateDirectory(start.Paths.Control, OwnerOnly | UnixFileMode.UserExecute);
-        var path = Path.Combine(start.Paths.Control, name);
-        var prepared = $"{path}-{Guid.NewGuid():N}";
-        using (var file = ThisMachine.Files.Open(prepared, new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write }, OwnerOnly))
-            file.Write(content);
-        File.Move(prepared, path, overwrite: true);
+
+        // Identities and leases are renewed in parallel.
+        lock (Remembering) AtomicFile.Write(Path.Combine(start.Paths.Control, name), content, AtomicFileOptions.OwnerOnly | AtomicFileOptions.NoFlush);
     }
 }

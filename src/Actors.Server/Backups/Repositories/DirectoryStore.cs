@@ -74,9 +74,8 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
             file.Dispose();
             var path = PathOf(name);
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
-            File.Move(file.Name, path, overwrite: true);
+            AtomicFile.Move(file.Name, path);
             _checks.Accept(path);
-            ThisMachine.Files.FlushDirectory(Path.GetDirectoryName(path)!);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using Actors.Machine;
 
 namespace Actors.Server.Storage.Raft;
 
@@ -60,13 +61,6 @@ internal sealed class RaftFormation
     private void Write()
     {
         Directory.CreateDirectory(Path.GetDirectoryName(_file)!);
-        var next = _file + ".next";
-        using (var file = File.Create(next))
-        {
-            JsonSerializer.Serialize(file, _current, FormationJson.Default.FormationRecord);
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(next, _file, overwrite: true);
+        AtomicFile.Write(_file, JsonSerializer.SerializeToUtf8Bytes(_current, FormationJson.Default.FormationRecord));
     }
 }

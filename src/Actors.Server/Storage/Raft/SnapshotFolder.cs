@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Machine;
 using Actors.Server.RegionLog;
 using Actors.Server.Replica;
 
@@ -8,7 +9,7 @@ namespace Actors.Server.Storage.Raft;
 internal sealed class SnapshotFolder
 {
     private const string Prefix = "snapshot-";
-    private const string Unfinished = ".part";
+    private const string Unfinished = AtomicFile.Unfinished;
 
     private readonly string _folder;
 
@@ -24,15 +25,9 @@ internal sealed class SnapshotFolder
     /// <exception cref="IOException">It can't be written.</exception>
     public RaftSnapshot Save(ReplicaVersion version, long raftTerm, LogPosition position, CancellationToken cancellationToken)
     {
-        var part = Path.Combine(_folder, $"{Prefix}{version.RowNr}{Unfinished}");
-        RaftSnapshot snapshot;
-        using (var file = new FileStream(part, FileMode.Create, FileAccess.Write, FileShare.None, 1 << 16))
-        {
-            snapshot = SnapshotFile.Write(file, version, raftTerm, position, cancellationToken);
-            file.Flush(flushToDisk: true);
-        }
-
-        File.Move(part, FileOf(snapshot.Row), overwrite: true);
+        using var file = new AtomicFile(FileOf(version.RowNr));
+        var snapshot = SnapshotFile.Write(file.Content, version, raftTerm, position, cancellationToken);
+        file.Commit();
         return snapshot;
     }
 
@@ -81,7 +76,7 @@ internal sealed class SnapshotFolder
     }
 
     /// <summary>Makes a snapshot that was fetched one of this server's own.</summary>
-    public void Keep(RaftSnapshot snapshot) => File.Move(PartOf(snapshot), FileOf(snapshot.Row), overwrite: true);
+    public void Keep(RaftSnapshot snapshot) => AtomicFile.Move(PartOf(snapshot), FileOf(snapshot.Row));
 
     /// <summary>Deletes the snapshots before a row.</summary>
     public void DeleteBefore(long row)
