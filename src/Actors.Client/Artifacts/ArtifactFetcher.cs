@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Machine;
 using Actors.ObjectStore;
@@ -22,7 +23,7 @@ internal sealed record ArtifactRequest(
 /// <param name="time">The clock.</param>
 internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws, TimeProvider time)
 {
-    private static readonly TimeSpan FirstWait = TimeSpan.FromMilliseconds(500);
+    private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromDays(1));
 
     /// <summary>Fetches it; what may pass is tried again a few times.</summary>
     /// <param name="progress">Told the bytes that are there, and how many there will be (0: not known).</param>
@@ -33,8 +34,7 @@ internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws,
         var source = ArtifactSource.Parse(request.Source, request.Options);
         if (request.Mode is not ("" or "any" or "file" or "dir")) throw new ArtifactException($"mode: expected any, file or dir, found \"{request.Mode}\"");
         var fetching = new Fetching(limits, request.Headers, request.Insecure, progress);
-        var wait = FirstWait;
-        for (var attempt = 1; ; attempt++, wait *= 2)
+        for (var attempt = 1; ; attempt++)
         {
             try
             {
@@ -44,7 +44,7 @@ internal sealed class ArtifactFetcher(ArtifactLimits limits, AwsCredentials aws,
             }
             catch (ArtifactException e) when (e.Recoverable && attempt < limits.Attempts)
             {
-                await Task.Delay(wait, time, cancellationToken).ConfigureAwait(false);
+                await Task.Delay(Retry.Delay(attempt - 1), time, cancellationToken).ConfigureAwait(false);
             }
             catch (IOException e)
             {

@@ -1,3 +1,5 @@
+using Actors.Contracts;
+
 namespace Actors.Client.Link;
 
 /// <summary>
@@ -7,8 +9,7 @@ namespace Actors.Client.Link;
 /// <param name="Failures">In a row.</param>
 internal sealed record LinkBackoff(int Failures)
 {
-    private static readonly TimeSpan First = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Limit = new(TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(30));
     private static readonly TimeSpan Least = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Nothing failed yet, or the last connection proved stable.</summary>
@@ -22,8 +23,6 @@ internal sealed record LinkBackoff(int Failures)
         // The server spreads its clients itself.
         if (retryAfter > TimeSpan.Zero) return (this, retryAfter * (1 + (0.2 * random)));
 
-        var full = First * Math.Pow(2, Math.Min(Failures, 10));
-        var capped = full < Longest ? full : Longest;
-        return (new LinkBackoff(Failures + 1), Least + ((capped - Least) * random));
+        return (new LinkBackoff(Failures + 1), Least + ((Limit.Delay(Failures) - Least) * random));
     }
 }

@@ -1,5 +1,6 @@
-using Actors.Machine;
 using System.Runtime.CompilerServices;
+using Actors.Contracts;
+using Actors.Machine;
 
 namespace Actors.Client.Streams;
 
@@ -12,8 +13,7 @@ internal sealed record FilePiece(string File, long Offset, ReadOnlyMemory<byte> 
 internal static class LogReader
 {
     private const int PieceSize = 64 * 1024;
-    private static readonly TimeSpan ShortestPoll = TimeSpan.FromMilliseconds(25);
-    private static readonly TimeSpan LongestPoll = TimeSpan.FromMilliseconds(250);
+    private static readonly Backoff Poll = new(TimeSpan.FromMilliseconds(25), TimeSpan.FromMilliseconds(250));
 
     /// <summary>A task's log from an offset in all of its files together; with <paramref name="more"/> true at its end, what comes then too.</summary>
     /// <param name="root">A directory whose path no task can change. Links beneath it are not followed.</param>
@@ -28,7 +28,7 @@ internal static class LogReader
         string root, string directory, string shown, string name, long offset, bool fromEnd, Func<bool> more, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var (index, position) = Begin(root, directory, name, offset, fromEnd);
-        var wait = ShortestPoll;
+        var wait = Poll.First;
         while (true)
         {
             var mayCome = more();
@@ -37,7 +37,7 @@ internal static class LogReader
             if (piece.Length > 0)
             {
                 position += piece.Length;
-                wait = ShortestPoll;
+                wait = Poll.First;
                 yield return new FilePiece($"{shown}/{name}.{index}", position, piece);
                 continue;
             }
@@ -60,7 +60,7 @@ internal static class LogReader
 
             if (!mayCome) yield break;
             await Task.Delay(wait, cancellationToken).ConfigureAwait(false);
-            wait = wait * 2 < LongestPoll ? wait * 2 : LongestPoll;
+            wait = Poll.After(wait);
         }
     }
 
@@ -71,7 +71,7 @@ internal static class LogReader
         var length = LengthOf(root, path);
         var position = fromEnd ? Math.Max(0, length - offset) : offset;
         var left = limit > 0 ? limit : long.MaxValue;
-        var wait = ShortestPoll;
+        var wait = Poll.First;
         while (left > 0)
         {
             var mayCome = more();
@@ -80,14 +80,14 @@ internal static class LogReader
             {
                 position += piece.Length;
                 left -= piece.Length;
-                wait = ShortestPoll;
+                wait = Poll.First;
                 yield return new FilePiece(shown, position, piece);
                 continue;
             }
 
             if (!mayCome) yield break;
             await Task.Delay(wait, cancellationToken).ConfigureAwait(false);
-            wait = wait * 2 < LongestPoll ? wait * 2 : LongestPoll;
+            wait = Poll.After(wait);
         }
     }
 

@@ -1,5 +1,6 @@
 using Actors.Client.Hosting;
 using Actors.Client.Tasks.Hooks;
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
 
@@ -8,8 +9,7 @@ namespace Actors.Client.Tasks;
 /// <summary>What is done to a running task: takes time, and some of it must be tried until it is done.</summary>
 internal static class RunEnding
 {
-    private static readonly TimeSpan FirstRetry = TimeSpan.FromMilliseconds(500);
-    private static readonly TimeSpan LastRetry = TimeSpan.FromSeconds(15);
+    private static readonly Backoff CleanRetry = new(TimeSpan.FromMilliseconds(500), TimeSpan.FromSeconds(15));
 
     // A kill takes some milliseconds; an engine under load, some seconds. A driver that takes longer hangs, and is asked anew.
     private static readonly TimeSpan KillWithin = TimeSpan.FromSeconds(30);
@@ -21,8 +21,8 @@ internal static class RunEnding
         return asked < options.MaxKillTimeout ? asked : options.MaxKillTimeout;
     }
 
-    /// <summary>The wait before another attempt to stop a task: Nomad's 5 s, doubling, up to 2 min.</summary>
-    public static TimeSpan KillBackoff(int attempt) => TimeSpan.FromSeconds(Math.Min(120, 5 * Math.Pow(2, attempt)));
+    /// <summary>The wait before another attempt to stop a task, as in Nomad.</summary>
+    public static Backoff KillBackoff { get; } = new(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(2));
 
     /// <summary>Stops a task after a delay, or at once if the delay is cancelled.</summary>
     /// <exception cref="DriverException">The driver can't stop it now, or hangs.</exception>
@@ -40,7 +40,7 @@ internal static class RunEnding
     public static async Task CleanAsync(StartedTask run, TaskHooks hooks, TimeProvider time, CancellationToken cancellationToken)
     {
         var task = run.Task;
-        for (var wait = FirstRetry; ; wait = wait * 2 < LastRetry ? wait * 2 : LastRetry)
+        for (var wait = CleanRetry.First; ; wait = CleanRetry.After(wait))
         {
             try
             {

@@ -78,7 +78,7 @@ internal sealed partial class TaskRunner
     private void RetryStop(StopFailed failed)
     {
         if (_phase != TaskPhase.Stopping) return;
-        var wait = RunEnding.KillBackoff(failed.Attempt);
+        var wait = RunEnding.KillBackoff.Delay(failed.Attempt);
         Happened(Event(TaskEventTypes.Killing, $"Failed to kill the task: {failed.Problem}; trying again in {GoDuration.Format(wait)}"));
         Timers.StartSingleTimer(nameof(StopRetry), new StopRetry(failed.Attempt + 1), wait);
     }

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Actors.Contracts;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 
@@ -11,8 +12,7 @@ namespace Actors.Drivers.Docker;
 /// </summary>
 internal sealed class EngineWatch : IAsyncDisposable
 {
-    private static readonly TimeSpan ShortestRetry = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan LongestRetry = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Retry = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(5));
     private static readonly TimeSpan LookAtAllEvery = TimeSpan.FromSeconds(30);
 
     // Docker's words for an end, and Podman's.
@@ -52,7 +52,7 @@ internal sealed class EngineWatch : IAsyncDisposable
 
     private async Task WatchAsync()
     {
-        var wait = ShortestRetry;
+        var wait = Retry.First;
         var away = false;
         while (!_stop.IsCancellationRequested)
         {
@@ -61,7 +61,7 @@ internal sealed class EngineWatch : IAsyncDisposable
                 var since = _time.GetUtcNow();
                 await LookAtAllAsync().ConfigureAwait(false);
                 if (away) Tell("The Docker engine answers again");
-                (away, wait) = (false, ShortestRetry);
+                (away, wait) = (false, Retry.First);
                 await FollowAsync(since).ConfigureAwait(false);
             }
             catch (Exception e) when (!_stop.IsCancellationRequested && (e is DockerApiException or OperationCanceledException || EngineErrors.IsOutage(e)))
@@ -72,7 +72,7 @@ internal sealed class EngineWatch : IAsyncDisposable
             }
 
             await Task.Delay(wait, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            wait = wait * 2 < LongestRetry ? wait * 2 : LongestRetry;
+            wait = Retry.After(wait);
         }
     }
 

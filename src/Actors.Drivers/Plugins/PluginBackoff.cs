@@ -1,13 +1,14 @@
+using Actors.Contracts;
+
 namespace Actors.Drivers.Plugins;
 
 /// <summary>How long to wait before a plugin is started again: one that ends as soon as it starts must not keep the machine busy.</summary>
 internal sealed class PluginBackoff
 {
-    private static readonly TimeSpan Shortest = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan Longest = TimeSpan.FromSeconds(30);
+    private static readonly Backoff Pauses = new(TimeSpan.FromMilliseconds(200), TimeSpan.FromSeconds(30));
 
     private DateTimeOffset? _lastStart;
-    private TimeSpan _pause = Shortest;
+    private TimeSpan _pause = Pauses.First;
 
     /// <summary>How long to wait now; the start is counted from then.</summary>
     public TimeSpan Next(DateTimeOffset now)
@@ -19,7 +20,7 @@ internal sealed class PluginBackoff
         }
 
         // One that ran for a while may start at once, and from the beginning.
-        _pause = now - last > Longest ? Shortest : _pause * 2 < Longest ? _pause * 2 : Longest;
+        _pause = now - last > Pauses.Longest ? Pauses.First : Pauses.After(_pause);
         var wait = last + _pause - now;
         if (wait < TimeSpan.Zero) wait = TimeSpan.Zero;
         _lastStart = now + wait;

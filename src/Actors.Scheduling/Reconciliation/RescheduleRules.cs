@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
@@ -83,10 +84,9 @@ public static class RescheduleRules
     // Whatever the policy says, what fails again and again waits longer each time (2, 4, … 32 s): placing it would be all that the region does.
     private static TimeSpan LeastDelay(Allocation allocation)
     {
-        const int MostDoublings = 5;
         var history = allocation.Reschedules;
         if (history.Count == 0 || FailedAt(allocation) - history[^1].At > Steady) return TimeSpan.Zero;
-        return TimeSpan.FromSeconds(1 << Math.Min(history.Count, MostDoublings));
+        return new Backoff(TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(32)).Delay(history.Count - 1);
     }
 
     private static TimeSpan PolicyDelay(Allocation allocation, ReschedulePolicy policy)

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Server.Following;
 using Actors.Tls;
@@ -21,8 +22,8 @@ public static class AlertQueue
 
     private const int RefusalsBeforeShort = 3;
 
-    /// <summary>How often the pause doubles while alerts have no new topic.</summary>
-    private const int MaxDoublings = 4;
+    /// <summary>The limit of the pause, which doubles while alerts have no new topic.</summary>
+    private const int MaxPauseIntervals = 16;
 
     /// <summary>Failures come together. The first one waits for the others.</summary>
     private static readonly TimeSpan Gather = TimeSpan.FromSeconds(5);
@@ -94,7 +95,7 @@ public static class AlertQueue
 
         // Nodes that fall silent together are marked down one by one, about nine a minute of 100, and a periodic job can fail every minute.
         var topics = listed.Select(TopicOf).Distinct().ToList();
-        var pause = settings.Interval * (2 << Math.Min(ledger.Repeats, MaxDoublings - 1));
+        var pause = new Backoff(settings.Interval * 2, settings.Interval * MaxPauseIntervals).Delay(ledger.Repeats);
         var isRepeat = !topics.Except(ledger.Topics).Any() && first.Time - ledger.AttemptedAt < pause;
         return isRepeat && !HasPassed(ledger.AttemptedAt, pause)
             ? null

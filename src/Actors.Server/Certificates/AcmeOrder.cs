@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Actors.Contracts;
 using Actors.Ingress;
 using Actors.Tls;
 using Microsoft.AspNetCore.Http;
@@ -18,8 +19,7 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
 
     // Other hosts wait meanwhile.
     private static readonly TimeSpan Within = TimeSpan.FromMinutes(5);
-    private static readonly TimeSpan FirstLook = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan RarestLook = TimeSpan.FromSeconds(5);
+    private static readonly Backoff Poll = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(8));
 
     /// <summary>The ID of the certificate that this one renews (RFC 9773), or null. Let's Encrypt exempts such orders from its limits.</summary>
     public string? Replaces { get; init; }
@@ -106,7 +106,7 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
     /// <summary>Reads an order or an authorization until it has another status.</summary>
     private async Task<JsonNode> WhileAsync(AcmeSession session, string url, AcmeAnswer last, string status, CancellationToken cancellationToken)
     {
-        for (var pause = FirstLook; AcmeSession.Text(last.Json, "status") == status; pause = pause < RarestLook ? pause * 2 : pause)
+        for (var pause = Poll.First; AcmeSession.Text(last.Json, "status") == status; pause = Poll.After(pause))
         {
             if (last.RetryAfter > Within)
                 throw new AcmeException("The ACME server needs more time for the order.") { RetryAfter = last.RetryAfter, IsAboutOrder = true };

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts;
 using Actors.Ingress;
 
 namespace Actors.Server.Certificates;
@@ -158,7 +159,8 @@ internal static class CertificateRules
 
     private static bool IsCurrent(HostRecord record, AcmeOptions options) => record.Directory == options.Directory?.AbsoluteUri;
 
-    private static TimeSpan Pause(int attempts, AcmeOptions options) => options.Retry * (1 << Math.Clamp(attempts - 1, 0, MostDoublings));
+    private static TimeSpan Pause(int attempts, AcmeOptions options) =>
+        new Backoff(options.Retry, options.Retry * (1 << MostDoublings)).Delay(Math.Max(attempts - 1, 0));
 
     private static DateTimeOffset Later(DateTimeOffset one, DateTimeOffset other) => one > other ? one : other;
 

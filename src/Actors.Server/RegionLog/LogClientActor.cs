@@ -204,7 +204,8 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
             return;
 
         // Only what has no answer itself, and later each time: a log that is only slow would get slower with every repetition.
-        var silent = _pending.Values.Where(p => p.Sent > 0 && p.SinceSent > _options.ResendAfter * (1 << Math.Min(p.Sent - 1, 10))).ToList();
+        var resend = new Backoff(_options.ResendAfter, _options.ResendAfter * 1024);
+        var silent = _pending.Values.Where(p => p.Sent > 0 && p.SinceSent > resend.Delay(p.Sent - 1)).ToList();
         if (silent.Count == 0)
             return;
 

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Server.RegionLog;
 using Actors.State;
@@ -216,6 +217,6 @@ internal sealed class ReplicaActor : UntypedActor, IWithTimers
             _logger.Error("{Problem}. Retrying", problem);
         _reported = problem;
         Timers.StartSingleTimer("read", again, _pause);
-        _pause = _pause * 2 < _options.MaxRetryPause ? _pause * 2 : _options.MaxRetryPause;
+        _pause = new Backoff(_options.MinRetryPause, _options.MaxRetryPause).After(_pause);
     }
 }

@@ -24,8 +24,7 @@ public static class BackupRules
 
     private static readonly TimeSpan FirstVerificationAfter = TimeSpan.FromHours(1);
     private static readonly TimeSpan VerificationInterval = TimeSpan.FromDays(7);
-    private static readonly TimeSpan FirstRetryAfter = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan LongestBackoff = TimeSpan.FromHours(1);
+    private static readonly Backoff Retry = new(TimeSpan.FromSeconds(30), TimeSpan.FromHours(1));
 
     /// <summary>How long a backup may be overdue before it is too old.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromHours(2);
@@ -47,15 +46,11 @@ public static class BackupRules
         {
             null => volume.Data!.Backups[^1].At + FirstVerificationAfter,
             { Problem: null } passed => passed.StartedAt + VerificationInterval,
-            var failed => failed.EndedAt + (failed.Failures == 1 ? LongestBackoff : Day),
+            var failed => failed.EndedAt + (failed.Failures == 1 ? Retry.Longest : Day),
         };
 
     /// <summary>When an operation that failed is tried again.</summary>
-    public static DateTimeOffset RetryAt(VolumeOperation failed)
-    {
-        var seconds = Math.Min(FirstRetryAfter.TotalSeconds * Math.Pow(2, failed.Failures - 1), LongestBackoff.TotalSeconds);
-        return failed.EndedAt!.Value.AddSeconds(seconds);
-    }
+    public static DateTimeOffset RetryAt(VolumeOperation failed) => failed.EndedAt!.Value + Retry.Delay(failed.Failures - 1);
 
     /// <summary>The backups to keep with a new one. Only days and weeks that have a backup count, so a long outage deletes nothing.</summary>
     public static EquatableList<VolumeBackup> Keep(HostVolume volume, VolumeBackup added)

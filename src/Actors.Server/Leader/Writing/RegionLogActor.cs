@@ -1,7 +1,7 @@
-using Actors.Server.Entities;
-using Actors.Server.RegionLog;
 using Actors.Contracts;
 using Actors.Contracts.Log;
+using Actors.Server.Entities;
+using Actors.Server.RegionLog;
 using Actors.Server.Storage;
 using Akka.Actor;
 using Akka.Event;
@@ -394,7 +394,7 @@ internal sealed class RegionLogActor : UntypedActor, IWithTimers
         _logger.Debug(cause, "Region log failure");
         Close(reason, CloseCause.Failed, _pause);
         TellReplicas();
-        _pause = _pause * 2 < _options.MaxRetryPause ? _pause * 2 : _options.MaxRetryPause;
+        _pause = new Backoff(_options.MinRetryPause, _options.MaxRetryPause).After(_pause);
     }
 
     private void Close(string reason, CloseCause cause, TimeSpan pause)
