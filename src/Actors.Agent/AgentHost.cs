@@ -4,6 +4,7 @@ using Actors.Agent.Configuration;
 using Actors.Agent.Logging;
 using Actors.Agent.Runtime;
 using Actors.Agent.Security;
+using Actors.AkkaSupport;
 using Actors.Api.Access;
 using Actors.Api.Consul;
 using Actors.Api.Hosting;
@@ -87,8 +88,10 @@ internal sealed class AgentHost : IAsyncDisposable
             await output.FlushAsync(stop).ConfigureAwait(false);
             onReady();
             var region = agent.Settings.ServerEnabled ? agent._app.Services.GetRequiredService<IRegion>() : null;
-            var tidying = IdleMemory.KeepAsync(() => region?.State.Index ?? 0, time, stopped.Token);
-            await Task.WhenAll(tidying, Standstills.WatchAsync(time, agent.Log, stopped.Token)).ConfigureAwait(false);
+            var ended = stopped.Token;
+            var tidying = BackgroundLoop.Start(() => IdleMemory.KeepAsync(() => region?.State.Index ?? 0, time, ended), "release memory", agent.Log, ended);
+            var watching = BackgroundLoop.Start(() => Standstills.WatchAsync(time, agent.Log, ended), "watch for standstills", agent.Log, ended);
+            await Task.WhenAll(tidying, watching, Task.Delay(Timeout.Infinite, ended)).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (stopped.IsCancellationRequested)
         {

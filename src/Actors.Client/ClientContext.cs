@@ -14,6 +14,7 @@ using Actors.Client.Variables;
 using Actors.Client.Vault;
 using Actors.Client.Volumes;
 using Actors.Drivers;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Client;
 
@@ -75,8 +76,10 @@ internal sealed record ClientContext
 
     public required NodeMetadata Metadata { get; init; }
 
-    /// <summary>The clock.</summary>
     public required TimeProvider Time { get; init; }
+
+    /// <summary>For work outside of actors.</summary>
+    public required ILogger Log { get; init; }
 
     /// <summary>The agent's own environment.</summary>
     public required IReadOnlyDictionary<string, string> HostEnvironment { get; init; }

@@ -14,6 +14,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -241,7 +242,8 @@ public sealed class CheckTests
         var http = Tcp with { Type = "http", Path = "/", Interval = TimeSpan.FromMilliseconds(100), Timeout = TimeSpan.FromSeconds(8) };
         var check = new ResolvedCheck(http, () => "127.0.0.1", port, "web", "", Counts: true);
         var verdicts = new ConcurrentQueue<bool>();
-        using var monitor = new CheckMonitor([check], new Dictionary<string, IDriverTask>(), verdicts.Enqueue, _ => { }, (_, _) => { }, TimeProvider.System);
+        using var monitor = new CheckMonitor(
+            [check], new Dictionary<string, IDriverTask>(), verdicts.Enqueue, _ => { }, (_, _) => { }, TimeProvider.System, NullLogger.Instance);
 
         // When the last request arrives, all before it were judged.
         foreach (var isAnswered in (bool[])[true, .. new bool[unanswered], true, true])

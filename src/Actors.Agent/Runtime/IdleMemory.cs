@@ -79,26 +79,19 @@ internal sealed class IdleMemory
         var memory = new IdleMemory { _last = MemorySample.Take() };
         var cores = ThisMachine.Facts.ReadCores();
         using var timer = new PeriodicTimer(LookEvery, time);
-        try
+        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
         {
-            while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
-            {
-                var now = MemorySample.Take();
-                (var earlier, cores) = (cores, ThisMachine.Facts.ReadCores());
-                var due = memory.Decide(now, logIndex(), IsBusy(earlier, cores));
-                if (due.HasFlag(Tidying.YoungObjects))
-                    GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
-                if (due.HasFlag(Tidying.WholeHeap))
-                    await CollectAllAsync(now, timer, stop).ConfigureAwait(false);
-                if (due.HasFlag(Tidying.Code))
-                    LibraryPages.GiveBack();
-                if (due != Tidying.None)
-                    memory.Record(due, MemorySample.Take());
-            }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // The agent stops.
+            var now = MemorySample.Take();
+            (var earlier, cores) = (cores, ThisMachine.Facts.ReadCores());
+            var due = memory.Decide(now, logIndex(), IsBusy(earlier, cores));
+            if (due.HasFlag(Tidying.YoungObjects))
+                GC.Collect(1, GCCollectionMode.Forced, blocking: true, compacting: true);
+            if (due.HasFlag(Tidying.WholeHeap))
+                await CollectAllAsync(now, timer, stop).ConfigureAwait(false);
+            if (due.HasFlag(Tidying.Code))
+                LibraryPages.GiveBack();
+            if (due != Tidying.None)
+                memory.Record(due, MemorySample.Take());
         }
     }
 

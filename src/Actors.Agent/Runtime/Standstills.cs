@@ -22,19 +22,12 @@ internal static partial class Standstills
     {
         using var timer = new PeriodicTimer(LookEvery, time);
         var (at, before) = (time.GetTimestamp(), UsedTime.Take());
-        try
+        while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
         {
-            while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
-            {
-                var (late, now) = (time.GetElapsedTime(at) - LookEvery, UsedTime.Take());
-                if (late >= Least)
-                    LogStandstill(log, Math.Round(late.TotalSeconds, 1), Explain(late, new UsedTime(now.Collecting - before.Collecting, now.Processor - before.Processor)));
-                (at, before) = (time.GetTimestamp(), now);
-            }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            // The agent stops.
+            var (late, now) = (time.GetElapsedTime(at) - LookEvery, UsedTime.Take());
+            var used = new UsedTime(now.Collecting - before.Collecting, now.Processor - before.Processor);
+            if (late >= Least) LogStandstill(log, Math.Round(late.TotalSeconds, 1), Explain(late, used));
+            (at, before) = (time.GetTimestamp(), now);
         }
     }
 

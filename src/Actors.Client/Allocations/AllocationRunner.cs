@@ -294,7 +294,9 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (_checks is null && IsRunning && !IsIdle && CheckMonitor.For(_scope) is { Count: > 0 } checks)
         {
             var self = Self;
-            _checks = new CheckMonitor(checks, _registered.Running, allPass => self.Tell(new ChecksChanged(allPass)), problem => self.Tell(new CheckFails(problem)), (check, answer) => self.Tell(new CheckProbed(check, answer)), _context.Time);
+            _checks = new CheckMonitor(
+                checks, _registered.Running, allPass => self.Tell(new ChecksChanged(allPass)), problem => self.Tell(new CheckFails(problem)),
+                (check, answer) => self.Tell(new CheckProbed(check, answer)), _context.Time, _context.Log);
             _registered.Checks = _checks;
         }
     }

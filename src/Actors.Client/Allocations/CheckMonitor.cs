@@ -1,7 +1,9 @@
 using System.Globalization;
+using Actors.AkkaSupport;
 using Actors.Client.Allocations.Hooks;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
+using Microsoft.Extensions.Logging;
 
 namespace Actors.Client.Allocations;
 
@@ -46,15 +48,14 @@ internal sealed class CheckMonitor : IDisposable
     /// <param name="failing">Told why a check fails that health depends on, when it stops passing, or fails twice before it ever passed.</param>
     /// <param name="probed">Told each answer to a check with a <c>check_restart</c> block.</param>
     /// <param name="time">The clock.</param>
-    public CheckMonitor(IReadOnlyList<ResolvedCheck> checks, IReadOnlyDictionary<string, IDriverTask> running, Action<bool> changed, Action<string> failing, Action<ResolvedCheck, ProbeAnswer> probed, TimeProvider time)
+    public CheckMonitor(
+        IReadOnlyList<ResolvedCheck> checks, IReadOnlyDictionary<string, IDriverTask> running,
+        Action<bool> changed, Action<string> failing, Action<ResolvedCheck, ProbeAnswer> probed, TimeProvider time, ILogger log)
     {
         (_running, _changed, _failing, _probed, _time) = (running, changed, failing, probed, time);
         _results = [.. checks.Select(check => new CheckResult(check, check.Check.InitialStatus == "passing" ? true : null, 0, "", time.GetUtcNow()))];
-        for (var i = 0; i < checks.Count; i++)
-        {
-            var index = i;
-            _ = Task.Run(() => RunAsync(checks[index], index));
-        }
+        foreach (var (index, check) in checks.Index())
+            _ = BackgroundLoop.Start(() => RunAsync(check, index), $"run check {check.Check.Name}", log, _stop.Token);
     }
 
     /// <summary>How the checks last went.</summary>

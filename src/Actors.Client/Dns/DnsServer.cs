@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
+using Actors.AkkaSupport;
 using Actors.Client.Services;
 using Actors.Machine;
 using Microsoft.Extensions.Logging;
@@ -36,7 +37,7 @@ internal sealed partial class DnsServer : IAsyncDisposable
         (_table, _time, _log, _ttl) = (table, time, log, (uint)options.TimeToLive.TotalSeconds);
         _names = new ServiceNames(options.Zones);
         _forwarder = new DnsForwarder(options.Resolvers, [.. listen]);
-        _running = Task.WhenAll(listen.Select(RunAsync));
+        _running = Task.WhenAll(listen.Select(address => BackgroundLoop.Start(() => RunAsync(address), $"answer DNS queries at {address}", log, _stop.Token)));
     }
 
     public async ValueTask DisposeAsync()

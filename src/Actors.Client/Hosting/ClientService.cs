@@ -88,6 +88,7 @@ internal sealed class ClientService(
         var context = new ClientContext
         {
             Options = options,
+            Log = logger,
             Drivers = offered.ToDictionary(d => d.Name),
             Store = _store,
             Directories = new AllocationDirectory(Path.Combine(data, "alloc")),

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.AkkaSupport;
 using Actors.Client.Services;
 using Actors.Contracts.Link;
 using Actors.Ingress;
@@ -69,7 +70,7 @@ internal sealed partial class ProxySupervisor(
     /// <summary>Reads what an earlier agent knew. It must be called before the servers are.</summary>
     public void Load() => _claims.Load();
 
-    public void Start() => _running = Task.Run(RunAsync);
+    public void Start() => _running = BackgroundLoop.Repeat(RunAsync, "supervise the proxy", StartAgain, time, log, _stop.Token);
 
     private bool IsNeeded => _selection.IsNeeded || _claims.Current.Any(claim => claim.Services.Any(service => RuleReader.Asks(service.Meta, service.Tags, settings.Tags)));
 
@@ -105,45 +106,38 @@ internal sealed partial class ProxySupervisor(
         await _running.ConfigureAwait(false);
     }
 
-    private async Task RunAsync()
+    private async Task RunAsync(CancellationToken stop)
     {
         using var metrics = new ProxyMetrics(() => Status);
-        try
+
+        // An empty table would close all ports of a proxy that runs since the last start.
+        await table.Known.WaitAsync(stop).ConfigureAwait(false);
+        var hasSuccessor = false;
+        while (true)
         {
-            // An empty table would close all ports of a proxy that runs since the last start.
-            await table.Known.WaitAsync(_stop.Token).ConfigureAwait(false);
-            var hasSuccessor = false;
-            while (true)
+            var (changed, wake) = (table.Changed, _wake.Task);
+            _selection.Update(table.Current, networks().Upstreams);
+            if (!IsNeeded)
             {
-                var (changed, wake) = (table.Changed, _wake.Task);
-                _selection.Update(table.Current, networks().Upstreams);
-                if (!IsNeeded)
-                {
-                    await Task.WhenAny(changed, wake).WaitAsync(_stop.Token).ConfigureAwait(false);
-                    if (wake.IsCompleted) _wake = New();
-                    continue;
-                }
-
-                try
-                {
-                    using var proxy = await ReachAsync(hasSuccessor).ConfigureAwait(false);
-                    hasSuccessor = await TellAsync(proxy).ConfigureAwait(false);
-                }
-                catch (Exception e) when (e is IOException or JsonException or InvalidDataException or System.ComponentModel.Win32Exception)
-                {
-                    hasSuccessor = false;
-                    LogLost(e.Message);
-                    await Task.Delay(StartAgain, time, _stop.Token).ConfigureAwait(false);
-                }
-
-                Status = null;
-                Findings.Observe(null);
+                await Task.WhenAny(changed, wake).WaitAsync(stop).ConfigureAwait(false);
+                if (wake.IsCompleted) _wake = New();
+                continue;
             }
-        }
-        catch (OperationCanceledException) when (_stop.IsCancellationRequested)
-        {
-            // The agent ends, and the proxy goes on.
-            return;
+
+            try
+            {
+                using var proxy = await ReachAsync(hasSuccessor).ConfigureAwait(false);
+                hasSuccessor = await TellAsync(proxy).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or JsonException or InvalidDataException or System.ComponentModel.Win32Exception)
+            {
+                hasSuccessor = false;
+                LogLost(e.Message);
+                await Task.Delay(StartAgain, time, stop).ConfigureAwait(false);
+            }
+
+            Status = null;
+            Findings.Observe(null);
         }
     }
 

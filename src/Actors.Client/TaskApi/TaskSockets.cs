@@ -73,7 +73,7 @@ public sealed class TaskSockets(ILoggerFactory log) : IConnectionListenerFactory
     internal IDisposable Open(TaskStart start, string path)
     {
         var socket = new TaskSocket(start, path);
-        _ = Task.Run(() => AcceptAllAsync(socket), CancellationToken.None);
+        start.StartLoop(() => AcceptAllAsync(socket), "accept the API requests", CancellationToken.None);
         return socket;
     }
 

@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Hosting;
@@ -46,7 +47,7 @@ internal sealed class FollowService(ServerOptions options, IRegion region, Regio
             var repository = new GitRepository(source, Path.Combine(_folder, source.Name), GitLimits.Default, time);
             var follower = new Follower(source, repository, region, records, admission, audit, time, log);
             var stop = new CancellationTokenSource();
-            var running = Task.Run(() => LeaderDuties.RepeatAsync(follower.StepAsync, $"follow {source.Name}", LeaderDuties.Tick, time, log, stop.Token), CancellationToken.None);
+            var running = BackgroundLoop.Repeat(follower.StepAsync, $"follow {source.Name}", LeaderDuties.Tick, time, log, stop.Token, LeaderDuties.IsOutage);
             _followers[source.Name] = (follower, stop, running);
         }
     }

@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Actors.Contracts.Link;
 using Actors.Ingress;
 using Actors.Server.Hosting;
@@ -18,6 +19,8 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
 
     // Making the frame looks at all jobs, which must not be most of what a server does while many of them change.
     private const int RestPerLook = 50;
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromSeconds(1);
 
     private readonly Lock _starting = new();
     private readonly CancellationTokenSource _stop = new();
@@ -59,7 +62,7 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
         {
             if (_subscription is not null) return;
             _subscription = region.Replica.Subscribe(Follow);
-            _ = Task.Run(RefreshAsync);
+            _ = BackgroundLoop.Repeat(RefreshAsync, "send the ingress settings of jobs to nodes", RetryAfter, time, log, _stop.Token);
         }
     }
 
@@ -72,14 +75,14 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
         if (matters && _stale.CurrentCount == 0) _stale.Release();
     }
 
-    private async Task RefreshAsync()
+    private async Task RefreshAsync(CancellationToken stop)
     {
         while (true)
         {
-            await _stale.WaitAsync(_stop.Token).ConfigureAwait(false);
             var start = time.GetTimestamp();
             Refresh(region.State);
-            await Task.Delay(RestAfter(time.GetElapsedTime(start)), time, _stop.Token).ConfigureAwait(false);
+            await Task.Delay(RestAfter(time.GetElapsedTime(start)), time, stop).ConfigureAwait(false);
+            await _stale.WaitAsync(stop).ConfigureAwait(false);
         }
     }
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Actors.AkkaSupport;
 using Actors.Server.Variables;
 using Microsoft.Extensions.Logging;
 
@@ -16,29 +17,8 @@ internal sealed class LeaderDuties(IEnumerable<ILeaderDuty> duties, TimeProvider
     /// <summary>Done when all duties that were started have resigned.</summary>
     public Task Resigned => Task.WhenAll(_runs.Values);
 
-    /// <summary>Repeats a step until it is cancelled. No failure of a step ends the agent, and one that repeats is logged once.</summary>
-    public static async Task RepeatAsync(
-        Func<CancellationToken, Task> step, string purpose, TimeSpan pause, TimeProvider time, ILogger log, CancellationToken cancellationToken)
-    {
-        string? problem = null;
-        while (!cancellationToken.IsCancellationRequested)
-        {
-            try
-            {
-                await step(cancellationToken).ConfigureAwait(false);
-                problem = null;
-            }
-            catch (Exception e)
-            {
-                var unexpected = e is RegionUnavailableException or KeyringException ? null : e;
-                if (!cancellationToken.IsCancellationRequested && problem != e.Message)
-                    log.LogWarning(unexpected, "Cannot {Purpose}: {Problem}. Retrying", purpose, e.Message.TrimEnd('.'));
-                problem = e.Message;
-            }
-
-            await Task.Delay(pause, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
-    }
+    /// <summary>Whether a failure is one that passes when the region works again.</summary>
+    public static bool IsOutage(Exception e) => e is RegionUnavailableException or KeyringException;
 
     /// <param name="ready">The first step waits for it.</param>
     public void Start(ILeaderDuty duty, Task ready, CancellationToken cancellationToken)
@@ -50,7 +30,7 @@ internal sealed class LeaderDuties(IEnumerable<ILeaderDuty> duties, TimeProvider
         {
             await previous.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await ready.WaitAsync(cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await RepeatAsync(duty.StepAsync, duty.Purpose, duty.Pause, time, log, cancellationToken).ConfigureAwait(false);
+            await BackgroundLoop.Repeat(duty.StepAsync, duty.Purpose, duty.Pause, time, log, cancellationToken, IsOutage).ConfigureAwait(false);
             await duty.ResignAsync().ConfigureAwait(false);
         }
     }

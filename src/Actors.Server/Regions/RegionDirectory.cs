@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Reflection;
 using System.Text.Json;
 using System.Threading.Channels;
+using Actors.AkkaSupport;
 using Actors.Machine;
 using Actors.Server.Hosting;
 using Akka.Actor;
@@ -121,7 +122,10 @@ internal sealed class RegionDirectory(IDirectoryOwner node, TimeProvider time, I
         if (known is not null)
             Learn(known);
         lock (_lock)
-            _running ??= _stopping.IsCancellationRequested ? Task.CompletedTask : Task.WhenAll(RunAsync(), ResolveAsync(), SaveAsync());
+            _running ??= _stopping.IsCancellationRequested ? Task.CompletedTask : Task.WhenAll(
+                BackgroundLoop.Start(RunAsync, "talk to other regions", _log, _stopping.Token),
+                BackgroundLoop.Start(ResolveAsync, "look for other regions", _log, _stopping.Token),
+                BackgroundLoop.Start(SaveAsync, "save the list of other regions", _log, _stopping.Token));
         return _system;
     }
 

@@ -1,4 +1,5 @@
 using System.IO.Enumeration;
+using Actors.AkkaSupport;
 using Actors.Client.Artifacts;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
@@ -21,7 +22,7 @@ internal sealed class DiskHook : IAllocationHook
         if (scope.Client.Options.DiskInterval <= TimeSpan.Zero || scope.Allocation.Resources.DiskMb <= 0) return Task.CompletedTask;
         _watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var stop = _watching.Token;
-        _ = Task.Run(() => WatchAsync(scope, stop), CancellationToken.None);
+        _ = BackgroundLoop.Start(() => WatchAsync(scope, stop), $"watch the disk of allocation {scope.Allocation.Id}", scope.Client.Log, stop);
         return Task.CompletedTask;
     }
 

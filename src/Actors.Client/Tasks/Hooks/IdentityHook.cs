@@ -57,7 +57,7 @@ internal sealed class IdentityHook : ITaskHook
 
         _renewing = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var stop = _renewing.Token;
-        foreach (var identity in expiring) _ = Task.Run(() => RenewAsync(start, identity, stop), CancellationToken.None);
+        foreach (var identity in expiring) start.StartLoop(() => RenewAsync(start, identity, stop), $"renew identity {identity.Name}", stop);
     }
 
     public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken)
@@ -123,10 +123,6 @@ internal sealed class IdentityHook : ITaskHook
 
                 told = problem;
             }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return;
         }
         catch (TaskHookException e)
         {

@@ -23,7 +23,7 @@ internal sealed class ScheduleHook : ITaskHook
         foreach (var (name, command) in start.Origin.Allocation.NameIndex == 0 ? ScheduledCommand.Of(start.Origin.Task) : [])
         {
             var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
-            _ = Task.Run(() => KeepAsync(start, task, name, command, stop), stop);
+            start.StartLoop(() => KeepAsync(start, task, name, command, stop), $"run schedule {name}", stop);
         }
 
         return Task.CompletedTask;

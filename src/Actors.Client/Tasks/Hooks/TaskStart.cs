@@ -1,3 +1,4 @@
+using Actors.AkkaSupport;
 using Actors.Client.Allocations.Hooks;
 using Actors.Client.Dns;
 using Actors.Client.Images;
@@ -163,6 +164,9 @@ internal sealed class TaskStart
             Ingress = origin.Scope.Client.Options.Services.Ingress is { Enabled: true } ingress ? ingress.Proxy : null,
         });
     }
+
+    public void StartLoop(Func<Task> loop, string purpose, CancellationToken stop) =>
+        _ = BackgroundLoop.Start(loop, $"{purpose} of task {Origin.Task.Name} in allocation {Origin.Allocation.Id}", Client.Log, stop);
 
     private static readonly IReadOnlyDictionary<string, long> NoPorts = new Dictionary<string, long>();
 }

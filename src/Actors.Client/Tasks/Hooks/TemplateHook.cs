@@ -77,7 +77,7 @@ internal sealed class TemplateHook : ITaskHook
         if (!_templates.Any(t => t.MayChange)) return;
         _watching = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var stop = _watching.Token;
-        _ = Task.Run(() => WatchAsync(watch, later, start, stop), CancellationToken.None);
+        start.StartLoop(() => WatchAsync(watch, later, start, stop), "watch the templates", stop);
     }
 
     public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken)
@@ -126,10 +126,6 @@ internal sealed class TemplateHook : ITaskHook
             }
 
             await watch.RunAsync(stop).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return;
         }
         catch (Exception e) when (e is TaskHookException or IOException or UnauthorizedAccessException)
         {

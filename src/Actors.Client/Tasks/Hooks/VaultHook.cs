@@ -64,8 +64,8 @@ internal sealed class VaultHook : ITaskHook
         if (start.VaultToken is null) return;
         _renewing = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         var stop = _renewing.Token;
-        _ = Task.Run(() => start.VaultSecrets.KeepAsync(stop), CancellationToken.None);
-        if (vault.AllowTokenExpiration != true) _ = Task.Run(() => KeepTokenAsync(start, vault, isFound, stop), CancellationToken.None);
+        start.StartLoop(() => start.VaultSecrets.KeepAsync(stop), "renew the secrets", stop);
+        if (vault.AllowTokenExpiration != true) start.StartLoop(() => KeepTokenAsync(start, vault, isFound, stop), "renew the Vault token", stop);
     }
 
     public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken)
@@ -107,10 +107,6 @@ internal sealed class VaultHook : ITaskHook
                 await TryAsync(start, () => SignInAsync(start, vault, stop), end, stop).ConfigureAwait(false);
                 if (Act(start, vault)) return;
             }
-        }
-        catch (OperationCanceledException) when (stop.IsCancellationRequested)
-        {
-            return;
         }
         catch (Exception e) when (e is VaultException or TaskHookException or IOException)
         {
