@@ -2,6 +2,7 @@ using System.Globalization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Ingress;
 using Actors.JobSpec.Decoding;
 using Actors.JobSpec.Diagnostics;
 using Actors.JobSpec.Evaluation;
@@ -130,10 +131,10 @@ public sealed record ServiceSettings
         ArgumentNullException.ThrowIfNull(meta);
 
         // Hosts that redirect to the address that is replaced would be taken from the job that has it.
-        if (Address.Length > 0) meta = meta.SetItem("ingress", Address).Remove("ingress_redirect");
-        if (!meta.ContainsKey("ingress")) return meta;
-        if (Redirect.Length > 0) meta = meta.SetItem("ingress_redirect", Redirect);
-        return Drain is { } drain ? meta.SetItem("ingress_drain", GoDuration.Format(drain)) : meta;
+        if (Address.Length > 0) meta = IngressMeta.Address.With(meta, Address).Remove(IngressMeta.Redirect);
+        if (IngressMeta.Address.Read(meta) is null) return meta;
+        if (Redirect.Length > 0) meta = IngressMeta.Redirect.With(meta, Redirect);
+        return Drain is null ? meta : IngressMeta.Drain.With(meta, Drain);
     }
 
     internal ServiceSettings With(ServiceSettings other) => new()

@@ -48,7 +48,7 @@ public sealed class ServiceHealthTests : IAsyncLifetime
         new RunningShop(_api.Region, folder: folder).Put(RunningShop.Node with
         {
             HostVolumes = new Dictionary<string, HostVolumeInfo> { ["shop-data"] = new("/data", false) { Id = "shop-id" } },
-            Attributes = new Dictionary<string, string> { [NodeAttributes.EmptyVolumes] = emptyVolume },
+            Attributes = new Dictionary<string, string> { [NodeKeys.EmptyVolumes] = emptyVolume },
         });
 
         var (status, text) = await HealthAsync();

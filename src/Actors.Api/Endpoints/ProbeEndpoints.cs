@@ -43,7 +43,7 @@ internal static class ProbeEndpoints
 
         // Simulated nodes and clients of earlier releases have no firewall attribute, and cannot probe.
         var sources = state.Nodes
-            .Where(node => node.Status == NodeStatus.Ready && node.Attributes.ContainsKey(NetworkAttributes.Firewall))
+            .Where(node => node.Status == NodeStatus.Ready && NodeKeys.Firewall.Read(node.Attributes) is not null)
             .Where(node => callers.Contains(node.Id) || datacenters.Contains(node.Datacenter))
             .OrderByDescending(node => callers.Contains(node.Id))
             .Take(MaxNodes);

@@ -23,8 +23,8 @@ internal static class NodeMapping
         SchedulingEligibility = Wire.Word(node.Eligibility),
         Status = Wire.Word(node.Status),
         StatusDescription = node.StatusDescription,
-        CopiedTo = node.Attributes.GetValueOrDefault(NodeAttributes.CopiedTo),
-        ClockOffset = node.Attributes.GetValueOrDefault(NodeAttributes.ClockOffset),
+        CopiedTo = NodeKeys.CopiedTo.Read(node.Attributes),
+        ClockOffset = NodeKeys.ClockOffset.Read(node.Attributes),
         Drivers = Drivers(node),
         HostVolumes = HostVolumes(node),
         NodeResources = withResources ? Resources(node) : null,
@@ -145,8 +145,7 @@ internal static class NodeMapping
     private static List<NetworkModel> Networks(Node node) =>
         [.. node.Resources.Networks.Select(n => new NetworkModel { Mode = n.Mode, Device = n.Device, Cidr = n.Cidr, Ip = n.Ip, MBits = n.MBits })];
 
-    private static string Version(Node node) =>
-        node.Attributes.TryGetValue("actors.version", out var own) || node.Attributes.TryGetValue("nomad.version", out own) ? own : "";
+    private static string Version(Node node) => NodeKeys.Version.Read(node.Attributes) ?? node.Attributes.GetValueOrDefault("nomad.version", "");
 
     private static string Host(string address)
     {

@@ -6,7 +6,6 @@ using Actors.Client.Volumes;
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Serialization;
-using Actors.Contracts.Volumes;
 using Actors.Drivers;
 
 namespace Actors.Client.Agent;
@@ -21,11 +20,9 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     private readonly Dictionary<string, (DriverFingerprint Found, DateTimeOffset At)> _drivers = [];
     private HostFacts? _host;
     private IReadOnlyDictionary<string, string> _cloud = new Dictionary<string, string>();
-    private IReadOnlyDictionary<string, string> _vault = new Dictionary<string, string>();
-    private IReadOnlyDictionary<string, string> _clock = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _ingress = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _network = new Dictionary<string, string>();
-    private readonly Dictionary<string, string> _identity = new() { [NodeAttributes.Instance] = instance };
+    private readonly Dictionary<string, string> _own = new() { [NodeKeys.Instance] = instance };
 
     public EmptyVolumes EmptyVolumes { get; } = new(volumes);
 
@@ -39,9 +36,8 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     public void Take(IReadOnlyDictionary<string, string> cloud) => _cloud = cloud;
 
     /// <summary>The machine's clock was compared with the servers'.</summary>
-    public void Take(TimeSpan clockOffset) => _clock = clockOffset == TimeSpan.Zero
-        ? new Dictionary<string, string>()
-        : new Dictionary<string, string> { [NodeAttributes.ClockOffset] = clockOffset.TotalSeconds.ToString("+0;-0", CultureInfo.InvariantCulture) + "s" };
+    public void Take(TimeSpan clockOffset) =>
+        NodeKeys.ClockOffset.Write(_own, clockOffset == TimeSpan.Zero ? null : clockOffset.TotalSeconds.ToString("+0;-0", CultureInfo.InvariantCulture) + "s");
 
     public void Take(IngressFound found) => _ingress = found.Attributes;
 
@@ -50,15 +46,13 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     /// <summary>Vault was asked. A node that had it keeps it while it is away: its tasks wait.</summary>
     public void Take(VaultFound found)
     {
-        if (found.Version is { } version) _vault = new Dictionary<string, string> { ["vault.version"] = version, ["vault.accessible"] = "true" };
+        if (found.Version is null) return;
+        NodeKeys.VaultVersion.Write(_own, found.Version);
+        _own["vault.accessible"] = "true";
     }
 
     /// <summary>Another agent runs on a copy of the data directory; null: none does any more.</summary>
-    public void TakeCopy(string? agent)
-    {
-        if (agent is null) _identity.Remove(NodeAttributes.CopiedTo);
-        else _identity[NodeAttributes.CopiedTo] = agent;
-    }
+    public void TakeCopy(string? agent) => NodeKeys.CopiedTo.Write(_own, agent);
 
     /// <summary>A driver was looked at; true when its health changed.</summary>
     public bool Take(string driver, DriverFingerprint found, DateTimeOffset now)
@@ -73,11 +67,10 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     public bool Compose(bool waitForDrivers)
     {
         if (_host is null || (waitForDrivers && Node is null && _drivers.Count < expectedDrivers)) return false;
-        var attributes = _host.Attributes.Concat(_cloud).Concat(_vault).Concat(_clock).Concat(_network).Concat(_ingress).Concat(_identity);
         var missing = volumes.Missing;
-        if (missing.Count > 0) attributes = attributes.Append(KeyValuePair.Create(VolumeData.MissingAttribute, string.Join(',', missing)));
-        var empty = EmptyVolumes.Ids;
-        if (empty.Count > 0) attributes = attributes.Append(KeyValuePair.Create(NodeAttributes.EmptyVolumes, string.Join(',', empty)));
+        NodeKeys.MissingVolumes.Write(_own, [.. missing]);
+        NodeKeys.EmptyVolumes.Write(_own, EmptyVolumes.Ids);
+        var attributes = _host.Attributes.Concat(_cloud).Concat(_network).Concat(_ingress).Concat(_own);
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
         var node = NodeComposer.Compose(id, secret, options, host, _drivers) with

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 
@@ -54,11 +53,11 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
     {
         TaskCoordinator.Poststop => true,
         TaskCoordinator.Prestart or TaskCoordinator.Poststart when !task.Lifecycle.Sidecar => state.Successful || state.State == TaskRunState.Running,
-        _ => TaskMeta.HasCompleted(task, state) || (state.State == TaskRunState.Running && task.Meta.GetValueOrDefault(TaskMeta.Completion) != "required"),
+        _ => TaskMeta.HasCompleted(task, state) || (state.State == TaskRunState.Running && TaskMeta.Completion.Read(task.Meta) != TaskCompletion.Required),
     };
 
     private bool KeepsCrashing(JobTask task, TaskState state) =>
-        int.TryParse(task.Meta.GetValueOrDefault(TaskMeta.UnhealthyRestarts), CultureInfo.InvariantCulture, out var limit)
+        TaskMeta.UnhealthyRestarts.Read(task.Meta) is { } limit
         && state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit;
 
     private static DateTimeOffset Later(DateTimeOffset a, DateTimeOffset? b) => b is { } other && other > a ? other : a;

@@ -74,7 +74,7 @@ internal static class TaskCoordinator
     /// <summary>Whether a task that ended well is started again: those that should run for ever.</summary>
     public static bool RestartsOnSuccess(Job job, JobTask task) => task.Lifecycle is { } lifecycle && lifecycle.Hook.Length > 0
         ? lifecycle.Sidecar
-        : job.Type is not (JobTypes.Batch or JobTypes.SysBatch) && !task.Meta.ContainsKey(TaskMeta.Completion);
+        : job.Type is not (JobTypes.Batch or JobTypes.SysBatch) && TaskMeta.Completion.Read(task.Meta) == TaskCompletion.Never;
 
     /// <summary>Whether all main tasks have completed as <see cref="TaskMeta.Completion"/> allows, and no other task has failed.</summary>
     public static bool HasCompleted(TaskGroup group, IReadOnlyDictionary<string, TaskState> states) =>

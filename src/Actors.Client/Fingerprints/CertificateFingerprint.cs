@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Actors.Client.Hosting;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Client.Fingerprints;
 
@@ -11,19 +12,19 @@ internal static class CertificateFingerprint
 
     public static void Take(IDictionary<string, string> attributes, ClientOptions options)
     {
-        if (options.Tls is { } tls) attributes["unique.tls.expires"] = $"{tls.Expires.ToUnixTimeSeconds()}";
+        if (options.Tls is { } tls) NodeKeys.AgentCertificateExpiry.Write(attributes, [tls.Expires]);
         var directory = options.Services.Ingress.Proxy.Certificates;
         if (!Directory.Exists(directory)) return;
-        var ends = Directory.EnumerateFiles(directory, "*.crt", new EnumerationOptions()).Select(EndOf).OfType<long>().Distinct().Order().Take(MaxTimes).ToList();
-        if (ends.Count > 0) attributes["unique.ingress.expires"] = string.Join(',', ends);
+        var ends = Directory.EnumerateFiles(directory, "*.crt", new EnumerationOptions()).Select(EndOf).OfType<DateTimeOffset>();
+        NodeKeys.IngressCertificateExpiry.Write(attributes, [.. ends.Distinct().Order().Take(MaxTimes)]);
     }
 
-    private static long? EndOf(string path)
+    private static DateTimeOffset? EndOf(string path)
     {
         try
         {
             using var certificate = X509Certificate2.CreateFromPem(File.ReadAllText(path));
-            return new DateTimeOffset(certificate.NotAfter).ToUnixTimeSeconds();
+            return new DateTimeOffset(certificate.NotAfter);
         }
         catch (Exception e) when (e is CryptographicException or IOException or UnauthorizedAccessException)
         {

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.Json;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Client.Fingerprints;
 
@@ -26,7 +27,7 @@ internal sealed class CloudFingerprint(string endpoint, TimeSpan within) : IDisp
         ("platform.aws.instance-life-cycle", "instance-life-cycle"),
         ("platform.aws.placement.availability-zone", "placement/availability-zone"),
         ("unique.platform.aws.hostname", "hostname"),
-        ("unique.platform.aws.instance-id", "instance-id"),
+        (NodeKeys.AwsInstance, "instance-id"),
         ("unique.platform.aws.local-hostname", "local-hostname"),
         ("unique.platform.aws.local-ipv4", "local-ipv4"),
         ("unique.platform.aws.mac", "mac"),

@@ -1,4 +1,3 @@
-using Actors.Machine;
 using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
@@ -8,8 +7,8 @@ using System.Runtime.InteropServices;
 using Actors.Client.Hosting;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
-using Actors.Contracts.Volumes;
 using Actors.Drivers.Processes;
+using Actors.Machine;
 
 namespace Actors.Client.Fingerprints;
 
@@ -31,18 +30,17 @@ internal static class HostFingerprint
         var memory = Memory(attributes, options);
         Kernel(attributes);
         CertificateFingerprint.Take(attributes, options);
-        if (Machine.DiskFill.Of(options.DataDir) is { } percent) attributes[Machine.DiskFill.Attribute] = Text(percent);
+        NodeKeys.DiskFill.Write(attributes, Machine.DiskFill.Of(options.DataDir));
         var disk = Storage(attributes, options.DataDir, free => footprints.Written(live, free));
         IReadOnlyList<NodeNetwork> networks = [.. Networks(attributes, options), .. await own.TakeAsync(attributes, cancellationToken).ConfigureAwait(false)];
-        if (AllocationFootprints.LostAddresses(live, networks) is { Count: > 0 } lost) attributes[NodeAttributes.LostAddresses] = string.Join(',', lost);
+        NodeKeys.LostAddresses.Write(attributes, [.. AllocationFootprints.LostAddresses(live, networks)]);
         attributes["unique.hostname"] = Environment.MachineName;
         attributes["nomad.version"] = NomadVersion;
         if (Revision is { Length: > 0 } revision) attributes["nomad.revision"] = revision;
-        attributes["actors.version"] = Assembly.GetExecutingAssembly().GetName().Version?.ToString(3) ?? "";
+        NodeKeys.Version.Write(attributes, Assembly.GetExecutingAssembly().GetName().Version?.ToString(3) ?? "");
         attributes["nomad.service_discovery"] = "true";
-        // The one plugin of host volumes, with the version that Nomad gives its own.
-        attributes[HostVolume.MkdirAttribute] = "0.0.1";
-        if (ThisMachine.HasNamespaces) attributes[VolumeData.NodeAttribute] = "1";
+        NodeKeys.CreatesVolumes.Write(attributes, true);
+        NodeKeys.TransfersVolumes.Write(attributes, ThisMachine.HasNamespaces);
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }
 
@@ -122,7 +120,7 @@ internal static class HostFingerprint
                     ?? interfaces.FirstOrDefault(i => i.NetworkInterfaceType == NetworkInterfaceType.Loopback));
         var (address, prefixLength) = AddressOf(chosen);
         var ip = options.NetworkIp.Length > 0 ? options.NetworkIp : address.ToString();
-        attributes["unique.network.ip-address"] = ip;
+        NodeKeys.IpAddress.Write(attributes, ip);
         var speed = chosen is { Speed: > 0 } ? (int)Math.Min(int.MaxValue, chosen.Speed / 1_000_000) : 1000;
         return [new NodeNetwork("host", chosen?.Name ?? "lo", ip, $"{ip}/{prefixLength}", speed), .. HostNetworks(interfaces, options)];
     }

@@ -27,7 +27,7 @@ internal static class NodeComposer
         if (options.HttpAddress.Length > 0)
         {
             attributes["unique.advertise.address"] = options.HttpAddress;
-            attributes[NodeAttributes.Images] = "1";
+            NodeKeys.HasImages.Write(attributes, true);
         }
 
         return new Node

@@ -46,9 +46,9 @@ internal sealed partial class NodeFirewall
     {
         get
         {
-            var attributes = new Dictionary<string, string> { [NetworkAttributes.Firewall] = Mode.Current };
-            if (_problem is { } problem) attributes[NetworkAttributes.FirewallProblem] = problem;
-            if (_inputFilter is { } filter) attributes[NetworkAttributes.InputFilter] = filter;
+            var attributes = new Dictionary<string, string> { [NodeKeys.Firewall] = Mode.Current };
+            NodeKeys.FirewallProblem.Write(attributes, _problem);
+            NodeKeys.InputFilter.Write(attributes, _inputFilter);
             return attributes;
         }
     }

@@ -92,7 +92,7 @@ internal sealed class NetworkWatchActor : ReceiveActor, IWithTimers
         if (unreachable.Length > 0) attributes[NetworkAttributes.Unreachable] = unreachable;
         if (attributes.Count == _reported.Count && !attributes.Except(_reported).Any()) return;
 
-        if (attributes.TryGetValue(NetworkAttributes.FirewallProblem, out var problem) && problem != _reported.GetValueOrDefault(NetworkAttributes.FirewallProblem))
+        if (NodeKeys.FirewallProblem.Read(attributes) is { } problem && problem != NodeKeys.FirewallProblem.Read(_reported))
             _log.Warning("Cannot write the firewall rules. {Problem}", problem);
         _reported = attributes;
         Context.Parent.Tell(new NetworkFound(attributes));

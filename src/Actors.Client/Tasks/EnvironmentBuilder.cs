@@ -193,7 +193,7 @@ internal static class EnvironmentBuilder
         if (input.Ingress is not { } ingress) return;
         foreach (var service in input.Job.TaskGroups.SelectMany(group => group.Services.Concat(group.Tasks.SelectMany(task => task.Services))))
         {
-            if (!service.Meta.TryGetValue(RuleReader.AddressKey, out var text)) continue;
+            if (IngressMeta.Address.Read(service.Meta) is not { } text) continue;
             var rule = RuleReader.Read(new Dictionary<string, string> { [RuleReader.AddressKey] = Interpolation.Replace(text, env, node) });
             var url = rule.Addresses.Select(address => address.ToUrl(ingress, input.Node.Resources.Networks.FirstOrDefault()?.Ip ?? "localhost")).FirstOrDefault(url => url is not null);
             if (url is not null) env["ACTORS_URL_" + Clean(Interpolation.Replace(service.Name, env, node))] = url;

@@ -1,27 +1,53 @@
 using System.Globalization;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
 
 namespace Actors.Contracts.Jobs;
+
+/// <summary>What it means when a task of a service ends with 0.</summary>
+public enum TaskCompletion
+{
+    /// <summary>It is restarted.</summary>
+    Never,
+
+    /// <summary>It stays ended.</summary>
+    Allowed,
+
+    /// <summary>It stays ended, and is healthy only then.</summary>
+    Required,
+}
 
 /// <summary>Keys of a task's <c>meta</c> that make it behave like a container of Docker Compose. Earlier releases ignore them.</summary>
 public static class TaskMeta
 {
-    /// <summary><c>allowed</c>: the task may end with 0 and stays ended. <c>required</c>: it is healthy only after that.</summary>
-    public const string Completion = "task_completion";
+    /// <summary>In <see cref="InstanceVolumes"/> and <see cref="Seed"/>: what the image has.</summary>
+    public const string FromImage = "image";
+
+    /// <summary>In <see cref="Seed"/>: the <see cref="SeedArchive"/> fills an empty volume.</summary>
+    public const string Once = "once";
+
+    /// <summary>In <see cref="Seed"/>: the <see cref="SeedArchive"/> also replaces files that no task has changed.</summary>
+    public const string Update = "update";
+
+    /// <summary>Whether the task may end with 0 and stay ended.</summary>
+    public static TypedKey<TaskCompletion> Completion { get; } = new(
+        "task_completion",
+        text => text switch { null => TaskCompletion.Never, "required" => TaskCompletion.Required, _ => TaskCompletion.Allowed },
+        value => value switch { TaskCompletion.Never => null, TaskCompletion.Required => "required", _ => "allowed" });
 
     /// <summary>The number of restarts after which a deployment stops waiting for the task.</summary>
-    public const string UnhealthyRestarts = "unhealthy_restarts";
+    public static TypedKey<int?> UnhealthyRestarts { get; } = TypedKey.Number("unhealthy_restarts");
 
-    /// <summary>Folders of the container that last as long as the allocation, separated by colons. <c>image</c> stands for those of <c>VOLUME</c>.</summary>
-    public const string InstanceVolumes = "instance_volumes";
+    /// <summary>Folders of the container that last as long as the allocation. <see cref="FromImage"/> stands for those of <c>VOLUME</c>.</summary>
+    public static TypedKey<IReadOnlyList<string>> InstanceVolumes { get; } = TypedKey.List("instance_volumes", ':');
 
-    /// <summary>The key that says what fills a volume: <c>image</c>, or the <see cref="SeedArchive"/> with <c>once</c> or <c>update</c>.</summary>
+    /// <summary>What fills a volume: <see cref="FromImage"/>, <see cref="Once"/> or <see cref="Update"/>.</summary>
     /// <param name="mount">The index of the <c>volume_mount</c>, from 0.</param>
-    public static string Seed(int mount) => string.Create(CultureInfo.InvariantCulture, $"volume_mount_{mount}_seed");
+    public static TypedKey<string?> Seed(int mount) => TypedKey.Text(string.Create(CultureInfo.InvariantCulture, $"volume_mount_{mount}_seed"));
 
-    /// <summary>The key for the file or folder of a volume that is mounted instead of all of it.</summary>
+    /// <summary>The file or folder of a volume that is mounted instead of all of it.</summary>
     /// <param name="mount">The index of the <c>volume_mount</c>, from 0.</param>
-    public static string Subpath(int mount) => string.Create(CultureInfo.InvariantCulture, $"volume_mount_{mount}_subpath");
+    public static TypedKey<string?> Subpath(int mount) => TypedKey.Text(string.Create(CultureInfo.InvariantCulture, $"volume_mount_{mount}_subpath"));
 
     /// <summary>The destination of the artifact that fills a volume.</summary>
     /// <param name="mount">The index of the <c>volume_mount</c>, from 0.</param>
@@ -29,5 +55,5 @@ public static class TaskMeta
 
     /// <summary>Whether a task that may complete has ended with 0 by itself.</summary>
     public static bool HasCompleted(JobTask task, TaskState? state) =>
-        state is { Successful: true, Events: [.., var last] } && last.Type != TaskEventTypes.Killed && task.Meta.ContainsKey(Completion);
+        state is { Successful: true, Events: [.., var last] } && last.Type != TaskEventTypes.Killed && Completion.Read(task.Meta) != TaskCompletion.Never;
 }

@@ -15,9 +15,6 @@ public static class NodeAttributes
     /// <summary>Addresses on which allocations have ports, and which the machine no longer has, separated by commas; only there while there are some.</summary>
     public const string LostAddresses = "unique.network.lost-addresses";
 
-    /// <summary>The IDs of the host volumes without files, separated by commas; only there while there are some.</summary>
-    public const string EmptyVolumes = "unique.storage.empty_volumes";
-
     /// <summary>Only there when the node can fetch images that the region stores.</summary>
     public const string Images = "actors.images";
 }

@@ -1,3 +1,4 @@
+using Actors.Contracts.Nodes;
 using Actors.State;
 using static Actors.Scheduling.Capacity.PoolAdvice;
 
@@ -11,7 +12,6 @@ public sealed record MachineGroup(string Name, int Size, int Min, int Max, IRead
 /// <summary>Decides which advice is carried out.</summary>
 public static class MachineRules
 {
-    private const string InstanceAttribute = "unique.platform.aws.instance-id";
     private const string InstanceMeta = "instance_id";
 
     /// <summary>Which limit holds back what the advice asks for, or null.</summary>
@@ -68,7 +68,7 @@ public static class MachineRules
         foreach (var spare in allowed.Where(spare => spare.Jobs.Count == 0).DefaultIfEmpty(allowed[0]))
         {
             var (node, reason) = (spare.Node, $"Removing {spare.Node.Name} because {spare.Reason}.");
-            var machine = new RemovedMachine(node.Id, node.Name, node.Attributes.GetValueOrDefault("unique.network.ip-address", ""), InstanceOf(spare), spare.Jobs);
+            var machine = new RemovedMachine(node.Id, node.Name, NodeKeys.IpAddress.Read(node.Attributes) ?? "", InstanceOf(spare), spare.Jobs);
             var change = new MachineChange(context.NewId().ToString("D"), ChangePhase.Draining, context.Now, state.Index, reason) { Machine = machine };
             ledger = ledger.Note(reason, context.Now) with { Pending = [.. ledger.Pending, change], Template = CapacityRules.TemplateOf(state, node) };
         }
@@ -77,7 +77,7 @@ public static class MachineRules
     }
 
     private static string InstanceOf(SpareNode spare) =>
-        spare.Node.Attributes.GetValueOrDefault(InstanceAttribute) ?? spare.Node.Meta.GetValueOrDefault(InstanceMeta, "");
+        NodeKeys.AwsInstance.Read(spare.Node.Attributes) ?? spare.Node.Meta.GetValueOrDefault(InstanceMeta, "");
 
     private static PoolLedger NoteOnce(PoolLedger ledger, string text, DateTimeOffset now) =>
         ledger.Notes is [.., var last] && last.Text == text ? ledger : ledger.Note(text, now);

@@ -14,7 +14,8 @@ internal static class DatabaseHealth
     /// <param name="allocation">It passes its checks.</param>
     public static HealthCause? FindEmptyVolume(Node node, Allocation allocation, TaskGroup group, DateTimeOffset now)
     {
-        if (!node.Attributes.TryGetValue(NodeAttributes.EmptyVolumes, out var empty)) return null;
+        var empty = NodeKeys.EmptyVolumes.Read(node.Attributes);
+        if (empty.Count == 0) return null;
         foreach (var writes in VolumeWriters.WritesOf(group).GroupBy(write => write.Task.Name))
         {
             var started = allocation.TaskStates.GetValueOrDefault(writes.Key)?.StartedAt ?? now;
@@ -29,6 +30,6 @@ internal static class DatabaseHealth
         return null;
 
         bool IsEmpty(VolumeWrite write) =>
-            node.HostVolumes.GetValueOrDefault(write.Request.Source)?.Id is { } id && empty.Contains(id, StringComparison.Ordinal);
+            node.HostVolumes.GetValueOrDefault(write.Request.Source)?.Id is { } id && empty.Contains(id);
     }
 }

@@ -110,7 +110,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
 
     // A task that has completed does not answer at its public address.
     private static bool IsUp(TaskGroup group, JobTask task, TaskState? state) => state?.State is null or TaskRunState.Running
-        || (TaskMeta.HasCompleted(task, state) && !ServicesOf(group).Any(service => service.Meta.ContainsKey(RuleReader.AddressKey)));
+        || (TaskMeta.HasCompleted(task, state) && !ServicesOf(group).Any(service => IngressMeta.Address.Read(service.Meta) is not null));
 
     private static IEnumerable<ServiceCheck> ChecksOf(TaskGroup group) => ServicesOf(group).SelectMany(service => service.Checks);
 

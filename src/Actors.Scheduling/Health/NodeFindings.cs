@@ -30,7 +30,7 @@ public static class NodeFindings
         foreach (var (name, driver) in node.Drivers.Where(driver => driver.Value is { Detected: true, Healthy: false }))
             yield return new(node.Name, IsProblem: true, $"Driver {name} is unhealthy on node {node.Name}.", $"{driver.HealthDescription.TrimEnd('.')}.");
 
-        if (node.Attributes.TryGetValue(NodeAttributes.ClockOffset, out var offset))
+        if (NodeKeys.ClockOffset.Read(node.Attributes) is { } offset)
             yield return new(node.Name, IsProblem: true, $"The clock of node {node.Name} differs from the servers' by {offset}.", "Synchronize it with NTP.");
 
         var hasEngine = node.Drivers.Any(driver => driver is { Key: "docker" or "podman", Value.Healthy: true });
@@ -43,16 +43,16 @@ public static class NodeFindings
 
     private static IEnumerable<NodeFinding> OfFirewall(Node node)
     {
-        if (node.Attributes.TryGetValue(NetworkAttributes.FirewallProblem, out var problem))
+        if (NodeKeys.FirewallProblem.Read(node.Attributes) is { } problem)
             yield return new(node.Name, IsProblem: true, $"Node {node.Name} cannot write its firewall rules.", problem);
 
-        if (node.Attributes.GetValueOrDefault(NetworkAttributes.Firewall) != NetworkAttributes.FirewallOn)
+        if (NodeKeys.Firewall.Read(node.Attributes) != NetworkAttributes.FirewallOn)
         {
             var text = $"Node {node.Name} does not close its dynamic ports to machines outside the region.";
             yield return new(node.Name, IsProblem: false, text, "Set client.firewall = true, and list load balancers in client.allow-from.");
         }
 
-        if (node.Attributes.TryGetValue(NetworkAttributes.InputFilter, out var filter))
+        if (NodeKeys.InputFilter.Read(node.Attributes) is { } filter)
         {
             var ports = $"{node.Resources.MinDynamicPort}:{node.Resources.MaxDynamicPort}";
             var advice = filter == "ufw"

@@ -2,6 +2,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Ingress;
 using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Reconciliation;
@@ -9,7 +10,7 @@ namespace Actors.Scheduling.Reconciliation;
 /// <summary>A group that the job no longer has serves its public address until the group that takes the address over is healthy.</summary>
 internal static class RenamedGroups
 {
-    private static readonly string[] AddressKeys = ["ingress", "ingress_port"];
+    private static readonly string[] AddressKeys = [IngressMeta.Address, IngressMeta.StablePort];
 
     /// <summary>Those allocations of removed groups that must stop now.</summary>
     public static List<Allocation> ToStop(ReconcileInput input, Job job, List<Allocation> removed)

@@ -34,7 +34,7 @@ public static class HostVolumePlacement
         {
             if (wanted.NodePool is not ("" or NodePool.All) && wanted.NodePool != node.NodePool) return $"not in pool \"{wanted.NodePool}\"";
             if (!node.AcceptsAllocations) return node.Status == NodeStatus.Ready ? "not eligible, or draining" : "not ready";
-            if (!node.Attributes.ContainsKey(HostVolume.MkdirAttribute)) return $"without the volume plugin {HostVolume.Mkdir}";
+            if (!NodeKeys.CreatesVolumes.Read(node.Attributes)) return $"without the volume plugin {HostVolume.Mkdir}";
             var showsAnother = node.HostVolumes.TryGetValue(wanted.Name, out var shown) && shown.Id != wanted.Id;
             if (showsAnother || region.Operator.HostVolumes.Values.Any(v => v.Name == wanted.Name && v.NodeId == node.Id.ToString()))
                 return $"with a volume \"{wanted.Name}\" already";

@@ -1,6 +1,4 @@
-using System.Globalization;
 using Actors.Contracts;
-using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Ingress;
 using Actors.State;
@@ -44,7 +42,7 @@ internal static class StablePorts
                 taken.Add(port);
             }
 
-            return service with { Meta = service.Meta.Select(pair => pair.Key == RuleReader.PortKey ? KeyValuePair.Create(pair.Key, port.ToString(CultureInfo.InvariantCulture)) : pair).ToEquatableMap() };
+            return service with { Meta = IngressMeta.StablePort.With(service.Meta, port) };
         }
     }
 
@@ -65,7 +63,7 @@ internal static class StablePorts
     }
 
     private static IEnumerable<(string Service, int Port)> PortsOf(Job job) => ServicesOf(job)
-        .Select(service => (service.Name, Port: service.Meta.TryGetValue(RuleReader.PortKey, out var text) && int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var port) ? port : 0))
+        .Select(service => (service.Name, Port: IngressMeta.StablePort.Read(service.Meta) ?? 0))
         .Where(claim => claim.Port > 0);
 
     private static IEnumerable<Service> ServicesOf(Job job) => job.TaskGroups.SelectMany(group => group.Services.Concat(group.Tasks.SelectMany(task => task.Services)));

@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.JobSpec;
 using Actors.State;
 
@@ -7,13 +8,11 @@ namespace Actors.Server.Admission;
 /// <summary>Refuses tasks that need Vault in a region without it: they would wait for a node forever.</summary>
 internal static class VaultRules
 {
-    private const string Version = "vault.version";
-
     /// <param name="job">The job, canonical.</param>
     public static IEnumerable<Diagnostic> Check(RegionState state, Job job)
     {
         var tasks = job.TaskGroups.SelectMany(group => group.Tasks).Where(task => task.Vault is not null).Select(task => $"\"{task.Name}\"").ToList();
-        if (tasks.Count > 0 && !state.Nodes.Any(node => node.Attributes.ContainsKey(Version)))
+        if (tasks.Count > 0 && !state.Nodes.Any(node => NodeKeys.VaultVersion.Read(node.Attributes) is not null))
             yield return new Diagnostic(
                 DiagnosticSeverity.Error,
                 DiagnosticCodes.NotAllowed,

@@ -3,7 +3,6 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
-using Actors.Machine;
 using Actors.Scheduling.Capacity;
 using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Health;
@@ -189,10 +188,11 @@ public static class AlertRules
     {
         var ofServers = from server in facts.Servers
                         where server is { Status: "alive", DiskFill: not null }
-                        select (server.Name, Percent: $"{server.DiskFill}");
+                        select (server.Name, Percent: server.DiskFill);
         var ofNodes = from node in facts.State.Nodes
-                      where node.Status == NodeStatus.Ready && node.Attributes.ContainsKey(DiskFill.Attribute)
-                      select (node.Name, Percent: node.Attributes[DiskFill.Attribute]);
+                      let percent = NodeKeys.DiskFill.Read(node.Attributes)
+                      where node.Status == NodeStatus.Ready && percent is not null
+                      select (node.Name, Percent: percent);
         const string Advice = "It is the disk of the agent's data directory. When it is full, tasks and servers cannot write. Free some space, or enlarge it.";
         return ofServers.Concat(ofNodes).Select(disk => new Finding(
             $"disk {disk.Name} {disk.Percent}", () => new Alert(AlertKind.DiskFull, disk.Name, "", $"The disk of {disk.Name} is {disk.Percent} % full", Advice))

@@ -42,9 +42,13 @@ public sealed record WatchedCertificate(string Owner, DateTimeOffset Expires, Ti
     }
 
     /// <summary>The certificate of a node's agent, and the files of its ingress. A file that many nodes have is one certificate.</summary>
-    public static IEnumerable<WatchedCertificate> Of(Node node, TimeSpan warning) => TimesIn(node, "unique.tls.expires").Select(end => OfAgent(node.Name, end, warning)).Concat(
-        TimesIn(node, "unique.ingress.expires").Select(end => new WatchedCertificate(
-            "the ingress", end, warning, $"Browsers refuse it from then on. It is a file in client.ingress.certificates of node {node.Name}. Replace it on all nodes; a restart is not needed.")));
+    public static IEnumerable<WatchedCertificate> Of(Node node, TimeSpan warning)
+    {
+        foreach (var end in NodeKeys.AgentCertificateExpiry.Read(node.Attributes)) yield return OfAgent(node.Name, end, warning);
+        foreach (var end in NodeKeys.IngressCertificateExpiry.Read(node.Attributes))
+            yield return new("the ingress", end, warning, "Browsers refuse it from then on. "
+                + $"It is a file in client.ingress.certificates of node {node.Name}. Replace it on all nodes; a restart is not needed.");
+    }
 
     /// <summary>The automatic certificates that cannot be renewed. The others may live shorter than the warning.</summary>
     public static IEnumerable<WatchedCertificate> OfIngress(IEnumerable<CertificateStatus> automatic, TimeSpan warning) =>
@@ -54,8 +58,4 @@ public sealed record WatchedCertificate(string Owner, DateTimeOffset Expires, Ti
 
     public static WatchedCertificate OfAgent(string name, DateTimeOffset expires, TimeSpan warning) => new(
         $"agent {name}", expires, warning, "Other agents refuse it from then on. If it is renewed automatically, the agent's log says why that fails. Otherwise replace its files; a restart is not needed.");
-
-    private static IEnumerable<DateTimeOffset> TimesIn(Node node, string attribute) => node.Attributes.TryGetValue(attribute, out var times)
-        ? times.Split(',').Select(text => uint.TryParse(text, out var seconds) ? seconds : 0).Where(seconds => seconds > 0).Select(seconds => DateTimeOffset.FromUnixTimeSeconds(seconds))
-        : [];
 }

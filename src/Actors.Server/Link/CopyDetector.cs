@@ -23,7 +23,7 @@ internal sealed partial class CopyDetector(IRegion region, TimeProvider time, IL
         if (!hello.IsCopy && (known.Status != NodeStatus.Ready || IsSameAgent(known, said))) return null;
 
         // What was rejected once stays so: else it would take the node over while the original's agent restarts.
-        var copy = said.Attributes.GetValueOrDefault("unique.network.ip-address") is { } address ? $"{said.Name} ({address})" : said.Name;
+        var copy = NodeKeys.IpAddress.Read(said.Attributes) is { } address ? $"{said.Name} ({address})" : said.Name;
         if (!await TellOriginalAsync(known, copy, cancellationToken).ConfigureAwait(false) && !hello.IsCopy) return null;
 
         if (!hello.IsCopy) LogCopy(copy, known.Name);
@@ -33,7 +33,7 @@ internal sealed partial class CopyDetector(IRegion region, TimeProvider time, IL
 
     // Clients of earlier releases name no instance.
     private static bool IsSameAgent(Node known, Node said) =>
-        (known.Attributes.GetValueOrDefault(NodeAttributes.Instance), said.Attributes.GetValueOrDefault(NodeAttributes.Instance)) is ({ } one, { } other)
+        (NodeKeys.Instance.Read(known.Attributes), NodeKeys.Instance.Read(said.Attributes)) is ({ } one, { } other)
             ? one == other && known.Name == said.Name
             : known.Name == said.Name && known.HttpAddress == said.HttpAddress;
 

@@ -67,7 +67,7 @@ internal sealed class NodeAddressBook(IReplica replica, TimeProvider time)
         foreach (var node in state.Nodes)
         {
             // Simulated nodes have no such attribute, and nobody must connect to their addresses.
-            var isProbed = node.Attributes.ContainsKey(NetworkAttributes.Firewall);
+            var isProbed = NodeKeys.Firewall.Read(node.Attributes) is not null;
             foreach (var address in AddressesOf(node)) addresses[address] = isProbed || addresses.GetValueOrDefault(address);
         }
 

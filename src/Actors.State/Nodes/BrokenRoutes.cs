@@ -21,9 +21,9 @@ public sealed record BrokenRoute(Node From, Node To, Allocation Allocation, Serv
             var source = From.Resources.Networks.FirstOrDefault(network => network.Mode == "host")?.Ip ?? From.Name;
             var (lowest, highest) = (To.Resources.MinDynamicPort, To.Resources.MaxDynamicPort);
             var ports = Service.Port >= lowest && Service.Port <= highest ? $"{lowest}:{highest}" : $"{Service.Port}";
-            if (To.Attributes.TryGetValue(NetworkAttributes.FirewallProblem, out var problem))
+            if (NodeKeys.FirewallProblem.Read(To.Attributes) is { } problem)
                 return $"Node {To.Name} cannot write its firewall rules. {problem}";
-            return To.Attributes.GetValueOrDefault(NetworkAttributes.InputFilter) switch
+            return NodeKeys.InputFilter.Read(To.Attributes) switch
             {
                 "ufw" when !IsBridged => $"ufw on {To.Name} drops incoming connections. Run there: ufw allow from {source} to any port {ports} proto tcp",
                 not null when !IsBridged => $"The firewall of {To.Name} drops incoming connections. Allow ports {ports} from {source} there.",

@@ -15,5 +15,5 @@ public static class FirewallDefault
     }
 
     private static bool HasChosen(Node node) =>
-        node.Attributes.GetValueOrDefault(NetworkAttributes.Firewall) is NetworkAttributes.FirewallOn or NetworkAttributes.FirewallOff;
+        NodeKeys.Firewall.Read(node.Attributes) is NetworkAttributes.FirewallOn or NetworkAttributes.FirewallOff;
 }

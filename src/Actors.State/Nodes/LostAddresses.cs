@@ -7,7 +7,7 @@ namespace Actors.State.Nodes;
 public static class LostAddresses
 {
     /// <summary>The lost address on which an allocation has a port, or null.</summary>
-    public static string? Find(Node? node, Allocation allocation) => node?.Attributes.GetValueOrDefault(NodeAttributes.LostAddresses)?.Split(',') is { } lost
+    public static string? Find(Node? node, Allocation allocation) => node is not null && NodeKeys.LostAddresses.Read(node.Attributes) is { Count: > 0 } lost
         ? allocation.Resources.Ports.Select(port => port.HostIp).FirstOrDefault(lost.Contains)
         : null;
 }

@@ -83,7 +83,7 @@ public static partial class NodeDecisions
     /// <summary>Has the services replaced whose ports are on an address that the machine has lost. Batch jobs finish their work.</summary>
     private static NodeEvaluated? ReplaceUnreachable(RegionState region, Node node, DecisionContext context)
     {
-        if (!node.Attributes.ContainsKey(NodeAttributes.LostAddresses)) return null;
+        if (NodeKeys.LostAddresses.Read(node.Attributes).Count == 0) return null;
         var unreachable = region.AllocationsOfNode(node.Id)
             .Where(allocation => allocation is { Terminal: false, Migrate: false } && LostAddresses.Find(node, allocation) is not null)
             .Where(allocation => region.FindJob(allocation.JobId)?.Job.Type is JobTypes.Service or JobTypes.System)

@@ -29,8 +29,7 @@ public static class HostVolumes
     public static HostVolumeInfo? ShownBy(Node node, HostVolume volume) =>
         node.HostVolumes.TryGetValue(volume.Name, out var shown) && shown.Id == volume.Id ? shown : null;
 
-    public static bool LacksDirectory(Node node, HostVolume volume) =>
-        node.Attributes.TryGetValue(VolumeData.MissingAttribute, out var ids) && ids.Contains(volume.Id, StringComparison.Ordinal);
+    public static bool LacksDirectory(Node node, HostVolume volume) => NodeKeys.MissingVolumes.Read(node.Attributes).Contains(volume.Id);
 
     /// <summary>Whether a node has the present data of a volume. One that was away shows what was deleted or restored elsewhere meanwhile.</summary>
     public static bool IsCurrent(this RegionState region, Node node, HostVolumeInfo shown)

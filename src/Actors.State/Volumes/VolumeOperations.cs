@@ -43,7 +43,7 @@ public static class VolumeOperations
         },
     };
 
-    public static string? WhyTooOld(Node node) => node.Attributes.ContainsKey(VolumeData.NodeAttribute)
+    public static string? WhyTooOld(Node node) => NodeKeys.TransfersVolumes.Read(node.Attributes)
         ? null
         : $"Node {node.Name} runs a release that cannot back up, restore or move volumes. Upgrade it";
 

@@ -14,9 +14,6 @@ namespace Actors.Client.Volumes.Seeding;
 /// <summary>Prepares the mounts of a container as its <see cref="TaskMeta"/> says: fills new volumes, finds subpaths, and adds instance volumes.</summary>
 internal sealed class ContainerVolumes(TaskStart start)
 {
-    private const string FromImage = "image";
-    private const string Once = "once";
-    private const string Update = "update";
     private const int MaxFiles = 1_000_000;
     private const UnixFileMode ForAll = (UnixFileMode)0b111_111_111;
 
@@ -27,8 +24,8 @@ internal sealed class ContainerVolumes(TaskStart start)
     public bool IsNeeded => Definition.Meta.ContainsKey(TaskMeta.InstanceVolumes) || Indexes.Any(index => (SeedOf(index) ?? SubpathOf(index)) is not null);
 
     /// <summary>Whether an artifact is the first content of a volume that has data already.</summary>
-    public bool IsObsolete(TaskArtifact artifact) =>
-        Indexes.Any(index => artifact.Destination == TaskMeta.SeedArchive(index) && SeedOf(index) == Once && !VolumeSeed.IsEmpty(start.Mounts[index].HostPath));
+    public bool IsObsolete(TaskArtifact artifact) => Indexes.Any(index =>
+        artifact.Destination == TaskMeta.SeedArchive(index) && SeedOf(index) == TaskMeta.Once && !VolumeSeed.IsEmpty(start.Mounts[index].HostPath));
 
     /// <exception cref="DriverException">A volume cannot be filled.</exception>
     public async Task<IReadOnlyList<TaskMount>> PrepareAsync(TaskConfig task, ImageFiles image, CancellationToken cancellationToken)
@@ -37,8 +34,8 @@ internal sealed class ContainerVolumes(TaskStart start)
         {
             foreach (var index in Indexes.Where(MayChange)) await SeedAsync(index, image, cancellationToken).ConfigureAwait(false);
             var mounts = Indexes.Select(index => WithSubpath(task, index)).ToList();
-            var listed = Definition.Meta.GetValueOrDefault(TaskMeta.InstanceVolumes, "").Split(':', StringSplitOptions.RemoveEmptyEntries);
-            foreach (var inside in listed.SelectMany(path => path == FromImage ? image.Volumes : [path]).Distinct())
+            var listed = TaskMeta.InstanceVolumes.Read(Definition.Meta);
+            foreach (var inside in listed.SelectMany(path => path == TaskMeta.FromImage ? image.Volumes : [path]).Distinct())
                 mounts.Add(await MakeInstanceVolumeAsync(task, inside, image, cancellationToken).ConfigureAwait(false));
             return mounts;
         }
@@ -48,9 +45,9 @@ internal sealed class ContainerVolumes(TaskStart start)
         }
     }
 
-    private string? SeedOf(int index) => Definition.Meta.GetValueOrDefault(TaskMeta.Seed(index));
+    private string? SeedOf(int index) => TaskMeta.Seed(index).Read(Definition.Meta);
 
-    private string? SubpathOf(int index) => Definition.Meta.GetValueOrDefault(TaskMeta.Subpath(index));
+    private string? SubpathOf(int index) => TaskMeta.Subpath(index).Read(Definition.Meta);
 
     // The job must have the right to write, and folders that an operator offers keep their owner and content.
     private bool MayChange(int index)
@@ -66,12 +63,12 @@ internal sealed class ContainerVolumes(TaskStart start)
     private async Task SeedAsync(int index, ImageFiles image, CancellationToken cancellationToken)
     {
         var (mount, seed) = (start.Mounts[index], SeedOf(index));
-        if (seed == FromImage) await FillFromImageAsync(mount, IsShared(index), image, cancellationToken).ConfigureAwait(false);
-        if (seed is not (Once or Update)) return;
+        if (seed == TaskMeta.FromImage) await FillFromImageAsync(mount, IsShared(index), image, cancellationToken).ConfigureAwait(false);
+        if (seed is not (TaskMeta.Once or TaskMeta.Update)) return;
 
         var path = Path.Combine(start.Paths.Task, TaskMeta.SeedArchive(index));
         using var file = PlainFiles.OpenToRead(start.Paths.Allocation, path);
-        if (seed == Once)
+        if (seed == TaskMeta.Once)
         {
             await VolumeSeed.FillAsync(mount.HostPath, UnpackArchiveAsync, cancellationToken).ConfigureAwait(false);
         }

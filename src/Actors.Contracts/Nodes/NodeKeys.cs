@@ -1,0 +1,72 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Volumes;
+
+namespace Actors.Contracts.Nodes;
+
+/// <summary>Reads and writes the attributes through which a client informs the servers.</summary>
+public static class NodeKeys
+{
+    /// <inheritdoc cref="NodeAttributes.ClockOffset"/>
+    public static TypedKey<string?> ClockOffset { get; } = TypedKey.Text(NodeAttributes.ClockOffset);
+
+    /// <inheritdoc cref="NodeAttributes.Instance"/>
+    public static TypedKey<string?> Instance { get; } = TypedKey.Text(NodeAttributes.Instance);
+
+    /// <inheritdoc cref="NodeAttributes.CopiedTo"/>
+    public static TypedKey<string?> CopiedTo { get; } = TypedKey.Text(NodeAttributes.CopiedTo);
+
+    /// <inheritdoc cref="NodeAttributes.LostAddresses"/>
+    public static TypedKey<IReadOnlyList<string>> LostAddresses { get; } = TypedKey.List(NodeAttributes.LostAddresses);
+
+    /// <inheritdoc cref="NodeAttributes.Images"/>
+    public static TypedKey<bool> HasImages { get; } = TypedKey.Flag(NodeAttributes.Images);
+
+    /// <inheritdoc cref="VolumeData.MissingAttribute"/>
+    public static TypedKey<IReadOnlyList<string>> MissingVolumes { get; } = TypedKey.List(VolumeData.MissingAttribute);
+
+    /// <inheritdoc cref="VolumeData.NodeAttribute"/>
+    public static TypedKey<bool> TransfersVolumes { get; } = TypedKey.Flag(VolumeData.NodeAttribute);
+
+    /// <summary>The node has the plugin of host volumes, with the version that Nomad gives its own.</summary>
+    public static TypedKey<bool> CreatesVolumes { get; } = TypedKey.Flag(HostVolume.MkdirAttribute, "0.0.1");
+
+    /// <summary>The IDs of the host volumes without files.</summary>
+    public static TypedKey<IReadOnlyList<string>> EmptyVolumes { get; } = TypedKey.List("unique.storage.empty_volumes");
+
+    /// <summary>The percentage that the disk of the data directory has reached; only there from 90 on.</summary>
+    public static TypedKey<int?> DiskFill { get; } = TypedKey.Number("unique.storage.full");
+
+    /// <summary>The node's main address.</summary>
+    public static TypedKey<string?> IpAddress { get; } = TypedKey.Text("unique.network.ip-address");
+
+    /// <summary>The release of the node's agent.</summary>
+    public static TypedKey<string?> Version { get; } = TypedKey.Text("actors.version");
+
+    /// <summary>Only there when the node has reached a Vault server.</summary>
+    public static TypedKey<string?> VaultVersion { get; } = TypedKey.Text("vault.version");
+
+    /// <summary>The ID of the EC2 instance.</summary>
+    public static TypedKey<string?> AwsInstance { get; } = TypedKey.Text("unique.platform.aws.instance-id");
+
+    /// <summary>When the agent's certificate expires.</summary>
+    public static TypedKey<IReadOnlyList<DateTimeOffset>> AgentCertificateExpiry { get; } = Times("unique.tls.expires");
+
+    /// <summary>When the certificates in the files of the ingress expire.</summary>
+    public static TypedKey<IReadOnlyList<DateTimeOffset>> IngressCertificateExpiry { get; } = Times("unique.ingress.expires");
+
+    /// <inheritdoc cref="NetworkAttributes.Firewall"/>
+    public static TypedKey<string?> Firewall { get; } = TypedKey.Text(NetworkAttributes.Firewall);
+
+    /// <inheritdoc cref="NetworkAttributes.FirewallProblem"/>
+    public static TypedKey<string?> FirewallProblem { get; } = TypedKey.Text(NetworkAttributes.FirewallProblem);
+
+    /// <inheritdoc cref="NetworkAttributes.InputFilter"/>
+    public static TypedKey<string?> InputFilter { get; } = TypedKey.Text(NetworkAttributes.InputFilter);
+
+    private static TypedKey<IReadOnlyList<DateTimeOffset>> Times(string name) => new(
+        name,
+        text => [.. (text ?? "").Split(',').Select(SecondsOf).Where(seconds => seconds > 0).Select(DateTimeOffset.FromUnixTimeSeconds)],
+        times => times.Count > 0 ? string.Join(',', times.Select(time => time.ToUnixTimeSeconds())) : null);
+
+    private static long SecondsOf(string text) => uint.TryParse(text, out var seconds) ? seconds : 0;
+}

@@ -1,0 +1,21 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Ingress;
+
+/// <summary>The keys in a service's <c>meta</c> that tools and servers write, or read without the checks of <see cref="RuleReader"/>.</summary>
+public static class IngressMeta
+{
+    /// <summary>The public addresses, as they were written.</summary>
+    public static TypedKey<string?> Address { get; } = TypedKey.Text(RuleReader.AddressKey);
+
+    public static TypedKey<string?> Redirect { get; } = TypedKey.Text(RuleReader.RedirectKey);
+
+    /// <summary>Null also while it is <see cref="RuleReader.AnyPort"/>.</summary>
+    public static TypedKey<int?> StablePort { get; } = TypedKey.Number(RuleReader.PortKey);
+
+    public static TypedKey<TimeSpan?> Drain { get; } = new(
+        RuleReader.DrainKey,
+        text => text is not null && GoDuration.TryParse(text, out var drain) ? drain : null,
+        drain => drain is { } value ? GoDuration.Format(value) : null);
+}
