@@ -13,7 +13,6 @@ namespace Actors.Api.Endpoints;
 internal sealed class VariableEndpoints(Keyring keyring)
 {
     private const int MaxBodyBytes = 1024 * 1024;
-    private const string Locked = "attempting to modify locked variable";
     private static readonly TimeSpan DefaultLockTime = TimeSpan.FromSeconds(15);
 
     public static void Map(ApiRoutes routes, Keyring keyring)
@@ -126,9 +125,9 @@ internal sealed class VariableEndpoints(Keyring keyring)
     // Nomad answers with the variable that is in the way, as far as the caller may read it.
     private Task WriteConflictAsync(ApiRequest request, string home, string path, string problem)
     {
-        if (problem.StartsWith("variable doesn't", StringComparison.Ordinal)) throw new ApiException(409, problem);
+        if (problem == VariableDecisions.NotLocked) throw new ApiException(409, problem);
         var existing = StateOf(request).Find(home, path);
-        var shown = existing is null || problem == Locked ? new VariableModel { Namespace = home, Path = path }
+        var shown = existing is null || problem == VariableDecisions.Locked ? new VariableModel { Namespace = home, Path = path }
             : May(request, home, path, Capabilities.Read) ? WithItems(request, existing)
             : ToModel(request, existing);
         return request.WriteJsonAsync(shown, existing?.ModifyIndex, 409);

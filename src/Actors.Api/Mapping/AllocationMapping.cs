@@ -182,7 +182,7 @@ internal static class AllocationMapping
         DisplayMessage = e.DisplayMessage,
         Details = e.Details ?? new Dictionary<string, string>(),
         FailsTask = e.FailsTask,
-        RestartReason = Detail(e, "restart_reason"),
+        RestartReason = Detail(e, TaskEvent.RestartReason),
         SetupError = Detail(e, "setup_error"),
         DriverError = Detail(e, "driver_error"),
         DriverMessage = Detail(e, "driver_message"),

@@ -4,7 +4,6 @@ using Actors.Client.State;
 using Actors.Client.Tasks;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Volumes;
 using Actors.Drivers;
 using Akka.Actor;
 using Akka.Event;
@@ -261,7 +260,8 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
     {
         if (IsStopping) return;
         _isToldUnhealthy = true;
-        Told(new AllocationTold(new TaskEvent(TaskEventTypes.AllocUnhealthy, _context.Time.GetUtcNow(), failing.Problem, new Dictionary<string, string> { ["check_error"] = failing.Problem })));
+        var details = new Dictionary<string, string> { [TaskEvent.CheckError] = failing.Problem };
+            Told(new AllocationTold(new TaskEvent(TaskEventTypes.AllocUnhealthy, _context.Time.GetUtcNow(), failing.Problem, details)));
     }
 
     private void Checked(ChecksChanged changed)

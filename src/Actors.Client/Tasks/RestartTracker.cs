@@ -1,3 +1,4 @@
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Client.Tasks;
@@ -66,12 +67,12 @@ internal sealed record RestartTracker(int Count, DateTimeOffset? Since)
         var start = fresh ? now : Since!.Value;
         var next = new RestartTracker(fresh ? 1 : Count + 1, start);
         if (next.Count <= rules.Attempts)
-            return (next, new RestartDecision.Restart(rules.Delay + (rules.Delay * (0.25 * jitter)), "Restart within policy"));
+            return (next, new RestartDecision.Restart(rules.Delay + (rules.Delay * (0.25 * jitter)), RestartReasons.WithinPolicy));
 
         if (!rules.DelayMode)
             return (next, new RestartDecision.Stay(true, $"Exceeded allowed attempts {rules.Attempts} in interval {GoDuration.Format(rules.Interval)} and mode is \"fail\""));
 
         var rest = start + rules.Interval - now;
-        return (next, new RestartDecision.Restart(rest > TimeSpan.Zero ? rest : TimeSpan.Zero, "Exceeded allowed attempts, applying a delay"));
+        return (next, new RestartDecision.Restart(rest > TimeSpan.Zero ? rest : TimeSpan.Zero, RestartReasons.Delayed));
     }
 }

@@ -54,7 +54,7 @@ public static class RootCause
                 case TaskEventTypes.DiskExceeded:
                     cause = happened.DisplayMessage;
                     break;
-                case TaskEventTypes.AllocUnhealthy when happened.Details?.GetValueOrDefault("check_error") is { } failed:
+                case TaskEventTypes.AllocUnhealthy when happened.Details?.GetValueOrDefault(TaskEvent.CheckError) is { } failed:
                     cause = check = failed;
                     break;
                 case TaskEventTypes.ChecksPass:

@@ -91,6 +91,25 @@ public sealed record TaskEvent(
 
     /// <summary>Key in <see cref="Details"/> for the last line that a failed program wrote to stderr.</summary>
     public const string LastErrorLine = "stderr";
+
+    /// <summary>Key in <see cref="Details"/> for why a task is restarted, or is not.</summary>
+    public const string RestartReason = "restart_reason";
+
+    /// <summary>Key in <see cref="Details"/> for why a check fails.</summary>
+    public const string CheckError = "check_error";
+}
+
+/// <summary>Nomad's values of <see cref="TaskEvent.RestartReason"/> after a failure. Clients of all releases send them, so they do not change.</summary>
+public static class RestartReasons
+{
+    /// <summary>The restart policy has attempts left.</summary>
+    public const string WithinPolicy = "Restart within policy";
+
+    /// <summary>The task waits for the next interval of its restart policy.</summary>
+    public const string Delayed = "Exceeded allowed attempts, applying a delay";
+
+    /// <summary>Whether a restart follows a failure. Restarts by users, templates and reboots do not.</summary>
+    public static bool FollowsFailure(TaskEvent? restart) => restart?.Details?.GetValueOrDefault(TaskEvent.RestartReason) is WithinPolicy or Delayed;
 }
 
 /// <summary>Nomad's words for what happens to a task.</summary>

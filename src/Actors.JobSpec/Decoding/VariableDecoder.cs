@@ -107,11 +107,12 @@ internal sealed class VariableDecoder(DecodeContext context, FileReferences refe
 
         references.DefineVariable(name, HclValue.Unknown);
         var origin = "its default";
+        var source = place;
         HclValue? value;
         if (options.Variables.TryGetValue(name, out var given)) value = Given(name, given, declared, origin = $"-var {name}=…", place);
         else if (_fromFiles.TryGetValue(name, out value)) origin = "its variable file";
         else if (options.EnvironmentVariables.TryGetValue(EnvironmentPrefix + name, out var text)) value = Given(name, text, declared, origin = EnvironmentPrefix + name, place);
-        else value = fallback is null ? null : context.Evaluator.Evaluate(fallback, null);
+        else if (fallback is not null) (value, source) = (context.Evaluator.Evaluate(fallback, null), fallback.Range);
 
         if (value is null)
         {
@@ -121,7 +122,8 @@ internal sealed class VariableDecoder(DecodeContext context, FileReferences refe
 
         if (Conversion.Convert(value, type, out var problem) is not { } converted)
         {
-            Diagnostics.Error(DiagnosticCodes.InvalidVariable, fallback is null || origin != "its default" ? place : fallback.Range, $"the variable {Conversion.Quote(name)} does not take {origin}: {problem}", $"its type is {type}");
+            Diagnostics.Error(
+                DiagnosticCodes.InvalidVariable, source, $"the variable {Conversion.Quote(name)} does not take {origin}: {problem}", $"its type is {type}");
             return;
         }
 

@@ -126,7 +126,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
 
     private static string? FailingCheck(Allocation allocation) => allocation.TaskStates.Values
         .Select(task => task.Events.LastOrDefault(happened => happened.Type is TaskEventTypes.AllocUnhealthy or TaskEventTypes.ChecksPass))
-        .Select(happened => happened?.Details?.GetValueOrDefault("check_error"))
+        .Select(happened => happened?.Details?.GetValueOrDefault(TaskEvent.CheckError))
         .FirstOrDefault(problem => problem is not null);
 
     // Clients of earlier releases do not say why a check fails after the deployment.
@@ -181,11 +181,10 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
         return null;
     }
 
-    /// <summary>The last run that ended, if it counted as a failure. Restarts by users, templates and reboots have other reasons.</summary>
+    /// <summary>The last run that ended, if it counted as a failure.</summary>
     private static (DateTimeOffset Started, TaskEvent Exit)? LastCrash(TaskState task)
     {
-        var reason = task.Events.LastOrDefault(happened => happened.Type == TaskEventTypes.Restarting)?.Details?.GetValueOrDefault("restart_reason");
-        if (reason is not ("Restart within policy" or "Exceeded allowed attempts, applying a delay")) return null;
+        if (!RestartReasons.FollowsFailure(task.Events.LastOrDefault(happened => happened.Type == TaskEventTypes.Restarting))) return null;
         if (task.Events.LastOrDefault(happened => happened.Type == TaskEventTypes.Terminated) is not { } exit) return null;
         var start = task.Events.LastOrDefault(happened => happened.Type == TaskEventTypes.Started && happened.At <= exit.At);
         return start is null ? null : (start.At, exit);

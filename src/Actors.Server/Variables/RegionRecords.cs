@@ -77,7 +77,8 @@ public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider 
         CommandRefused { Kind: RefusalKind.Conflict } => false,
 
         // Leaders of earlier releases refuse the path.
-        CommandRefused refused when refused.Message.Contains(ReservedVariables.Prefix, StringComparison.Ordinal) =>
+        CommandRefused { Kind: RefusalKind.Invalid }
+            when command is WriteVariable write && !VariableDecisions.Refuses(region.State.Operator, write, time.GetUtcNow()) =>
             throw new RegionUnavailableException("the leader runs a release without this feature. Upgrade all servers"),
         CommandRefused refused => throw new RegionUnavailableException(refused.Message),
         _ => true,

@@ -13,6 +13,11 @@ public static class NodeTransitions
     /// <summary>Who says what is told in a node's events.</summary>
     private const string Cluster = "Cluster";
     private const string Drain = "Drain";
+    private const string WentDown = "Node is down: heartbeats stopped";
+
+    public static bool IsDown(NodeLogEvent happened) => happened.Message == WentDown;
+
+    public static bool IsAboutDrain(NodeLogEvent happened) => happened.Subsystem == Drain;
 
     /// <summary>The node after an event; null when it is gone.</summary>
     /// <param name="state">Before; null when there was no such node.</param>
@@ -79,7 +84,7 @@ public static class NodeTransitions
 
     private static string StatusMessage(Node before, NodeStatusChanged happened) => happened.Status switch
     {
-        NodeStatus.Down => "Node is down: heartbeats stopped",
+        NodeStatus.Down => WentDown,
         NodeStatus.Disconnected => "Node is disconnected: heartbeats stopped",
         NodeStatus.Ready when before.Status is NodeStatus.Down or NodeStatus.Disconnected => "Node is back: heartbeats arrive again",
         NodeStatus.Ready => "Node is ready",

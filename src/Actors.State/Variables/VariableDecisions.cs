@@ -8,6 +8,10 @@ namespace Actors.State.Variables;
 /// <summary>Decides commands about variables and their keys.</summary>
 public static partial class VariableDecisions
 {
+    // Nomad's texts for two conflicts. Leaders of earlier releases name a conflict in no other way, so they do not change.
+    public const string Locked = "attempting to modify locked variable";
+    public const string NotLocked = "variable doesn't hold a lock";
+
     /// <summary>The limit for the items of one variable, as in Nomad: keys and values together.</summary>
     public const int MaxItemBytes = 65_536;
 
@@ -30,6 +34,9 @@ public static partial class VariableDecisions
             _ => null,
         };
     }
+
+    /// <summary>Whether the rules of this release refuse a command.</summary>
+    public static bool Refuses(OperatorState state, WriteVariable command, DateTimeOffset now) => Write(state, command, now).Events.Count == 0;
 
     /// <summary>What is wrong with a path, or null.</summary>
     public static string? ProblemOf(string path)
@@ -56,14 +63,14 @@ public static partial class VariableDecisions
         if (command.Action is VariableAction.Renew or VariableAction.Release)
         {
             if (known is null) return Decision.Refuse(RefusalKind.NotFound, "variable not found");
-            if (held is null) return Conflict("variable doesn't hold a lock");
-            if (held.Id != said.Lock?.Id) return Conflict("attempting to modify locked variable");
+            if (held is null) return Conflict(NotLocked);
+            if (held.Id != said.Lock?.Id) return Conflict(Locked);
             return command.Action == VariableAction.Renew
                 ? Done(new VariableWritten(known with { Lock = held with { RenewedAt = now } }, command.Context.RequestId, now) { IsRenewal = true })
                 : Done(new VariableWritten(known with { Lock = null, ModifiedAt = now }, command.Context.RequestId, now));
         }
 
-        if (held is not null && held.Id != said.Lock?.Id) return Conflict("attempting to modify locked variable");
+        if (held is not null && held.Id != said.Lock?.Id) return Conflict(Locked);
         if (command.ExpectedIndex is { } expected && expected != (known?.ModifyIndex ?? 0)) return Conflict($"the variable was last changed at index {known?.ModifyIndex ?? 0}, not at {expected}");
         var isAcquired = command.Action == VariableAction.Acquire;
         if (isAcquired && said.Lock is not { Id.Length: > 0 }) return Invalid("a lock needs an ID");
@@ -90,7 +97,7 @@ public static partial class VariableDecisions
                 : Decision.Nothing(index => new CommandAccepted(index));
         }
 
-        if (HeldLock(known, now) is { } held && held.Id != command.LockId) return Conflict("attempting to modify locked variable");
+        if (HeldLock(known, now) is { } held && held.Id != command.LockId) return Conflict(Locked);
         return command.ExpectedIndex is { } expected && expected != known.ModifyIndex
             ? Conflict($"the variable was last changed at index {known.ModifyIndex}, not at {expected}")
             : Done(new VariableDeleted(command.Namespace, command.Path, command.Context.RequestId, now));

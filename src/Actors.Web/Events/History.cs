@@ -3,6 +3,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Nodes;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Nodes;
 using Actors.Web.Access;
 using Actors.Web.Parts;
 
@@ -116,7 +117,9 @@ public static class History
         _ => happened.FailsTask ? Tone.Bad : Tone.Done,
     };
 
-    private static Tone ToneOf(NodeLogEvent happened) =>
-        happened.Message.Contains("missed", StringComparison.OrdinalIgnoreCase) || happened.Message.Contains("unhealthy", StringComparison.OrdinalIgnoreCase) || happened.Message.Contains("down", StringComparison.OrdinalIgnoreCase) ? Tone.Bad
-        : happened.Message.Contains("drain", StringComparison.OrdinalIgnoreCase) ? Tone.Wait : Tone.Ok;
+    private static Tone ToneOf(NodeLogEvent happened)
+    {
+        if (NodeTransitions.IsDown(happened)) return Tone.Bad;
+        return NodeTransitions.IsAboutDrain(happened) ? Tone.Wait : Tone.Ok;
+    }
 }
