@@ -14,7 +14,7 @@ public readonly record struct Inode(long Number, int Mode, int Owner, int Group,
 
     public int Type => Mode & 0xF000;
 
-    /// <summary>The number of its names.</summary>
+    /// <summary>The number of hard links.</summary>
     public int Links { get; init; }
 
     public long Device { get; init; }

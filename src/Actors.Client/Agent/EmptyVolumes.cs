@@ -5,10 +5,9 @@ namespace Actors.Client.Agent;
 /// <summary>Finds the volumes of this node in which nothing is stored. The servers know whether a database should have written there.</summary>
 internal sealed class EmptyVolumes(NodeVolumes volumes)
 {
-    /// <summary>Their IDs at the last look.</summary>
     public IReadOnlyList<string> Ids { get; private set; } = [];
 
-    /// <summary>Renews <see cref="Ids"/>. Blocks.</summary>
+    /// <summary>Renews <see cref="Ids"/> by reading the disk on the calling thread.</summary>
     public void Find() => Ids =
     [
         .. volumes.Shown.Values.Where(volume => volume.Id is not null && IsEmpty(volume.Path)).Select(volume => volume.Id!).Order(StringComparer.Ordinal),

@@ -3,7 +3,7 @@ using Actors.Contracts.Volumes;
 
 namespace Actors.Contracts.Jobs;
 
-/// <summary>What a job says about the host volumes to which all instances of a group write.</summary>
+/// <summary>What a job says about the host volumes to which the instances of a group write.</summary>
 public static class VolumeWriters
 {
     /// <summary>The key in the metadata of a group. <c>true</c>: it may have only one instance. <c>false</c>: several, even if it is a database.</summary>
@@ -24,6 +24,10 @@ public static class VolumeWriters
             : $"The instances of group \"{group.Name}\" on a node share volume {names}. A program that expects to be the only writer damages its files.";
     }
 
+    /// <summary>The names of the host volumes that an instance of a group may write to.</summary>
+    public static IEnumerable<string> VolumesWrittenBy(this TaskGroup group, int nameIndex) =>
+        group.Volumes.Values.Where(request => IsWritable(request) && request.AccessMode != VolumeModes.Reader).Select(request => request.SourceFor(nameIndex));
+
     /// <returns>Null: the group does not say whether it is a single writer.</returns>
     internal static bool? MarkOf(TaskGroup group) => bool.TryParse(group.Meta.GetValueOrDefault(MetaKey), out var mark) ? mark : null;
 
@@ -35,8 +39,10 @@ public static class VolumeWriters
         from task in @group.Tasks
         from mount in task.VolumeMounts
         let request = @group.Volumes.GetValueOrDefault(mount.Volume)
-        where mount.ReadOnly != true && request is { ReadOnly: false, PerAlloc: false } && request.IsHost()
+        where mount.ReadOnly != true && request is { PerAlloc: false } && IsWritable(request)
         select new VolumeWrite(task, mount.Destination, request);
+
+    private static bool IsWritable(VolumeRequest request) => request.IsHost() && !request.ReadOnly;
 }
 
 /// <summary>A task that writes to a volume, which it has mounted at a folder.</summary>

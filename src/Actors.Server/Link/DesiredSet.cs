@@ -14,8 +14,8 @@ namespace Actors.Server.Link;
 /// <param name="node">The node.</param>
 /// <param name="jobs">The jobs, as clients are sent them.</param>
 /// <param name="frameBytes">
-/// About how much JSON one frame may hold; what doesn't fit comes in the next. Frames of more than 64 KB exceed the initial HTTP/2 window, so clients hold large buffers while they wait for the rest. That
-/// costs thousands of simulated clients a third of their processor time.
+/// About how much JSON one frame may hold; the rest comes in the next. Frames of more than 64 KB exceed the initial HTTP/2 window, so clients
+/// hold large buffers while they wait for the rest. That costs thousands of simulated clients a third of their processor time.
 /// </param>
 internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes = 56 * 1024)
 {
@@ -77,7 +77,11 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
 
         if (_resumed)
         {
-            _jobsTold.UnionWith(_told.Select(t => (state.FindAllocation(t.Key), t.Value)).Where(t => t.Item1?.AllocModifyIndex == t.Value).Select(t => (t.Item1!.JobId, t.Item1.JobVersion)));
+            foreach (var (id, index) in _told)
+            {
+                if (state.FindAllocation(id) is { } known && known.AllocModifyIndex == index) _jobsTold.Add((known.JobId, known.JobVersion));
+            }
+
             _resumed = false;
         }
 

@@ -84,37 +84,38 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
 
     private void LookAtVolumes(RegionState state)
     {
-        foreach (var (id, work) in _running.Where(entry => entry.Value.Volumes.Count > 0))
-        {
-            if (!VolumeRecords.Of(state, id).Any()) _ = work.Cancellation.CancelAsync();
-        }
-
+        CancelEndedOperations(state);
         var holders = VolumeRepairs.HoldersOf(state);
         var volumes = state.Operator.HostVolumes.Values;
-        var room = MostScheduled - volumes.Select(volume => volume.Data?.Operation).Where(IsScheduled).DistinctBy(operation => operation!.Id).Count();
+        var scheduled = volumes.Select(volume => volume.Data?.Operation).Where(IsScheduled).DistinctBy(operation => operation!.Id).Count();
         foreach (var volume in volumes)
         {
-            if (!IsIdleAfterUpkeep(state, volume, holders[volume.Id])) continue;
+            if (TryRecordOwners(state, volume)) continue;
+            if (TryContinueOperation(state, volume)) continue;
+            if (IsBusy(volume.Id)) continue;
+            if (TryRepair(volume, VolumeRepairs.Next(state, volume, holders[volume.Id]))) continue;
             if (Due(state, volume) is not [var due, ..]) continue;
 
             var isScheduled = IsScheduled(due.Data!.Operation);
-            if (isScheduled && room <= 0) continue;
-            if (isScheduled) room--;
+            if (isScheduled && scheduled >= MostScheduled) continue;
+            if (isScheduled) scheduled++;
             Change(volume, "begin an operation", Due);
         }
     }
 
-    /// <summary>Starts the work that must be done before a new operation.</summary>
-    /// <returns>Whether there was none.</returns>
-    private bool IsIdleAfterUpkeep(RegionState state, HostVolume volume, IEnumerable<Node> holders)
+    private void CancelEndedOperations(RegionState state)
     {
-        if (state.NewOwnersOf(volume).Any())
-            Change(volume, "record the owners", (current, known) => [known.WithOwners(current.NewOwnersOf(known))]);
-        else if (volume.Data?.Operation is { } operation)
-            Continue(state, volume, operation);
-        else if (!IsBusy(volume.Id))
-            return !TryRepair(volume, VolumeRepairs.Next(state, volume, holders));
-        return false;
+        foreach (var (id, work) in _running.Where(entry => entry.Value.Volumes.Count > 0))
+        {
+            if (!VolumeRecords.Of(state, id).Any()) _ = work.Cancellation.CancelAsync();
+        }
+    }
+
+    private bool TryRecordOwners(RegionState state, HostVolume volume)
+    {
+        if (!state.NewOwnersOf(volume).Any()) return false;
+        Change(volume, "record the owners", (current, known) => [known.WithOwners(current.NewOwnersOf(known))]);
+        return true;
     }
 
     private static bool IsScheduled(VolumeOperation? operation) =>
@@ -123,14 +124,16 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
     private IReadOnlyList<HostVolume> Due(RegionState state, HostVolume volume) =>
         VolumeDuties.Begin(state, volume, services.Region.HasBackupTarget, Now, Guid.NewGuid);
 
-    private void Continue(RegionState state, HostVolume volume, VolumeOperation operation)
+    private bool TryContinueOperation(RegionState state, HostVolume volume)
     {
+        if (volume.Data?.Operation is not { } operation) return false;
         var name = $"the {operation.Kind.Word()} of volume {volume.Name}";
         List<string> ids = [.. VolumeRecords.Of(state, operation.Id).Select(member => member.Id)];
         if (VolumeDuties.Interruption(state, volume, operation) is { } problem)
             Start(volume.Id, $"end {name}", StepWithin, token => new OperationRun(services, operation.Id, Term.Number, token).FailAsync(problem));
         else if (!ids.Exists(IsBusy))
             Start(operation.Id, $"finish {name}", OperationWithin, token => new OperationRun(services, operation.Id, Term.Number, token).RunAsync(), ids);
+        return true;
     }
 
     /// <returns>Whether a step was begun.</returns>

@@ -1,5 +1,5 @@
 using Actors.Contracts.Allocations;
-using Actors.Contracts.Volumes;
+using Actors.Contracts.Jobs;
 
 namespace Actors.State.Volumes;
 

@@ -7,6 +7,6 @@ namespace Actors.Web.Parts;
 /// <param name="Back">The address for <i>Cancel</i>.</param>
 public sealed record Confirm(string Title, string Text, ActionButton Button, string Back)
 {
-    /// <summary>What the form sends.</summary>
+    /// <summary>Hidden inputs of the form.</summary>
     public IReadOnlyList<(string Name, string Value)> Fields { get; init; } = [];
 }

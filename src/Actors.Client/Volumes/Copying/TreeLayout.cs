@@ -11,7 +11,7 @@ internal sealed record TreeLayout(long Bytes, IReadOnlyList<LayoutEntry> Entries
     /// <summary>Holes count if they are at least this large together, and a tenth of their file. Keeping them costs a copy of the file.</summary>
     private const long LeastHoles = 1 << 20;
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Reads the whole tree on the calling thread.</summary>
     /// <param name="root">A directory that nothing changes meanwhile.</param>
     public static TreeLayout Of(string root)
     {
