@@ -2,6 +2,7 @@ using Actors.Api.Tests.Hosting;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
 using Actors.Ingress;
+using Actors.Operations.Health;
 using Actors.Scheduling.Explaining;
 
 namespace Actors.Api.Tests;

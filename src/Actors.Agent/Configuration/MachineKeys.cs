@@ -1,5 +1,5 @@
 using Actors.Agent.Hocon;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Server.Machines;
 
 namespace Actors.Agent.Configuration;

@@ -1,6 +1,6 @@
 using Actors.Api.Http;
-using Actors.Scheduling.Health;
-using Actors.Scheduling.Volumes;
+using Actors.Operations.Health;
+using Actors.Operations.Volumes;
 using Actors.State;
 using Actors.State.Access;
 

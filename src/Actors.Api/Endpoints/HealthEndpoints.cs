@@ -2,7 +2,7 @@ using System.Text.Json.Serialization;
 using Actors.Api.Explaining;
 using Actors.Api.Http;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Health;
+using Actors.Operations.Health;
 using Actors.State;
 
 namespace Actors.Api.Endpoints;

@@ -3,7 +3,7 @@ using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Contracts.Link;
 using Actors.Ingress;
-using Actors.Scheduling.Health;
+using Actors.Operations.Health;
 using Actors.Server.Certificates;
 using Actors.Server.Ingress;
 using Actors.Server.Variables;

@@ -2,7 +2,7 @@ using Actors.Api.Http;
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
-using Actors.Scheduling.Volumes;
+using Actors.Operations.Volumes;
 using Actors.Server;
 using Actors.State.Volumes;
 

@@ -7,7 +7,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec;
-using Actors.Scheduling.Volumes;
+using Actors.Operations.Volumes;
 using Actors.Server.Backups.Repositories;
 using Actors.Server.Volumes;
 using Actors.State;

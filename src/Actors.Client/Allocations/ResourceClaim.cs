@@ -1,7 +1,6 @@
 using System.Globalization;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Volumes;
 
 namespace Actors.Client.Allocations;
 

@@ -2,7 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.JobSpec.Canonical;
-using Actors.Scheduling.Sizing;
+using Actors.Operations.Sizing;
 using Actors.Server.Scaling;
 using Actors.State;
 using Actors.State.Jobs;

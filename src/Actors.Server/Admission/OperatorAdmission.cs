@@ -2,7 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec;
-using Actors.Scheduling.Volumes;
+using Actors.Operations.Volumes;
 using Actors.State;
 using Actors.State.Operators;
 

@@ -3,9 +3,8 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
-using Actors.Contracts.Volumes;
 using Actors.JobSpec;
-using Actors.Scheduling.Explaining;
+using Actors.Operations.Health;
 using Actors.State;
 using Actors.State.Jobs;
 

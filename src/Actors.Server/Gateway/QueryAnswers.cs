@@ -1,7 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Queries;
 using Actors.JobSpec;
-using Actors.Scheduling.Explaining;
+using Actors.Operations.Health;
 using Actors.State;
 
 namespace Actors.Server.Gateway;

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Xml;
 using System.Xml.Linq;
 using Actors.ObjectStore;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Server.Following;
 
 namespace Actors.Server.Machines;

@@ -1,4 +1,4 @@
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 
 namespace Actors.Server.Machines;
 

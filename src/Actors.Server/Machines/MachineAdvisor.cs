@@ -1,6 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Scheduling.Explaining;
 using Actors.Server.Variables;
 using Actors.State;

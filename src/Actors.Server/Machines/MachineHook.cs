@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Actors.Machine;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Server.Following;
 
 namespace Actors.Server.Machines;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Actors.ObjectStore;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 
 namespace Actors.Server.Machines;
 

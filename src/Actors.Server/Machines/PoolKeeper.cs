@@ -1,5 +1,5 @@
 using Actors.Contracts;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Server.Leader;
 using Actors.Server.Variables;
 using Actors.State;

@@ -1,5 +1,5 @@
 using Actors.Contracts;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 using Actors.Server.Usage;
 
 namespace Actors.Server.Scaling;

@@ -1,7 +1,7 @@
 using Actors.Contracts.Jobs;
 using Actors.Ingress;
+using Actors.Operations.Scaling;
 using Actors.Scheduling.Explaining;
-using Actors.Scheduling.Scaling;
 using Actors.State;
 using Actors.State.Jobs;
 

@@ -1,6 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 using Actors.Server.Leader;
 using Actors.Server.Usage;
 using Actors.State.Jobs;

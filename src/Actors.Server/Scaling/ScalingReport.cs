@@ -1,7 +1,7 @@
 using System.Globalization;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 using Actors.Server.Usage;
 using Actors.State.Jobs;
 

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 using System.Text;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Sizing;
+using Actors.Operations.Sizing;
 using Actors.State;
 using Actors.State.Jobs;
 

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Actors.Machine;
-using Actors.Scheduling.Sizing;
+using Actors.Operations.Sizing;
 
 namespace Actors.Server.Sizing;
 

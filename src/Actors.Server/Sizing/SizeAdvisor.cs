@@ -1,7 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Sizing;
+using Actors.Operations.Sizing;
 using Actors.Server.Admission;
 using Actors.Server.Hosting;
 using Actors.Server.Leader;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Sizing;
+using Actors.Operations.Sizing;
 using Actors.Server.Hosting;
 using Actors.Server.Usage;
 using Actors.State;

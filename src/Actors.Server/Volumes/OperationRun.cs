@@ -4,7 +4,7 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
-using Actors.Scheduling.Volumes;
+using Actors.Operations.Volumes;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
 using Actors.State;

@@ -1,8 +1,8 @@
 using Actors.Api.Explaining;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Operations.Health;
 using Actors.Scheduling.Explaining;
-using Actors.Scheduling.Health;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Charts;

@@ -1,6 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Health;
+using Actors.Operations.Health;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Parts;

@@ -62,7 +62,7 @@ public sealed class AlertRulesTests
     [Fact]
     public void A_pool_is_reported_when_failures_have_stopped_it()
     {
-        var failing = Scheduling.Capacity.PoolLedger.Empty.Fail("timeout", _now).Fail("timeout", _now);
+        var failing = Operations.Capacity.PoolLedger.Empty.Fail("timeout", _now).Fail("timeout", _now);
         var facts = new AlertFacts(_region.State, _now, new Explainer()) { Pools = [("web", failing), ("gpu", failing.Fail("no quota", _now))] };
 
         var alert = Assert.Single(AlertRules.Find(facts, Settings)).Describe();

@@ -1,4 +1,4 @@
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Server.Hosting;
 using Actors.Server.Machines;
 using Actors.Server.Sizing;

@@ -1,5 +1,5 @@
 using Actors.JobSpec;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 
 namespace Actors.Cli.Tests.Deploy;
 

@@ -1,6 +1,6 @@
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Scheduling.Tests.Support;
 
 namespace Actors.Scheduling.Tests.Capacity;

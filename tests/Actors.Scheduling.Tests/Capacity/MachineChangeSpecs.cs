@@ -1,7 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Scheduling.Tests.Support;
 using Actors.State;
 using Actors.State.Nodes;

@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
+using Actors.Operations.Health;
 using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Tests.Support;
 

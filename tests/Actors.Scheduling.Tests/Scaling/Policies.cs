@@ -1,7 +1,7 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 using Actors.Scheduling.Tests.Support;
 using Actors.State.Jobs;
 

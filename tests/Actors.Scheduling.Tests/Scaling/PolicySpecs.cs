@@ -1,6 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 using Actors.Scheduling.Tests.Support;
 using Actors.State.Jobs;
 using static Actors.Scheduling.Tests.Scaling.Policies;

@@ -1,5 +1,5 @@
 using Actors.Contracts.Allocations;
-using Actors.Scheduling.Scaling;
+using Actors.Operations.Scaling;
 using Actors.Scheduling.Tests.Support;
 using CsCheck;
 using static Actors.Scheduling.Tests.Scaling.Policies;

@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Scheduling.Sizing;
+using Actors.Operations.Sizing;
 using Actors.Scheduling.Tests.Support;
 
 namespace Actors.Scheduling.Tests.Sizing;

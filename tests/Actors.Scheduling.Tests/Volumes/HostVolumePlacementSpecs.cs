@@ -1,8 +1,8 @@
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.Operations.Volumes;
 using Actors.Scheduling.Tests.Support;
-using Actors.Scheduling.Volumes;
 
 namespace Actors.Scheduling.Tests.Volumes;
 

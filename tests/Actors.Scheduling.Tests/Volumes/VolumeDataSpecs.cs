@@ -2,9 +2,9 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
-using Actors.Scheduling.Health;
+using Actors.Operations.Health;
+using Actors.Operations.Volumes;
 using Actors.Scheduling.Tests.Support;
-using Actors.Scheduling.Volumes;
 using Actors.State.Nodes;
 using Actors.State.Volumes;
 

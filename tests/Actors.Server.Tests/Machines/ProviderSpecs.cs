@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.ObjectStore;
-using Actors.Scheduling.Capacity;
+using Actors.Operations.Capacity;
 using Actors.Server.Machines;
 using Actors.Testing;
 using Xunit;

@@ -1,0 +1,65 @@
+using Actors.Contracts.Nodes;
+using Actors.State;
+using Actors.State.Nodes;
+
+namespace Actors.Operations.Health;
+
+/// <summary>Something about a node that its operator should know.</summary>
+/// <param name="IsProblem">It keeps services from working, or leaves them unprotected against the operator's wish. Otherwise it is a note.</param>
+public sealed record NodeFinding(string Node, bool IsProblem, string Text, string Advice);
+
+/// <summary>Examines what the nodes report about their machines and about each other.</summary>
+public static class NodeFindings
+{
+    /// <summary>Problems first.</summary>
+    public static IReadOnlyList<NodeFinding> Of(RegionState state)
+    {
+        var pairs = BrokenRoutes.Of(state).SelectMany(routes => routes).DistinctBy(route => (route.From.Id, route.To.Id, route.Service.Port));
+        var ofRoutes = pairs.Select(route => new NodeFinding(route.From.Name, IsProblem: true, route.Problem, route.Advice));
+        var findings = state.Nodes.SelectMany(node => node.Status == NodeStatus.Ready ? [.. OfMachine(node), .. OfFirewall(node)] : OfAbsent(node));
+        return [.. ofRoutes.Concat(findings).OrderByDescending(finding => finding.IsProblem).ThenBy(finding => finding.Text, StringComparer.Ordinal)];
+    }
+
+    private static List<NodeFinding> OfAbsent(Node node) =>
+    [
+        new(node.Name, IsProblem: true, $"Node {node.Name} is {node.Status.ToString().ToLowerInvariant()}.", "Check that the machine and its agent run, and that it reaches a server."),
+    ];
+
+    private static IEnumerable<NodeFinding> OfMachine(Node node)
+    {
+        foreach (var (name, driver) in node.Drivers.Where(driver => driver.Value is { Detected: true, Healthy: false }))
+            yield return new(node.Name, IsProblem: true, $"Driver {name} is unhealthy on node {node.Name}.", $"{driver.HealthDescription.TrimEnd('.')}.");
+
+        if (NodeKeys.ClockOffset.Read(node.Attributes) is { } offset)
+            yield return new(node.Name, IsProblem: true, $"The clock of node {node.Name} differs from the servers' by {offset}.", "Synchronize it with NTP.");
+
+        var hasEngine = node.Drivers.Any(driver => driver is { Key: "docker" or "podman", Value.Healthy: true });
+        if (hasEngine && !node.Resources.Networks.Any(network => network.Mode == "bridge"))
+        {
+            var text = $"Node {node.Name} has no network mode bridge, which compose files and Aspire applications need.";
+            yield return new(node.Name, IsProblem: false, text, "Run its agent as root, and install containernetworking-plugins, iproute2 and iptables.");
+        }
+    }
+
+    private static IEnumerable<NodeFinding> OfFirewall(Node node)
+    {
+        if (NodeKeys.FirewallProblem.Read(node.Attributes) is { } problem)
+            yield return new(node.Name, IsProblem: true, $"Node {node.Name} cannot write its firewall rules.", problem);
+
+        if (NodeKeys.Firewall.Read(node.Attributes) != NetworkAttributes.FirewallOn)
+        {
+            var text = $"Node {node.Name} does not close its dynamic ports to machines outside the region.";
+            yield return new(node.Name, IsProblem: false, text, "Set client.firewall = true, and list load balancers in client.allow-from.");
+        }
+
+        if (NodeKeys.InputFilter.Read(node.Attributes) is { } filter)
+        {
+            var ports = $"{node.Resources.MinDynamicPort}:{node.Resources.MaxDynamicPort}";
+            var advice = filter == "ufw"
+                ? $"Allow the ports of the ingress, and for each other node run: ufw allow from <address> to any port {ports} proto tcp"
+                : $"Allow the ports of the ingress, and ports {ports} from the other nodes.";
+            var text = $"On node {node.Name}, {filter} drops incoming connections, except for containers with published ports and groups in mode bridge.";
+            yield return new(node.Name, IsProblem: false, text, advice);
+        }
+    }
+}

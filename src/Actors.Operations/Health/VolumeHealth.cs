@@ -1,0 +1,59 @@
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.State;
+using Actors.State.Volumes;
+
+namespace Actors.Operations.Health;
+
+/// <summary>Finds the volumes that keep a group from starting. More nodes would not help such a group.</summary>
+public static class VolumeHealth
+{
+    public static IEnumerable<HealthCause> Obstacles(RegionState state, Job job, TaskGroup group, DateTimeOffset? now)
+    {
+        if (group.Volumes.Count == 0) return [];
+        var needs = from index in Enumerable.Range(0, @group.Count ?? 1)
+                    let user = new VolumeUser(job, @group, index)
+                    let home = state.HomeOf(user)
+                    from name in user.Sources
+                    select (Name: name, Home: home?.ToString());
+
+        // The volumes of one instance are moved and restored together, so one of them tells it all.
+        return needs.Distinct().GroupBy(need => need.Home ?? need.Name)
+            .SelectMany(together => together.Select(need => Obstacle(state, job.Namespace, need.Name, need.Home, now)).OfType<HealthCause>().Take(1));
+    }
+
+    // One usable volume of the name is enough.
+    private static HealthCause? Obstacle(RegionState state, string ns, string name, string? home, DateTimeOffset? now)
+    {
+        var recorded = state.Operator.HostVolumes.Values
+            .Where(volume => volume.Name == name && volume.Namespace == ns && (home ?? volume.NodeId) == volume.NodeId).ToList();
+        var configured = state.Nodes.Where(node => InstanceHealth.HasVolume(state, node, ns, name)
+            && (home is null || home == node.Id.ToString()) && !recorded.Exists(volume => volume.Id == node.HostVolumes[name].Id));
+        List<string?> reasons =
+        [
+            .. recorded.Select(volume => VolumeTexts.WhyUnusable(state, volume, now)),
+            .. configured.Select(node => WhyUnusable(node, name)),
+        ];
+        if (reasons.Count == 0 && home is not null) reasons.Add(WhyElsewhere(state, ns, name, NodeId.Parse(home), now));
+        return reasons is [{ } first, ..] && !reasons.Contains(null) ? new HealthCause(CauseKind.Node, first) : null;
+    }
+
+    // A restore of a dead node's volumes leaves behind those without a backup.
+    private static string? WhyElsewhere(RegionState state, string ns, string name, NodeId home, DateTimeOffset? now)
+    {
+        var named = state.Operator.HostVolumes.Values.Where(volume => volume.Name == name && volume.Namespace == ns).ToList();
+        if (named is not [var left] || state.FindNode(home) is not { } node) return null;
+        return VolumeTexts.WhyUnusable(state, left, now)
+            ?? $"Volume {name} is on node {state.NodeNameOf(left)}, but is used together with a volume on node {node.Name}. "
+            + $"Move it there (pbm volume move -node {node.Name} {VolumeTexts.Argument(left)})";
+    }
+
+    private static string? WhyUnusable(Node node, string name)
+    {
+        if (node.Status != NodeStatus.Ready) return InstanceHealth.NodeIsAway(node, name).Text;
+        if (node.AcceptsAllocations) return null;
+        var reopen = node.Drain is null ? "eligibility -enable" : "drain -disable";
+        return $"Volume {name} is in the configuration of node {node.Name} and cannot move. Let the node take work (pbm node {reopen} {node.Id.Short})";
+    }
+}

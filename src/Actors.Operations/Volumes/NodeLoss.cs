@@ -1,0 +1,44 @@
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Scheduling;
+using Actors.State;
+using Actors.State.Volumes;
+
+namespace Actors.Operations.Volumes;
+
+/// <summary>What would become of an allocation if its node were lost.</summary>
+/// <param name="Others">The instances of its group that run on other nodes.</param>
+/// <param name="Obstacle">Why it would not be replaced; null: it would.</param>
+public sealed record LostAllocation(Allocation Allocation, int Others, string? Obstacle);
+
+/// <summary>Plays through the loss of a node.</summary>
+public static class NodeLoss
+{
+    /// <summary>Places the node's services and batch jobs on the other nodes, the highest priority first.</summary>
+    public static IReadOnlyList<LostAllocation> Of(RegionState state, Node node, DateTimeOffset now)
+    {
+        var trial = new TrialPlacement(state, now);
+        trial.Table.Remove(node.Id);
+        return
+        [
+            .. from allocation in state.AllocationsOfNode(node.Id)
+               where !allocation.Terminal
+               let job = state.FindJobVersion(allocation.JobId, allocation.JobVersion)
+               where job is { Type: JobTypes.Service or JobTypes.Batch }
+               orderby job.Priority descending, allocation.Name
+               select new LostAllocation(allocation, CountOthers(state, allocation), Obstacle(state, trial, job, allocation)),
+        ];
+    }
+
+    private static int CountOthers(RegionState state, Allocation lost) => state.AllocationsOfJob(lost.JobId).Count(other =>
+        other is { Terminal: false, ClientStatus: AllocationClientStatus.Running } && other.TaskGroup == lost.TaskGroup && other.NodeId != lost.NodeId);
+
+    private static string? Obstacle(RegionState state, TrialPlacement trial, Job job, Allocation lost)
+    {
+        var user = new VolumeUser(job, job.TaskGroups.First(group => group.Name == lost.TaskGroup), lost.NameIndex);
+        if (state.HomeOf(user) == lost.NodeId) return $"It would wait for volume {string.Join(", ", user.Sources)}";
+        if (user.Group.Disconnect?.Replace == false) return "Its disconnect block forbids a replacement";
+        return trial.Place(job, lost.TaskGroup, new PlacementSlot(lost.NameIndex));
+    }
+}

@@ -1,0 +1,70 @@
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Scheduling;
+using Actors.Contracts.Volumes;
+using Actors.State;
+using Actors.State.Volumes;
+
+namespace Actors.Operations.Volumes;
+
+/// <summary>Chooses the node that carries out an operation. Data goes only where the services that use it can follow.</summary>
+public static class VolumeDestination
+{
+    private const int ShownReasons = 3;
+
+    /// <returns>The node; or null and why none will do.</returns>
+    public static (Node? Node, string Why) Choose(RegionState region, IReadOnlyList<HostVolume> volumes, VolumeOperation operation, DateTimeOffset now)
+    {
+        var (first, kind) = (volumes[0], operation.Kind);
+        var home = region.NodeOf(first) is { Status: NodeStatus.Ready } ready ? ready : null;
+        var staysHome = kind is not (VolumeOperationKind.Move or VolumeOperationKind.Verify) && (operation.NodeId ?? first.NodeId) == first.NodeId;
+        if (staysHome && home is not null) return (home, "");
+
+        var candidates = region.Nodes
+            .Where(node => operation.NodeId is { } named ? node.Id.ToString() == named : node.Id.ToString() != first.NodeId && node.NodePool == first.NodePool)
+            .OrderBy(node => !node.AcceptsAllocations).ThenBy(node => node.HostVolumes.Count).ThenBy(node => node.Id);
+        var users = volumes.SelectMany(region.UsersOf).DistinctBy(user => user.Name)
+            .Where(user => kind != VolumeOperationKind.Verify && user.Job is { Type: JobTypes.Service, Stop: not true }).ToList();
+        var trial = new Lazy<TrialPlacement>(() => new TrialPlacement(region, now));
+        var reasons = new List<string>();
+        foreach (var node in candidates)
+        {
+            if ((Unsuitable(region, node, volumes, kind) ?? Misfit(trial, region, node, volumes, users)) is not { } reason) return (node, "");
+            reasons.Add(reason);
+        }
+
+        if (kind == VolumeOperationKind.Verify && home is not null) return (home, "");
+        var why = reasons.Count == 0 ? $"Add a node to pool {first.NodePool}" : string.Join(". ", reasons.Take(ShownReasons));
+        return (null, $"No node can take volume {first.Name}. {why}");
+    }
+
+    // The constraints of a volume chose its first node. Those of its jobs may have changed since, so they decide where it has users.
+    private static string? Unsuitable(RegionState region, Node node, IReadOnlyList<HostVolume> volumes, VolumeOperationKind kind)
+    {
+        foreach (var volume in volumes)
+        {
+            var followsJobs = kind != VolumeOperationKind.Verify && region.UsersOf(volume).Any(user => user.Job is { Type: JobTypes.Service, Stop: not true });
+            var wanted = volume with { NodeId = node.Id.ToString(), NodePool = "", Constraints = followsJobs ? [] : volume.Constraints };
+            if (HostVolumePlacement.Choose(region, wanted) is (null, var why)) return $"Excluded: {why}";
+        }
+
+        return VolumeOperations.WhyTooOld(node);
+    }
+
+    private static string? Misfit(Lazy<TrialPlacement> trial, RegionState region, Node node, IReadOnlyList<HostVolume> volumes, List<VolumeUser> users)
+    {
+        if (users.Count == 0) return null;
+
+        // Companions without a backup are created again after a restore, and must not prevent it.
+        var offered = node.HostVolumes.ToDictionary();
+        foreach (var volume in region.WithCompanions(volumes[0])) offered[volume.Name] = new HostVolumeInfo("", ReadOnly: false);
+        trial.Value.Table.Upsert(node with { HostVolumes = offered });
+        foreach (var user in users)
+        {
+            if (trial.Value.Place(user.Job, user.Group.Name, new PlacementSlot(user.NameIndex, RequiredNode: node.Id)) is { } why)
+                return $"Node {node.Name} cannot run {user.Name} ({why})";
+        }
+
+        return null;
+    }
+}
