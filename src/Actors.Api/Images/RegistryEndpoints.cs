@@ -19,7 +19,9 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Api.Images;
 
 /// <summary>The OCI distribution API: <c>docker push</c> and <c>pull</c>, Podman, the .NET SDK and others use it.</summary>
-internal sealed partial class RegistryEndpoints(IRegion region, ApiOptions options, JobAdmission admission, RequestAccess access, ImageStore store, ImageTransfers transfers, ServerForwarder forwarder, TimeProvider time, ILogger<RegistryEndpoints> log)
+internal sealed partial class RegistryEndpoints(
+    IRegion region, ApiOptions options, JobAdmission admission, RequestAccess access, ImageStore store, FileTransfers transfers,
+    ServerForwarder forwarder, TimeProvider time, ILogger<RegistryEndpoints> log)
 {
     /// <summary>Names the server that has an upload, in the address of the upload.</summary>
     private const string ServerParameter = "server";
@@ -88,7 +90,7 @@ internal sealed partial class RegistryEndpoints(IRegion region, ApiOptions optio
     {
         if (!pass.IsValid(region.State.Operator.Images.Key, time.GetUtcNow()) && !pass.IsValid((await region.Replica.ReadConsistentAsync(request.Aborted)).Operator.Images.Key, time.GetUtcNow()))
             throw ApiException.Denied(null);
-        if (path.Kind == ImageTransfers.CopyPath && await transfers.FetchAsync(path.Namespace, path.Item, request.Aborted))
+        if (path.Kind == FileTransfers.CopyPath && await transfers.FetchAsync(path.Namespace, path.Item, request.Aborted))
             request.Http.Response.StatusCode = 201;
         else if (path.Kind == "blobs" && store.Find(path.Item) is { } file && IsVisible(region.State, path.Namespace, path.Item))
             await SendAsync(request, file, path.Item, "application/octet-stream");

@@ -28,7 +28,7 @@ internal sealed partial record RegistryPath(string Namespace, string Name, strin
             throw new RegistryException(400, "NAME_INVALID", $"The namespace \"{path.Namespace}\" is invalid. Expected 1 to 128 letters, digits, - and _");
         if (!RegionImage.IsName(path.Name))
             throw new RegistryException(400, "NAME_INVALID", $"The image name \"{path.Name}\" is invalid. Expected lower-case letters, digits and single separators");
-        if (path.Kind is "blobs" or "referrers" or ImageTransfers.CopyPath && !RegionImage.IsDigest(item))
+        if (path.Kind is "blobs" or "referrers" or FileTransfers.CopyPath && !RegionImage.IsDigest(item))
             throw new RegistryException(400, "DIGEST_INVALID", $"\"{item}\" is no digest. Expected sha256: and 64 hexadecimal digits");
         return path.Kind == "manifests" && !RegionImage.IsDigest(item) && !RegionImage.IsTag(item)
             ? throw new RegistryException(400, "TAG_INVALID", $"\"{item}\" is neither a tag nor a digest")

@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Actors.Contracts.Images;
 
-/// <summary>The user name and the password with which nodes and servers get images of the region for a short time. They do not contain the secret that signs them.</summary>
+/// <summary>Short-lived credentials of a node or server for the images and backups of the region. They lack the secret that signs them.</summary>
 /// <param name="User">The user name: <c>node-</c> and the ID of a node, or <c>server-</c> and the name of a server.</param>
 /// <param name="Password">The end of its validity, and a signature.</param>
 public sealed record ImagePass(string User, string Password)

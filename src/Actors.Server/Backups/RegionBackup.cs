@@ -25,7 +25,7 @@ public sealed record RegionBackupStatus(DateTimeOffset? At, string Content, stri
 /// <summary>Saves what new machines need beside the volumes: the state, the CA, and the images of jobs. <see cref="RegionRecovery"/> reads it.</summary>
 internal sealed class RegionBackup(
     ServerOptions options, IRegion region, IServerOperations operations, BackupRepositories repositories,
-    Keyring keyring, RegionRecords records, ImageStore images, ImageTransfers transfers, TimeProvider time)
+    Keyring keyring, RegionRecords records, ImageStore images, FileTransfers transfers, TimeProvider time)
 {
     /// <summary>Like all paths in the backup, it is relative to the data directory.</summary>
     public const string StateFile = "backups/region.snap";

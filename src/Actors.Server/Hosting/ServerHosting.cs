@@ -49,7 +49,7 @@ public static class ServerHosting
             .AddSingleton<TaskVariables>()
             .AddSingleton<WorkloadIdentities>()
             .AddSingleton(provider => new ImageStore(options.DataDir, options.Images, provider.GetRequiredService<TimeProvider>()))
-            .AddSingleton<ImageTransfers>()
+            .AddSingleton<FileTransfers>()
             .AddHostedService<ImageKeeper>()
             .AddSingleton(new JobAdmission(options.Region, options.DriverConfig))
             .AddSingleton<RegionUsage>()

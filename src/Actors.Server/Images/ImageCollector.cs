@@ -8,7 +8,7 @@ using Actors.State.Images;
 namespace Actors.Server.Images;
 
 /// <summary>Decides which images the region forgets, and deletes their parts from the bucket.</summary>
-internal sealed class ImageCollector(IRegion region, RegionRecords records, ImageTransfers transfers, TimeProvider time) : ILeaderDuty
+internal sealed class ImageCollector(IRegion region, RegionRecords records, FileTransfers transfers, TimeProvider time) : ILeaderDuty
 {
     public static readonly TimeSpan Interval = TimeSpan.FromHours(1);
 

@@ -6,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Server.Images;
 
 /// <summary>Copies what this server or the bucket lacks of the region's images, and deletes the files that nothing needs.</summary>
-internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readiness, ImageStore store, ImageTransfers transfers, TimeProvider time, ILogger<ImageKeeper> log) : BackgroundService
+internal sealed partial class ImageKeeper(
+    IRegion region, IServerReadiness readiness, ImageStore store, FileTransfers transfers, TimeProvider time, ILogger<ImageKeeper> log) : BackgroundService
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
 
@@ -40,7 +41,8 @@ internal sealed partial class ImageKeeper(IRegion region, IServerReadiness readi
                     collected = time.GetTimestamp();
                     await CollectAsync(stoppingToken).ConfigureAwait(false);
                 }
-                catch (Exception e) when (e is ImageException or UnauthorizedAccessException || (ImageTransfers.IsOutage(e) && !stoppingToken.IsCancellationRequested))
+                catch (Exception e) when (e is ImageException or UnauthorizedAccessException
+                    || (FileTransfers.IsOutage(e) && !stoppingToken.IsCancellationRequested))
                 {
                     _nextLook = time.GetUtcNow() + PauseAfterMissing;
                     LogProblem(e.Message);

@@ -26,7 +26,7 @@ public sealed class ReferrersTests : IAsyncLifetime
     {
         _api = await ApiHost.StartAsync(services: services => services
             .AddSingleton(new ImageStore(_folder.Path, new ImageOptions { ReservedBytes = 0 }, TimeProvider.System))
-            .AddSingleton(provider => ActivatorUtilities.CreateInstance<ImageTransfers>(provider, new ServerOptions { DataDir = _folder.Path })));
+            .AddSingleton(provider => ActivatorUtilities.CreateInstance<FileTransfers>(provider, new ServerOptions { DataDir = _folder.Path })));
         (await _api.Http.PostAsync($"{Root}/blobs/uploads/?digest={DigestOf("{}")}", new StringContent("{}"))).EnsureSuccessStatusCode();
         _image = await PushAsync(Manifest("application/x.app"), "1");
     }

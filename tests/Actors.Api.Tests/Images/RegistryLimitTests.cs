@@ -23,7 +23,7 @@ public sealed class RegistryLimitTests : IAsyncLifetime
         var store = new ImageStore(_folder.Path, new ImageOptions { MaxNamespaceBytes = (2 * Layer) + 1000, ReservedBytes = 0 }, TimeProvider.System);
         _api = await ApiHost.StartAsync(services: services => services
             .AddSingleton(store)
-            .AddSingleton(provider => ActivatorUtilities.CreateInstance<ImageTransfers>(provider, new ServerOptions { DataDir = _folder.Path })));
+            .AddSingleton(provider => ActivatorUtilities.CreateInstance<FileTransfers>(provider, new ServerOptions { DataDir = _folder.Path })));
         (await _api.PutAsync("/v1/namespace", """{"Name":"team"}""")).EnsureSuccessStatusCode();
     }
 

@@ -63,7 +63,7 @@ public sealed class LayerLifetimeTests : IDisposable
     public async Task A_damaged_layer_counts_as_missing_so_that_it_is_copied_again()
     {
         await using var server = await TestServer.StartAsync();
-        using var transfers = ActivatorUtilities.CreateInstance<ImageTransfers>(server.Services, _store);
+        using var transfers = ActivatorUtilities.CreateInstance<FileTransfers>(server.Services, _store);
         var layer = await AddAsync("default");
         Assert.True(await transfers.FetchAsync("default", layer, CancellationToken.None));
 

@@ -41,7 +41,7 @@ public sealed class BackupRepositories
     private readonly Keyring _keyring;
     private readonly IRepositoryStore? _store;
 
-    public BackupRepositories(ServerOptions options, IRegion region, Keyring keyring, ImageTransfers servers, TimeProvider time)
+    public BackupRepositories(ServerOptions options, IRegion region, Keyring keyring, FileTransfers servers, TimeProvider time)
     {
         (_options, _region, _keyring) = (options, region, keyring);
         if (options.Backups.Target is not { } target) return;

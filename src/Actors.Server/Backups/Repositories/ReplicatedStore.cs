@@ -9,7 +9,7 @@ namespace Actors.Server.Backups.Repositories;
 /// Repositories on the disks of all servers. Writes and lists need a majority, so every list has every stored file. Deletions need all servers: an index
 /// that came back after its packs were deleted would make restic leave out data. A damaged copy is replaced by an intact one.
 /// </summary>
-internal sealed class ReplicatedStore(DirectoryStore own, IRegion region, ImageTransfers servers) : IRepositoryStore
+internal sealed class ReplicatedStore(DirectoryStore own, IRegion region, FileTransfers servers) : IRepositoryStore
 {
     private const int MaxAnswerBytes = 64 << 20;
     private const int MaxConfigBytes = 64 << 10;
@@ -137,7 +137,7 @@ internal sealed class ReplicatedStore(DirectoryStore own, IRegion region, ImageT
             {
                 answers.Add(await answer.ConfigureAwait(false));
             }
-            catch (Exception e) when (ImageTransfers.IsOutage(e) && !cancellationToken.IsCancellationRequested)
+            catch (Exception e) when (FileTransfers.IsOutage(e) && !cancellationToken.IsCancellationRequested)
             {
                 problems += $". Server {server.Name}: {e.GetBaseException().Message}";
             }

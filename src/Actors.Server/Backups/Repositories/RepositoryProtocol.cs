@@ -15,7 +15,7 @@ namespace Actors.Server.Backups.Repositories;
 /// Locks are accepted and never stored: the log allows one operation per volume, and a stale lock would stop all later backups.
 /// </summary>
 public sealed class RepositoryProtocol(
-    BackupRepositories repositories, IRegion region, ImageTransfers servers, TimeProvider time, ILogger<RepositoryProtocol> log)
+    BackupRepositories repositories, IRegion region, FileTransfers servers, TimeProvider time, ILogger<RepositoryProtocol> log)
 {
     private const string ListType = "application/vnd.x.restic.rest.v2";
 
@@ -34,7 +34,7 @@ public sealed class RepositoryProtocol(
             else
                 await RefuseAsync(http, StatusCodes.Status403Forbidden, "Permission denied").ConfigureAwait(false);
         }
-        catch (Exception e) when (ImageTransfers.IsOutage(e) || e is UnauthorizedAccessException or KeyringException)
+        catch (Exception e) when (FileTransfers.IsOutage(e) || e is UnauthorizedAccessException or KeyringException)
         {
             if (http.RequestAborted.IsCancellationRequested) return;
             log.LogWarning("Cannot answer {Method} {Path}: {Problem}", http.Request.Method, http.Request.Path, e.Message);

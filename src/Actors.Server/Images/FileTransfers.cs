@@ -10,8 +10,8 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Images;
 
-/// <summary>Copies parts of images between the servers of a region and its bucket, each once at a time.</summary>
-public sealed partial class ImageTransfers(ServerOptions options, IRegion region, ImageStore store, TimeProvider time, ILogger<ImageTransfers> log) : IDisposable
+/// <summary>Transfers files between the servers of a region: backups, and parts of images, which may also be in a bucket.</summary>
+public sealed partial class FileTransfers(ServerOptions options, IRegion region, ImageStore store, TimeProvider time, ILoggerFactory loggers) : IDisposable
 {
     /// <summary>Marks a request of a server: it is answered with what is there, and not passed on.</summary>
     public const string CopyPath = "copies";
@@ -28,6 +28,8 @@ public sealed partial class ImageTransfers(ServerOptions options, IRegion region
 
     private static readonly TimeSpan CommandWithin = TimeSpan.FromSeconds(10);
 
+    // Operators filter logs by category, so it stays as it was released.
+    private readonly ILogger _log = loggers.CreateLogger("Actors.Server.Images.ImageTransfers");
     private readonly SemaphoreSlim _turns = new(MaxTransfers);
     private readonly ConcurrentDictionary<string, Lazy<Task<bool>>> _running = new();
     private readonly HttpMessageInvoker _http = new(new AgentHttpHandler(options.Tls, PeerRoles.Server, tls => new SocketsHttpHandler
