@@ -15,6 +15,9 @@ public enum CommandFailure
 public sealed class HostCommandException(CommandFailure failure, string message, Exception? inner = null) : IOException(message, inner)
 {
     public CommandFailure Failure => failure;
+
+    /// <summary>The error output of a program that timed out.</summary>
+    public string Error { get; init; } = "";
 }
 
 public sealed record CommandOutcome(int ExitCode, byte[] OutputBytes, string Error)
@@ -76,10 +79,10 @@ public sealed class HostCommand(string program, params IEnumerable<string> argum
         using var timeout = new CancellationTokenSource(Within, Time);
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeout.Token);
         using var process = Start();
+        var output = ReadAsync(process.StandardOutput.BaseStream);
+        var error = ReadAsync(process.StandardError.BaseStream);
         try
         {
-            var output = ReadAsync(process.StandardOutput.BaseStream);
-            var error = ReadAsync(process.StandardError.BaseStream);
             _ = WriteAsync(input, process.StandardInput.BaseStream);
             var ended = WaitForEndAsync(process, Task.WhenAll(output, error), deadline.Token);
             await foreach (var step in Task.WhenEach(output, error, ended).ConfigureAwait(false))
@@ -93,14 +96,13 @@ public sealed class HostCommand(string program, params IEnumerable<string> argum
         }
         catch (OperationCanceledException) when (!cancellationToken.IsCancellationRequested)
         {
-            var line = string.Join(' ', _start.ArgumentList);
-            throw new HostCommandException(CommandFailure.TimedOut, $"{program} {line} did not finish within {Within.TotalSeconds:0} s");
+            await KillAsync(process, error).ConfigureAwait(false);
+            var message = $"{program} {string.Join(' ', _start.ArgumentList)} did not finish within {Within.TotalSeconds:0} s";
+            throw new HostCommandException(CommandFailure.TimedOut, message) { Error = Encoding.UTF8.GetString(BytesOf(error)) };
         }
         finally
         {
-            if (!process.HasExited) process.Kill(entireProcessTree: true);
-            var exited = process.WaitForExitAsync(CancellationToken.None);
-            await exited.WaitAsync(KillWithin, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await KillAsync(process, Task.CompletedTask).ConfigureAwait(false);
         }
 
         static byte[] BytesOf(Task<byte[]> reading) => reading.IsCompleted ? reading.GetAwaiter().GetResult() : [];
@@ -148,6 +150,13 @@ public sealed class HostCommand(string program, params IEnumerable<string> argum
         await process.WaitForExitAsync(cancellationToken).ConfigureAwait(false);
         await outputs.WaitAsync(OutputWithin, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (!outputs.IsCompleted) cancellationToken.ThrowIfCancellationRequested();
+    }
+
+    private static async Task KillAsync(Process process, Task reading)
+    {
+        if (process.HasExited) return;
+        process.Kill(entireProcessTree: true);
+        await Task.WhenAll(process.WaitForExitAsync(), reading).WaitAsync(KillWithin).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private static async Task WriteAsync(Stream input, Stream pipe)

@@ -1,6 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Actors.Machine;
 
 namespace Actors.Deploy.Building;
 
@@ -32,23 +33,12 @@ internal static class BuildProcess
             onLine?.Invoke(line);
         }
 
-        using var process = new Process
-        {
-            StartInfo = new ProcessStartInfo(program, arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true, RedirectStandardInput = true, UseShellExecute = false },
-        };
+        var command = new HostCommand(program, arguments) { Directory = folder };
         foreach (var (name, value) in environment ?? [])
-            process.StartInfo.Environment[name] = value;
+            command.Environment[name] = value;
+        using var process = Start(command, program);
         process.OutputDataReceived += (_, line) => Add(line.Data);
         process.ErrorDataReceived += (_, line) => Add(line.Data);
-        try
-        {
-            process.Start();
-        }
-        catch (Win32Exception e)
-        {
-            throw new DeployException(e.NativeErrorCode == NotFound ? $"{program} is not installed, or not in the PATH." : $"Cannot run {program}: {e.Message}", e);
-        }
-
         process.StandardInput.Close();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
@@ -64,5 +54,18 @@ internal static class BuildProcess
 
         lock (output)
             return (process.ExitCode, output.ToString());
+    }
+
+    private static Process Start(HostCommand command, string program)
+    {
+        try
+        {
+            return command.Start();
+        }
+        catch (HostCommandException e) when (e.InnerException is Win32Exception cause)
+        {
+            var isMissing = cause.NativeErrorCode == NotFound;
+            throw new DeployException(isMissing ? $"{program} is not installed, or not in the PATH." : $"Cannot run {program}: {cause.Message}", e);
+        }
     }
 }

@@ -1,5 +1,4 @@
-using System.ComponentModel;
-using System.Diagnostics;
+using Actors.Machine;
 
 namespace Actors.Deploy.Deploying;
 
@@ -37,32 +36,15 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
 
     public static async Task<string?> GitAsync(string folder, CancellationToken cancellation, params string[] arguments)
     {
-        using var limit = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        limit.CancelAfter(GitLimit);
-        Process? git = null;
         try
         {
-            git = Process.Start(new ProcessStartInfo("git", arguments) { WorkingDirectory = folder, RedirectStandardOutput = true, RedirectStandardError = true })!;
-            git.ErrorDataReceived += (_, _) => { };
-            git.BeginErrorReadLine();
-            var output = await git.StandardOutput.ReadToEndAsync(limit.Token).ConfigureAwait(false);
-            await git.WaitForExitAsync(limit.Token).ConfigureAwait(false);
-            return git.ExitCode == 0 ? output.Trim() : null;
+            var git = new HostCommand("git", arguments) { Directory = folder, Within = GitLimit, MaxOutputBytes = int.MaxValue };
+            return await git.RunAsync(cancellation).ConfigureAwait(false) is { ExitCode: 0 } outcome ? outcome.Output.Trim() : null;
         }
-        catch (Win32Exception)
+        catch (HostCommandException)
         {
-            // git is not installed.
+            // git is not installed, or too slow.
             return null;
-        }
-        catch (OperationCanceledException)
-        {
-            git!.Kill();
-            cancellation.ThrowIfCancellationRequested();
-            return null;
-        }
-        finally
-        {
-            git?.Dispose();
         }
     }
 }

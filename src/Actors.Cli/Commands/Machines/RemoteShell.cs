@@ -1,9 +1,8 @@
-using System.ComponentModel;
-using System.Diagnostics;
 using System.Net;
 using System.Text;
 using Actors.Cli.CommandLine;
 using Actors.Contracts.Text;
+using Actors.Machine;
 using Actors.Tls;
 
 namespace Actors.Cli.Commands.Machines;
@@ -12,7 +11,7 @@ namespace Actors.Cli.Commands.Machines;
 internal sealed class RemoteShell(Invocation invocation, string destination)
 {
     private const int SshFailed = 255;
-    private const int MaxCharacters = 1024 * 1024;
+    private const int MaxOutputBytes = 1024 * 1024;
     private const int ShownLines = 15;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(30);
 
@@ -60,53 +59,33 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
 
     private async Task<string> SshAsync(string[] arguments, Stream input)
     {
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(invocation.Cancellation);
-        deadline.CancelAfter(Deadline);
-        using var process = Start(arguments);
-        await using var kill = deadline.Token.Register(() => process.Kill(entireProcessTree: true));
-        var (output, errors) = (ReadEndAsync(process.StandardOutput), ReadEndAsync(process.StandardError));
+        var ssh = new HostCommand("ssh", arguments) { Within = Deadline, MaxOutputBytes = MaxOutputBytes, KeepsOnlyEnd = true };
         try
         {
-            await input.CopyToAsync(process.StandardInput.BaseStream).ConfigureAwait(false);
-            process.StandardInput.Close();
+            var outcome = await ssh.RunAsync(input, invocation.Cancellation).ConfigureAwait(false);
+            return outcome.ExitCode == 0 ? outcome.Output.Trim() : throw Failure(Explain(outcome), outcome.Error);
         }
-        catch (IOException)
+        catch (HostCommandException e) when (e.Failure == CommandFailure.TimedOut)
         {
-            // ssh has ended, and its output says why.
+            throw Failure($"A step on {destination} did not end within {Deadline.TotalMinutes} minutes.", e.Error);
         }
-
-        await process.WaitForExitAsync().ConfigureAwait(false);
-        invocation.Cancellation.ThrowIfCancellationRequested();
-        if (process.ExitCode == 0)
-            return await output.ConfigureAwait(false);
-        var reason = string.Join("\n  ", (await errors.ConfigureAwait(false)).Split('\n', StringSplitOptions.TrimEntries).TakeLast(ShownLines));
-        var summary = deadline.IsCancellationRequested ? $"A step on {destination} did not end within {Deadline.TotalMinutes} minutes."
-            : process.ExitCode == SshFailed ? $"Cannot connect to {destination}. Check that \"ssh {destination}\" works."
-            : reason.Contains("sudo:", StringComparison.Ordinal) ? $"{destination} must be root, or have sudo without a password."
-            : $"A step on {destination} failed. Correct the cause, and repeat the command.";
-        throw new CommandFailedException($"{summary}\n  {reason}".TrimEnd());
-    }
-
-    private static Process Start(string[] arguments)
-    {
-        try
-        {
-            var start = new ProcessStartInfo("ssh", arguments) { RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true };
-            return Process.Start(start)!;
-        }
-        catch (Win32Exception e)
+        catch (HostCommandException e)
         {
             throw new CommandFailedException("Cannot run ssh. Install the client of OpenSSH.", 1, e);
         }
     }
 
-    private static async Task<string> ReadEndAsync(StreamReader reader)
+    private string Explain(CommandOutcome ssh)
     {
-        var (text, buffer) = (new StringBuilder(), new char[4096]);
-        while (await reader.ReadAsync(buffer).ConfigureAwait(false) is > 0 and var read)
-            text.Append(buffer, 0, read).Remove(0, Math.Max(0, text.Length - MaxCharacters));
-        return text.ToString().Trim();
+        if (ssh.ExitCode == SshFailed) return $"Cannot connect to {destination}. Check that \"ssh {destination}\" works.";
+        return LastLines(ssh.Error).Contains("sudo:", StringComparison.Ordinal)
+            ? $"{destination} must be root, or have sudo without a password."
+            : $"A step on {destination} failed. Correct the cause, and repeat the command.";
     }
+
+    private static CommandFailedException Failure(string summary, string errors) => new($"{summary}\n  {LastLines(errors)}".TrimEnd());
+
+    private static string LastLines(string text) => string.Join("\n  ", text.Trim().Split('\n', StringSplitOptions.TrimEntries).TakeLast(ShownLines));
 
     private static string ReadSteps()
     {
