@@ -50,7 +50,7 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
 
     private static TaskGroup Apply(TaskGroup group, ServiceSettings settings)
     {
-        bool IsPublic(Service service) => service.Meta.ContainsKey(RuleReader.AddressKey) || group.Services.Count == 1;
+        bool IsPublic(Service service) => IngressMeta.Address.Read(service.Meta) is not null || group.Services.Count == 1;
         EquatableMap<string> WithEnv(JobTask task) => settings.Env.Aggregate(task.Env, (all, variable) => all.SetItem(variable.Key, variable.Value));
         return group with
         {

@@ -11,6 +11,10 @@ public static class IngressMeta
 
     public static TypedKey<string?> Redirect { get; } = TypedKey.Text(RuleReader.RedirectKey);
 
+    public static TypedKey<string?> Sticky { get; } = TypedKey.Text(RuleReader.StickyKey);
+
+    public static TypedKey<string?> Protocol { get; } = TypedKey.Text(RuleReader.ProtocolKey);
+
     /// <summary>Null also while it is <see cref="RuleReader.AnyPort"/>.</summary>
     public static TypedKey<int?> StablePort { get; } = TypedKey.Number(RuleReader.PortKey);
 

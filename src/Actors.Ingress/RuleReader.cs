@@ -22,6 +22,8 @@ public static partial class RuleReader
     public const string RedirectKey = "ingress_redirect";
     public const string DrainKey = "ingress_drain";
 
+    internal const string StickyKey = "ingress_sticky";
+    internal const string ProtocolKey = "ingress_protocol";
     private const string AllowedKey = "ingress_allow";
 
     /// <summary>Users of whom none can sign in.</summary>
@@ -116,7 +118,7 @@ public static partial class RuleReader
         PortKey => rule with { StablePort = TryNumber(value, 1, 65535, out var port) ? port : throw new FormatException($"found \"{value}\", expected a port from 1 to 65535, or auto") },
         "ingress_strip" => rule with { StripPrefix = value.StartsWith('/') ? value.TrimEnd('/') : throw new FormatException($"found \"{value}\", expected the beginning of a path such as /api") },
         "ingress_host" => rule with { RewriteHost = value switch { "pass" => false, "rewrite" => true, _ => throw new FormatException($"found \"{value}\", expected pass or rewrite") } },
-        "ingress_sticky" => value switch
+        StickyKey => value switch
         {
             "cookie" => rule with { Sticky = Stickiness.Cookie },
             "ip" => rule with { Sticky = Stickiness.Address },
@@ -124,7 +126,7 @@ public static partial class RuleReader
             _ => throw new FormatException($"found \"{value}\", expected cookie, ip or header:<name>"),
         },
         WeightKey => TryNumber(value, 0, 100, out _) ? rule : throw new FormatException($"found \"{value}\", expected the canaries' share from 0 to 100"),
-        "ingress_protocol" => rule with
+        ProtocolKey => rule with
         {
             Protocol = value switch
             {

@@ -1,5 +1,6 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Ingress;
 
 namespace Actors.Aspire.Deploying;
 
@@ -34,7 +35,7 @@ internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, str
     {
         var ip = instances.SelectMany(allocation => allocation.Resources.Ports).Select(port => port.HostIp).Order(StringComparer.Ordinal).FirstOrDefault("");
         var host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip;
-        return [.. group.Services.SelectMany(service => service.Meta.GetValueOrDefault("ingress", "").Split(',', StringSplitOptions.RemoveEmptyEntries))
+        return [.. group.Services.SelectMany(service => IngressMeta.Address.Read(service.Meta)?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [])
             .Select(address => address.Replace("://:", $"://{host}:", StringComparison.Ordinal))];
     }
 }

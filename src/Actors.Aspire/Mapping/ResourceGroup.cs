@@ -108,7 +108,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
 
             // A project may bring its first data, as the Identity template brings its database.
             Meta = EquatableMap.Of([.. _volumes.Index().Where(mount => resource is ProjectResource && !mount.Item.IsReadOnly)
-                .Select(mount => (TaskMeta.Seed(mount.Index), "image"))]),
+                .Select(mount => (TaskMeta.Seed(mount.Index).Name, TaskMeta.FromImage))]),
             Templates = [.. _values.ToTemplates(), .. files.Templates],
             VolumeMounts = [.. _volumes.Select(mount => new VolumeMount { Volume = NameOf(resource, mount), Destination = mount.Target, ReadOnly = mount.IsReadOnly ? true : null })],
             Resources = new Resources { MemoryMb = resource.TryGetLastAnnotation<MemoryAnnotation>(out var memory) ? memory.Megabytes : MemoryMb },

@@ -40,7 +40,7 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
 
     public string? Environment { get; init; }
 
-    /// <summary>The job that the region has, or null.</summary>
+    /// <summary>The deployed version of the job. Null before the first deployment.</summary>
     public Job? Running { get; init; }
 
     /// <summary>The architecture for which they were built, or null.</summary>

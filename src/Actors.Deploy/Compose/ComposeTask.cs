@@ -93,7 +93,7 @@ internal sealed class ComposeTask
     {
         var task = program.Task;
         if (task.RestartPolicy?.Mode == "delay")
-            task = task with { Meta = task.Meta.SetItem(TaskMeta.UnhealthyRestarts, $"{ServicePolicies.RestartsInRow}") };
+            task = task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, ServicePolicies.RestartsInRow) };
         if (Service is { Host: null, MustComplete: true })
             _needs.ThisRelease(Service.Value, "a one-off service before another one");
 
@@ -102,7 +102,7 @@ internal sealed class ComposeTask
         else if (Service.Host is not null)
             task = task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } };
         else if (Service.MustComplete || Policies.MayComplete())
-            task = task with { Meta = task.Meta.SetItem(TaskMeta.Completion, Service.MustComplete ? "required" : "allowed") };
+            task = task with { Meta = TaskMeta.Completion.With(task.Meta, Service.MustComplete ? TaskCompletion.Required : TaskCompletion.Allowed) };
         return program with { Task = task };
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
@@ -121,17 +120,18 @@ public static class AppMapper
         var settings = port.IsMain ? service.Settings : new ServiceSettings { Drain = service.Settings.Drain };
         var meta = EquatableMap<string>.Empty;
         if (service.Hostnames is { } names && !port.IsUdp)
-            meta = meta.SetItem("hostnames", string.Join(',', names));
-        meta = settings.AddIngress(port.Address.Length > 0 ? meta.SetItem("ingress", port.Address) : meta);
+            meta = meta.SetItem(JobNames.Key, string.Join(',', names));
+        meta = settings.AddIngress(port.Address.Length > 0 ? IngressMeta.Address.With(meta, port.Address) : meta);
 
+        var isPublic = IngressMeta.Address.Read(meta) is not null;
         var sticky = settings.Sticky.Length > 0 ? settings.Sticky : port.Sticky;
-        if (meta.ContainsKey("ingress") && sticky is not ("" or ServiceSettings.NotSticky))
-            meta = meta.SetItem("ingress_sticky", sticky);
+        if (isPublic && sticky is not ("" or ServiceSettings.NotSticky))
+            meta = IngressMeta.Sticky.With(meta, sticky);
 
         var protocol = port.IsUdp ? "udp" : settings.Protocol.Length > 0 ? settings.Protocol : port.Protocol;
-        if (protocol.Length > 0 && (meta.ContainsKey("ingress") || port is { IsUdp: true, LocalPort: not null }))
-            meta = meta.SetItem("ingress_protocol", protocol);
-        return port.LocalPort is { } local ? meta.SetItem("ingress_port", local.ToString(CultureInfo.InvariantCulture)) : meta;
+        if (protocol.Length > 0 && (isPublic || port is { IsUdp: true, LocalPort: not null }))
+            meta = IngressMeta.Protocol.With(meta, protocol);
+        return IngressMeta.StablePort.With(meta, port.LocalPort);
     }
 
     private static IEnumerable<JobTask> Tasks(AppModel app, AppService service, AppProgram program)

@@ -1,3 +1,4 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Compose;
@@ -14,7 +15,7 @@ public sealed record ImageVolumeNaming(Func<AppService, string, VolumeRequest> R
 internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppReport report)
 {
     /// <summary>The key in the metadata of a task that lists these folders, so that later deployments keep their volumes.</summary>
-    private const string MetaKey = "image_volumes";
+    private static readonly TypedKey<IReadOnlyList<string>> Folders = TypedKey.List("image_volumes", ':');
 
     /// <exception cref="DeployException">The input separates one of these volumes from its folder.</exception>
     public AppService Add(AppService service)
@@ -23,7 +24,7 @@ internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppRe
             return service;
         var group = running?.TaskGroups.FirstOrDefault(candidate => candidate.Name == service.Name);
         var before = group?.Tasks.FirstOrDefault(task => task.Name == service.Main.Task.Name);
-        foreach (var mount in before?.VolumeMounts.Where(mount => FoldersOf(before).Contains(mount.Destination)) ?? [])
+        foreach (var mount in before?.VolumeMounts.Where(mount => Folders.Read(before.Meta).Contains(mount.Destination)) ?? [])
             service = Keep(service, mount.Destination, group!.Volumes[mount.Volume]);
 
         var image = service.Main.Task.Config.GetValueOrDefault("image")?.AsString();
@@ -40,8 +41,6 @@ internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppRe
 
         return service;
     }
-
-    private static string[] FoldersOf(JobTask task) => task.Meta.GetValueOrDefault(MetaKey, "").Split(':', StringSplitOptions.RemoveEmptyEntries);
 
     private static IEnumerable<string> FindUncovered(AppService service, string? image)
     {
@@ -74,7 +73,7 @@ internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppRe
         var task = service.Main.Task;
         task = task with
         {
-            Meta = task.Meta.SetItem(MetaKey, string.Join(':', [.. FoldersOf(task), folder])).SetItem(TaskMeta.Seed(task.VolumeMounts.Count), "image"),
+            Meta = TaskMeta.Seed(task.VolumeMounts.Count).With(Folders.With(task.Meta, [.. Folders.Read(task.Meta), folder]), TaskMeta.FromImage),
             VolumeMounts = [.. task.VolumeMounts, new VolumeMount { Volume = request.Name, Destination = folder }],
         };
         return service.WithMain(main => main with { Task = task }) with { Volumes = [.. service.Volumes, request] };

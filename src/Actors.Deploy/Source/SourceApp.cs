@@ -15,7 +15,7 @@ public sealed record SourceTarget(string JobId, string Namespace, string Driver,
 
     public string? Environment { get; init; }
 
-    /// <summary>The job that the region has, or null.</summary>
+    /// <summary>The deployed version of the job. Null before the first deployment.</summary>
     public Job? Running { get; init; }
 
     /// <summary>The counts of the job that runs, by group.</summary>

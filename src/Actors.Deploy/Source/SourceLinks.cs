@@ -1,11 +1,11 @@
 using System.Buffers.Binary;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.Ingress;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Source;
@@ -59,11 +59,8 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         return service.WithMainPort(port => port with { LocalPort = local }) with { Hostnames = isCalled && _hasNames ? [service.Name] : null };
     }
 
-    private int? RunningLocalPort(AppService service)
-    {
-        var text = target.FindRunning(service.Name)?.Services.FirstOrDefault()?.Meta.GetValueOrDefault("ingress_port");
-        return int.TryParse(text, CultureInfo.InvariantCulture, out var port) ? port : null;
-    }
+    private int? RunningLocalPort(AppService service) =>
+        target.FindRunning(service.Name)?.Services.FirstOrDefault() is { } running ? IngressMeta.StablePort.Read(running.Meta) : null;
 
     private int ChooseLocalPort(AppService service, HashSet<int> taken)
     {

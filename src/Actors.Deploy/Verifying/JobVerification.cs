@@ -101,7 +101,7 @@ internal sealed class JobVerification(DeployTarget target, Job job)
         if (await Task.WhenAll(asked).ConfigureAwait(false) is { Length: > 0 } answers) return answers;
 
         // Other services reach it by name. It may be a database, which would log the request as an attack.
-        if (services.Exists(service => service.Meta.ContainsKey("hostnames")))
+        if (services.Exists(service => service.Meta.ContainsKey(JobNames.Key)))
         {
             var probes = await probing.ConfigureAwait(false);
             return [.. services.Where(HasStablePort).Select(service => AskStablePort(group, service, probes))];
@@ -121,7 +121,7 @@ internal sealed class JobVerification(DeployTarget target, Job job)
 
     private static AddressAnswer AskStablePort(Group group, Service service, ServiceProbes probes)
     {
-        var text = $"127.0.0.1:{service.Meta["ingress_port"]} on every node";
+        var text = $"127.0.0.1:{service.Meta[IngressMeta.StablePort]} on every node";
         return IsUdp(service) ? AddressRequest.OfUdp(text) : probes.Confirm(new AddressAnswer(text, Reach.Works), group.Definition.Name, service.PortLabel);
     }
 
@@ -139,7 +139,7 @@ internal sealed class JobVerification(DeployTarget target, Job job)
 
     private static bool IsTcp(PublicAddress address) => address.Protocol is IngressProtocol.Tcp or IngressProtocol.Tls;
 
-    private static bool HasStablePort(Service service) => service.Meta.ContainsKey("ingress_port");
+    private static bool HasStablePort(Service service) => service.Meta.ContainsKey(IngressMeta.StablePort);
 
     private static bool IsUdp(Service service) => RuleReader.Read(service.Meta).Protocol == InstanceProtocol.Udp;
 

@@ -6,9 +6,6 @@ namespace Actors.Deploy.Compose;
 /// <param name="Origin">The path that the whole volume stands for.</param>
 internal sealed record PathVolume(string Name, string Origin)
 {
-    public const string Once = "once";
-    public const string Update = "update";
-
     public string Subpath { get; init; } = "";
 
     /// <summary><see cref="Once"/> or <see cref="Update"/>; null: no files are copied into it.</summary>
@@ -43,7 +40,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
     public ProjectUpload UploadOf(string path, bool isSeed)
     {
         var inner = _uses.Select(uses => uses.Key).Where(other => other != path && MountSyntax.IsWithin(other, path));
-        var excluded = inner.Where(other => VolumeOf(other) is { Subpath: "", Seed: not PathVolume.Update });
+        var excluded = inner.Where(other => VolumeOf(other) is { Subpath: "", Seed: not TaskMeta.Update });
         if (IsWholeProject(path))
         {
             var secrets = reader.Entries(reader.File.Root["secrets"]).Select(secret => secret["file"]).OfType<YamlValue>();
@@ -90,7 +87,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
             return null;
         if (entries is not [] && !isData && uses.Exists(use => use.PrefersCopy))
             return null;
-        if (WithinOther(path) is { } outer && (outer.Seed != PathVolume.Update || !isData))
+        if (WithinOther(path) is { } outer && (outer.Seed != TaskMeta.Update || !isData))
             return outer;
         return uses.TrueForAll(use => use.Mount.IsReadOnly) ? null : WithSeed(own, entries is not [], isData);
     }
@@ -99,8 +96,8 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
     {
         var running = _uses[volume.Origin].SelectMany(use => RunningMount.Of(use.Task.Service)).FirstOrDefault(mount => mount.Volume == volume.Name);
         if (running is null || !target.HasVolume(volume.Name))
-            return volume with { Seed = !hasFiles ? null : isData ? PathVolume.Once : PathVolume.Update };
-        var isRenewed = running.Seed == PathVolume.Update && hasFiles;
+            return volume with { Seed = !hasFiles ? null : isData ? TaskMeta.Once : TaskMeta.Update };
+        var isRenewed = running.Seed == TaskMeta.Update && hasFiles;
         return running.Archive is null ? volume : volume with { Seed = running.Seed, Archive = isRenewed ? null : running.Archive };
     }
 
@@ -115,7 +112,7 @@ internal sealed class ProjectStorage(ComposeReader reader, ComposeTarget target,
         }
 
         return _uses[path].Select(use => RunningMount.At(use.Task.Service, use.Mount.Target)).OfType<RunningMount>()
-            .Where(mount => mount.Seed != PathVolume.Update && path.Replace('\\', '/').EndsWith($"/{mount.Subpath}", StringComparison.Ordinal))
+            .Where(mount => mount.Seed != TaskMeta.Update && path.Replace('\\', '/').EndsWith($"/{mount.Subpath}", StringComparison.Ordinal))
             .Select(mount => new PathVolume(mount.Volume, path) { Subpath = mount.Subpath }).FirstOrDefault();
     }
 

@@ -11,8 +11,8 @@ internal sealed record RunningMount(string Volume, string Target, string Subpath
         (mount, index) => new RunningMount(
             mount.Volume,
             mount.Destination.TrimEnd('/'),
-            task.Meta.GetValueOrDefault(TaskMeta.Subpath(index), ""),
-            task.Meta.GetValueOrDefault(TaskMeta.Seed(index)),
+            TaskMeta.Subpath(index).Read(task.Meta) ?? "",
+            TaskMeta.Seed(index).Read(task.Meta),
             task.Artifacts.FirstOrDefault(artifact => artifact.Destination == TaskMeta.SeedArchive(index))?.Source));
 
     public static RunningMount? At(ComposeService service, string target) => Of(service).FirstOrDefault(mount => mount.Target == target);

@@ -15,8 +15,6 @@ internal sealed record HostMount(string Volume, string Inside, bool IsReadOnly, 
 /// <summary>Gives each mount of a service, and each <c>VOLUME</c> of its image, a place in the region.</summary>
 internal sealed class TaskMounts(ComposeReader reader, ComposeService service, ComposeTarget target, TaskFiles files, NodeNeeds needs)
 {
-    private const string FromImage = "image";
-
     public List<ComposeMount> Written { get; } = new MountSyntax(reader).Read(service.Value);
 
     public List<HostMount> Volumes { get; } = [];
@@ -24,7 +22,7 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
     public List<ComposeMount> Memory => Written.FindAll(mount => mount.Kind == MountKind.Memory);
 
     /// <summary>Tells the node how to prepare the mounts.</summary>
-    public EquatableMap<string> Meta { get; private set; } = EquatableMap.Of((TaskMeta.InstanceVolumes, FromImage));
+    public EquatableMap<string> Meta { get; private set; } = TaskMeta.InstanceVolumes.With(EquatableMap<string>.Empty, [TaskMeta.FromImage]);
 
     /// <summary>By the name of the host volume.</summary>
     public Dictionary<string, BackupSettings> Backups { get; } = [];
@@ -89,12 +87,12 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
         if (isPerInstance || PathRules.Scratch().IsMatch(mount.Target))
         {
             reader.Note(mount.Place, $"each instance has its own {mount.Target}, which survives restarts but no update. To keep it, mount a named volume");
-            Meta = Meta.SetItem(TaskMeta.InstanceVolumes, $"{Meta[TaskMeta.InstanceVolumes]}:{mount.Target}");
+            Meta = TaskMeta.InstanceVolumes.With(Meta, [.. TaskMeta.InstanceVolumes.Read(Meta), mount.Target]);
             return;
         }
 
         reader.Note(mount.Place, $"{mount.Target} of {mount.Source} is kept in the volume {volume} on a node");
-        AddVolume(mount, volume, "", mount.NoCopy ? null : FromImage);
+        AddVolume(mount, volume, "", mount.NoCopy ? null : TaskMeta.FromImage);
     }
 
     private void AddNamed(ComposeMount mount)
@@ -126,7 +124,7 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
             reader.Note(declared, $"no node has the external volume {volume}, so it is created empty. Volumes of Docker are not copied");
         }
 
-        AddVolume(mount, volume, mount.Subpath, mount is { NoCopy: false, Subpath: "" } ? FromImage : null);
+        AddVolume(mount, volume, mount.Subpath, mount is { NoCopy: false, Subpath: "" } ? TaskMeta.FromImage : null);
     }
 
     private void AddOfProject(ComposeMount mount, ProjectStorage storage)
@@ -137,8 +135,8 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
         {
             reader.Note(mount.Place, $"{mount.Written} is {Describe(volume)}" + volume switch
             {
-                { Seed: PathVolume.Once, Archive: null } => ". Its files are copied once, so stop the programs that write them here first",
-                { Seed: PathVolume.Update, Archive: null } => ". Files that you change are copied again. With \":ro\", the service could run on any node",
+                { Seed: TaskMeta.Once, Archive: null } => ". Its files are copied once, so stop the programs that write them here first",
+                { Seed: TaskMeta.Update, Archive: null } => ". Files that you change are copied again. With \":ro\", the service could run on any node",
                 _ => "",
             });
             if (volume.Seed is not null)
@@ -204,13 +202,12 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
 
     private void AddVolume(ComposeMount mount, string volume, string subpath, string? seed, bool isManaged = false)
     {
-        var isCopied = seed is PathVolume.Once or PathVolume.Update;
+        var isCopied = seed is TaskMeta.Once or TaskMeta.Update;
         if (isCopied || subpath.Length > 0)
             needs.ThisRelease(mount.Place, "this mount");
-        if (seed is not null)
-            Meta = Meta.SetItem(TaskMeta.Seed(Volumes.Count), seed);
+        Meta = TaskMeta.Seed(Volumes.Count).With(Meta, seed);
         if (subpath.Length > 0)
-            Meta = Meta.SetItem(TaskMeta.Subpath(Volumes.Count), subpath);
+            Meta = TaskMeta.Subpath(Volumes.Count).With(Meta, subpath);
 
         var before = RunningMount.At(service, mount.Target)?.Volume;
         if (before is not null && before != volume)
