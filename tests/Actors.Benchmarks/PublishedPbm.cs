@@ -20,7 +20,7 @@ internal static class PublishedPbm
         var output = Path.Combine(folder, "pbm");
         var start = new ProcessStartInfo("dotnet",
         [
-            "publish", Path.Combine(Checkout(), "src", "Actors.Cli"), "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "false",
+            "publish", Path.Combine(Builds.FindCheckout(), "src", "Actors.Cli"), "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "false",
             "-p:PublishReadyToRun=true", "--artifacts-path", folder, "-o", output, "-v", "quiet", "--nologo",
             // Compilers that stay to serve the next build take part of the machine that is measured.
             "--disable-build-servers",
@@ -50,16 +50,4 @@ internal static class PublishedPbm
     public static PbmProcess StartAgent(string program, string folder, IReadOnlyList<int> ports) => PbmProcess.StartProgram(program, [
         "agent", "-dev", "-data-dir", folder, "-bind", "127.0.0.1", "-node-name", "bench",
         "-http-port", $"{ports[0]}", "-rpc-port", $"{ports[1]}", "-cluster-port", $"{ports[2]}"]);
-
-    /// <summary>The folder of this repository.</summary>
-    public static string Checkout()
-    {
-        for (var folder = new DirectoryInfo(AppContext.BaseDirectory); folder is not null; folder = folder.Parent)
-        {
-            if (File.Exists(Path.Combine(folder.FullName, "Actors.sln")))
-                return folder.FullName;
-        }
-
-        throw new InvalidOperationException($"{AppContext.BaseDirectory} is in no checkout of Actors");
-    }
 }

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>A few rounds of random commands with fixed seeds. Many rounds with new seeds: <c>tests/Actors.Benchmarks -- commands</c>.</summary>
+/// <summary>A few rounds of random commands with fixed seeds. The long tests draw new seeds.</summary>
 public sealed class CommandsTests(ITestOutputHelper output)
 {
     [Theory]

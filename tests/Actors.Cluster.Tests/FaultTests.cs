@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>Some faults of the replicated log. All of them, a hundred times: <c>tests/Actors.Benchmarks -- faults</c>.</summary>
+/// <summary>Some faults of the replicated log. The long tests have all of them.</summary>
 public sealed class FaultTests(ITestOutputHelper output)
 {
     [Fact]

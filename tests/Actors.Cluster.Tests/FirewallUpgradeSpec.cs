@@ -45,10 +45,10 @@ public sealed class FirewallUpgradeSpec(ITestOutputHelper output) : IAsyncLifeti
     [Fact]
     public async Task Dynamic_ports_of_a_released_region_are_as_open_as_before_until_the_operator_chooses()
     {
-        await RestartAsync(LastRelease.Program);
+        await RestartAsync(Builds.ReleasedProgram);
         await StopAsync();
         await ForgetFirewallAsync();
-        await RestartAsync(LastRelease.Program);
+        await RestartAsync(Builds.ReleasedProgram);
         await _api.RunAsync(Job);
         var allocation = await _api.GetAsync($"/v1/allocation/{(await _api.RunningAsync("inner", 1, Patience))[0]["ID"]}");
         var ports = allocation["AllocatedResources"]!["Shared"]!["Ports"]!.AsArray();

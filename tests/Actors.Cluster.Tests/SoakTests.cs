@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>A short soak test. The long one is <c>tests/Actors.Benchmarks -- soak</c>.</summary>
+/// <summary>A short soak test. The long tests have a larger one.</summary>
 public sealed class SoakTests(ITestOutputHelper output)
 {
     [Fact]

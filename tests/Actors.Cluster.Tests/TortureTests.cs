@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
-/// <summary>A client whose agent, engine and tasks are killed at random while its allocations churn. Longer and with more of them: <c>tests/Actors.Benchmarks -- torture</c>.</summary>
+/// <summary>A client whose agent, engine and tasks are killed at random while its allocations churn. The long tests use all drivers.</summary>
 public sealed class TortureTests(ITestOutputHelper output)
 {
     [Fact]

@@ -6,11 +6,11 @@ namespace Actors.Cluster.Tests;
 
 public sealed class UpgradeSpec(ITestOutputHelper output)
 {
-    /// <summary><c>Actors.Benchmarks upgrade</c> does the same with any release, also goes back, and measures how long writes pause.</summary>
+    /// <summary>The long tests also go back to the release, and limit how long writes pause.</summary>
     [Fact]
     public async Task A_region_of_the_last_release_is_upgraded_agent_by_agent_without_losing_writes_or_tasks()
     {
-        var options = new UpgradeOptions(LastRelease.Program, PbmProcess.Program, IsEncrypted: true)
+        var options = new UpgradeOptions(Builds.ReleasedProgram, PbmProcess.Program, IsEncrypted: true)
         {
             GoesBack = false,
             WritePause = TimeSpan.FromMilliseconds(250),

@@ -2,9 +2,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Machines.Tests;
 
-public sealed class MachinesFixture()
-    : ThreeMachines(Environment.GetEnvironmentVariable("ACTORS_DEB") ?? throw new InvalidOperationException("ACTORS_DEB is not set. Run: tests/run Machines")),
-        IAsyncLifetime;
+public sealed class MachinesFixture : ThreeMachines, IAsyncLifetime;
 
 /// <summary>All journeys share the machines, so that these are set up once.</summary>
 [CollectionDefinition(Name)]

@@ -4,7 +4,7 @@ using Xunit.Abstractions;
 
 namespace Actors.Machines.Tests;
 
-/// <summary>What people do from outside the region. The trial <c>machines</c> of the benchmarks interrupts, grows, shrinks and upgrades one.</summary>
+/// <summary>What people do from outside the region. The long tests also grow, shrink and upgrade one.</summary>
 [Collection(MachinesCollection.Name)]
 public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper output) : Journey(machines, output)
 {

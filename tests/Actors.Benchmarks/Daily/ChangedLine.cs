@@ -14,7 +14,7 @@ internal static class ChangedLine
     public static async Task MeasureAsync(Report report, string pbm, AgentApi api, CancellationToken cancellationToken)
     {
         using var folder = new TemporaryFolder("bench-notes-");
-        await DailyBenchmark.RunProgramAsync("cp", ["-rT", Path.Combine(PublishedPbm.Checkout(), "samples", "notes"), folder.Path]);
+        await DailyBenchmark.RunProgramAsync("cp", ["-rT", Path.Combine(Builds.FindCheckout(), "samples", "notes"), folder.Path]);
         await UpAsync(pbm, api, folder.Path, cancellationToken);
         await RestAsync(api, await CollectorCounts.ReadAsync(api), cancellationToken);
 

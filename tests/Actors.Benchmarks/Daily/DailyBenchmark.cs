@@ -48,7 +48,7 @@ internal sealed class DailyBenchmark : IBenchmark
     private static async Task<string> UnpackAsync(Report report, TemporaryFolder folder)
     {
         report.Note("building the Debian package");
-        await RunProgramAsync(Path.Combine(PublishedPbm.Checkout(), "src", "packaging", "build"), ["deb", folder.Path]);
+        await RunProgramAsync(Path.Combine(Builds.FindCheckout(), "src", "packaging", "build"), ["deb", folder.Path]);
         await RunProgramAsync("dpkg-deb", ["-x", Directory.GetFiles(folder.Path, "*.deb").Single(), folder.Path]);
         return folder.At("usr", "lib", "actors", "pbm");
     }
@@ -58,7 +58,7 @@ internal sealed class DailyBenchmark : IBenchmark
     {
         var environment = new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{agent.Api.Address}" };
         await CompareAsync(bar: 2, "node", "status");
-        await CompareAsync(bar: 3, "job", "validate", Path.Combine(PublishedPbm.Checkout(), "samples", "jobs", "example.nomad.hcl"));
+        await CompareAsync(bar: 3, "job", "validate", Path.Combine(Builds.FindCheckout(), "samples", "jobs", "example.nomad.hcl"));
 
         async Task CompareAsync(double bar, params string[] command)
         {

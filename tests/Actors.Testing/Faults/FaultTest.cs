@@ -13,14 +13,13 @@ public sealed record FaultOptions(int Rounds, int Seed)
     /// <summary>The longest pause, cut or full disk.</summary>
     public TimeSpan LongestFault { get; init; } = TimeSpan.FromSeconds(60);
 
-    /// <summary>Only these faults; empty: all.</summary>
-    public IReadOnlyList<string> Only { get; init; } = [];
+    /// <summary>The name of the only kind of fault; null: all kinds.</summary>
+    public string? Only { get; init; }
 
     public Action<string> Tell { get; init; } = _ => { };
 }
 
-/// <param name="Recoveries">How long it took after each fault until all servers worked again, by the name of the fault.</param>
-public sealed record FaultOutcome(IReadOnlyList<string> Problems, int Writes, int Reads, int Placements, ILookup<string, TimeSpan> Recoveries);
+public sealed record FaultOutcome(IReadOnlyList<string> Problems, int Writes, int Reads, int Placements);
 
 /// <summary>
 /// Three servers, each on a host and a disk of its own, to which things happen while jobs are written, read and placed. Afterwards nothing that was acknowledged may be missing, the
@@ -50,8 +49,7 @@ public static class FaultTest
     private static async Task<FaultOutcome> RunAsync(ThreeServers region, FaultOptions options, CancellationToken cancellationToken)
     {
         var random = new Random(options.Seed);
-        var faults = new ServerFaults(region, random, options.LongestFault).All.Where(f => options.Only.Count == 0 || options.Only.Contains(f.Key)).ToList();
-        var recoveries = new List<(string Fault, TimeSpan Took)>();
+        var faults = new ServerFaults(region, random, options.LongestFault).All.Where(f => options.Only is null || options.Only == f.Key).ToList();
         var problems = new List<string>();
         await using var clients = PbmProcess.Start("bench", "clients", "-servers", region.RpcAddresses, "-count", $"{SimulatedClients}", "-driver", "raw_exec", "-cpu", "4000", "-memory", "40000");
         await using var writes = new AcknowledgedWrites(region, writers: 3, pause: TimeSpan.FromMilliseconds(400));
@@ -80,7 +78,6 @@ public static class FaultTest
                     problems.Add($"round {round}, {name}: {e.Message}\n{region.Output}");
                 }
 
-                recoveries.Add((name, watch.Elapsed));
                 options.Tell(string.Create(CultureInfo.InvariantCulture, $"{round} {name}: recovered in {watch.Elapsed.TotalSeconds:0.0} s; {writes.Count} writes, {reads.Count} reads, {placed.Count} placements"));
             }
 
@@ -91,7 +88,7 @@ public static class FaultTest
             await placed.StopAsync();
             if (problems.Count == 0)
                 problems.AddRange([.. await writes.FindProblemsAsync(), .. await FindWronglyPlacedAsync(region, placed)]);
-            return new FaultOutcome(problems, writes.Count, reads.Count, placed.Count, recoveries.ToLookup(r => r.Fault, r => r.Took));
+            return new FaultOutcome(problems, writes.Count, reads.Count, placed.Count);
         }
         finally
         {

@@ -6,7 +6,7 @@ namespace Actors.Testing.Machines;
 /// A region as <c>pbm machine init</c> sets it up: three machines with the Debian package, each a server and a client. <c>pbm up</c> has deployed
 /// the web service of <c>Shop</c> to machine b, and its PostgreSQL to machine c. The test itself is a fourth machine, outside the region.
 /// </summary>
-public class ThreeMachines(string package)
+public class ThreeMachines
 {
     private readonly TemporaryFolder _folder = new("actors-machines-");
     private TestHosts? _hosts;
@@ -49,7 +49,8 @@ public class ThreeMachines(string package)
         await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io; nft flush ruleset; sysctl net.ipv4.ip_forward=0");
         await Database.RunAsync("useradd -m admin; cp -r /root/.ssh ~admin; chown -R admin ~admin; echo 'admin ALL=NOPASSWD: ALL' >/etc/sudoers.d/admin");
         InitOutput = await Laptop.RunAsync(
-            "machine", "init", "-yes", "-package", package, "-config", Laptop.SiteFile, A.Destination, Web.Destination, $"admin@{Database.Address}");
+            "machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile,
+            A.Destination, Web.Destination, $"admin@{Database.Address}");
 
         await A.RunAsync($"echo {Alerts.Url} | pbm alert set -url-file -");
         await Programs.RunAsync("bash", Programs.Script("shop"), A.PathOf("/root/shop"));

@@ -1,4 +1,4 @@
-namespace Actors.Benchmarks.Fuzzing;
+namespace Actors.Long.Tests.Fuzzing;
 
 /// <summary>A reader of input that anybody may send.</summary>
 /// <param name="Name">What is read.</param>

@@ -1,6 +1,5 @@
 using System.Net;
 using Actors.Api.Hosting;
-using Actors.Api.Fixtures;
 using Actors.Server;
 using Actors.Server.Admission;
 using Actors.Web;
@@ -11,7 +10,7 @@ using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 
-namespace Actors.Benchmarks.Web;
+namespace Actors.Api.Fixtures;
 
 /// <summary>The HTTP API and the web UI on a free port, over a region in memory.</summary>
 internal static class MemoryApi
@@ -34,5 +33,6 @@ internal static class MemoryApi
         return app;
     }
 
-    public static Uri AddressOf(WebApplication app) => new(app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
+    public static Uri AddressOf(WebApplication app) =>
+        new(app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First());
 }

@@ -1,8 +1,6 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Text;
 using Actors.Api.Fixtures;
-using Actors.Benchmarks.Web;
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;
@@ -10,7 +8,7 @@ using Actors.Server.Variables;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
-namespace Actors.Benchmarks.Fuzzing;
+namespace Actors.Long.Tests.Fuzzing;
 
 /// <summary>The HTTP API as a caller without a token reaches it: whatever it sends, the answer is no internal error.</summary>
 internal sealed class HttpTarget : IAsyncDisposable
@@ -30,7 +28,8 @@ internal sealed class HttpTarget : IAsyncDisposable
         "PUT /v1/acl/token/onetime/exchange\n\n{\"OneTimeSecretID\": \"5e9f1844-e837-48ac-b27d-d56b7bada85c\"}",
         "PUT /v1/acl/login\n\n{\"AuthMethodName\": \"pipeline\", \"LoginToken\": \"eyJhbGciOiJSUzI1NiIsImtpZCI6IjEifQ.eyJpc3MiOiJhIn0.c2ln\"}",
         "PUT /v1/acl/oidc/auth-url\n\n{\"AuthMethodName\": \"company\", \"RedirectURI\": \"http://localhost:4649/oidc/callback\", \"ClientNonce\": \"n\"}",
-        "PUT /v1/acl/oidc/complete-auth\n\n{\"AuthMethodName\": \"company\", \"State\": \"s\", \"Code\": \"c\", \"ClientNonce\": \"n\", \"RedirectURI\": \"http://localhost\"}",
+        "PUT /v1/acl/oidc/complete-auth\n\n"
+            + "{\"AuthMethodName\": \"company\", \"State\": \"s\", \"Code\": \"c\", \"ClientNonce\": \"n\", \"RedirectURI\": \"http://localhost\"}",
         "PUT /v1/message\n\n{\"Id\": 1}",
         "PUT /v1/search/fuzzy\n\n{\"Text\": \"web\", \"Context\": \"all\"}",
     ];
@@ -43,7 +42,11 @@ internal sealed class HttpTarget : IAsyncDisposable
     private HttpTarget(WebApplication app)
     {
         _app = app;
-        _http = new HttpClient(new SocketsHttpHandler { RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1 }) { BaseAddress = MemoryApi.AddressOf(app), Timeout = TimeSpan.FromSeconds(60) };
+        _http = new HttpClient(new SocketsHttpHandler { RequestHeaderEncodingSelector = (_, _) => Encoding.Latin1 })
+        {
+            BaseAddress = MemoryApi.AddressOf(app),
+            Timeout = TimeSpan.FromSeconds(60),
+        };
     }
 
     /// <summary>Starts the API with access control.</summary>
@@ -57,9 +60,6 @@ internal sealed class HttpTarget : IAsyncDisposable
         first.EnsureSuccessStatusCode();
         return target;
     }
-
-    /// <summary>Somebody wants to end this program: the web server is told first.</summary>
-    public CancellationToken Stopping => _app.Lifetime.ApplicationStopping;
 
     /// <inheritdoc/>
     public ValueTask DisposeAsync()
@@ -75,13 +75,15 @@ internal sealed class HttpTarget : IAsyncDisposable
     {
         var parts = Encoding.Latin1.GetString(input).Split('\n', 3);
         var space = parts[0].IndexOf(' ', StringComparison.Ordinal);
-        if (parts.Length < 3 || space < 1 || !Uri.TryCreate(_http.BaseAddress!, parts[0][(space + 1)..], out var url) || url.Authority != _http.BaseAddress!.Authority)
+        if (parts.Length < 3 || space < 1)
+            return;
+        if (!Uri.TryCreate(_http.BaseAddress!, parts[0][(space + 1)..], out var url) || url.Authority != _http.BaseAddress!.Authority)
             return;
 
         using var request = new HttpRequestMessage(parts[0].StartsWith('P') ? HttpMethod.Put : HttpMethod.Get, url);
         request.Headers.TryAddWithoutValidation("X-Nomad-Token", parts[1]);
         if (parts[2].Length > 0)
-            request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes(parts[2])) { Headers = { ContentType = new MediaTypeHeaderValue("application/json") } };
+            request.Content = new ByteArrayContent(Encoding.Latin1.GetBytes(parts[2])) { Headers = { ContentType = new("application/json") } };
         var waits = url.Query.Contains("index", StringComparison.OrdinalIgnoreCase);
         HttpResponseMessage answer;
         try
@@ -97,8 +99,11 @@ internal sealed class HttpTarget : IAsyncDisposable
 
         using (answer)
         {
+            if (answer.StatusCode != HttpStatusCode.InternalServerError)
+                return;
+
             // Nomad answers some questions with 500, such as those about unknown regions.
-            if (answer.StatusCode == HttpStatusCode.InternalServerError && await answer.Content.ReadAsStringAsync() is var text && text.StartsWith("internal error", StringComparison.Ordinal))
+            if ((await answer.Content.ReadAsStringAsync()).StartsWith("internal error", StringComparison.Ordinal))
                 throw new InvalidDataException($"{parts[0].Split('?')[0]}: internal error");
         }
     }

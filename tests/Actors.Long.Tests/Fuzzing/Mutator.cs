@@ -1,4 +1,4 @@
-namespace Actors.Benchmarks.Fuzzing;
+namespace Actors.Long.Tests.Fuzzing;
 
 /// <summary>Damages valid input as transmission errors and attackers do.</summary>
 /// <param name="random">The same seed makes the same inputs.</param>
@@ -8,7 +8,8 @@ internal sealed class Mutator(Random random)
     private const int LongestRun = 300;
 
     private static readonly byte[] Signs = "\0\r\n\t \"'\\{}[]()<>:;,.%&=/?#@*$+-_0129eEnN"u8.ToArray();
-    private static readonly long[] Borders = [0, 1, -1, 127, 128, 255, 256, short.MaxValue, ushort.MaxValue, int.MaxValue, int.MinValue, uint.MaxValue, long.MaxValue, long.MinValue];
+    private static readonly long[] Borders =
+        [0, 1, -1, 127, 128, 255, 256, short.MaxValue, ushort.MaxValue, int.MaxValue, int.MinValue, uint.MaxValue, long.MaxValue, long.MinValue];
 
     /// <param name="input">What is valid.</param>
     /// <param name="others">Parts of them may get into it.</param>

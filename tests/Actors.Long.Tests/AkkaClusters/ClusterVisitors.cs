@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Testing;
 
-namespace Actors.Benchmarks.Clusters;
+namespace Actors.Long.Tests.AkkaClusters;
 
 /// <summary>Uses the counters and the singleton of the sample through its ready instances, and compares what all instances know about the members.</summary>
 internal sealed class ClusterVisitors(AgentApi api) : IAsyncDisposable
@@ -99,7 +99,7 @@ internal sealed class ClusterVisitors(AgentApi api) : IAsyncDisposable
     // Instances that the region has given up may still run, so all that were ever seen are asked.
     private async Task WatchAsync()
     {
-        var instances = (await api.GetAsync($"/v1/service/{AkkaClusterCommand.Job}")).AsArray()
+        var instances = (await api.GetAsync($"/v1/service/{AkkaClusterTests.Job}")).AsArray()
             .Select(instance => (Address: $"{instance!["Address"]}:{instance["Port"]}", IsReady: (bool)instance["Ready"]!)).ToList();
         _ready = [.. instances.Where(instance => instance.IsReady).Select(instance => instance.Address)];
         _seen.UnionWith(instances.Select(instance => instance.Address));

@@ -2,7 +2,7 @@ using System.Net.Http.Headers;
 using System.Text.Json.Nodes;
 using Actors.Testing;
 
-namespace Actors.Benchmarks.Clusters;
+namespace Actors.Long.Tests.AkkaClusters;
 
 /// <summary>A server and three clients with access control, each on a host of its own. The server is host 0.</summary>
 internal sealed class ClusterRegion : IAsyncDisposable
@@ -43,8 +43,9 @@ internal sealed class ClusterRegion : IAsyncDisposable
     /// <exception cref="InvalidOperationException">It failed.</exception>
     public async Task<string> PbmAsync(IEnumerable<string> arguments, params (string Name, string Value)[] variables)
     {
-        var environment = variables.ToDictionary();
-        (environment["NOMAD_ADDR"], environment["NOMAD_TOKEN"], environment["MSBUILDDISABLENODEREUSE"]) = ($"http://{Api.Address}", _token, "1");
+        var environment = CheapBuilds.With(variables.ToDictionary());
+        environment["NOMAD_ADDR"] = $"http://{Api.Address}";
+        environment["NOMAD_TOKEN"] = _token;
         var (code, output) = await PbmProcess.RunAsync(arguments, environment, TimeSpan.FromMinutes(15));
         return code == 0 ? output : throw new InvalidOperationException($"pbm ended with {code}:\n{output}");
     }

@@ -1,13 +1,13 @@
-using System.Diagnostics;
 using System.Security.Cryptography;
-using Actors.Testing.Machines;
+using System.Text.RegularExpressions;
 using Actors.Testing;
-using Actors.Testing.Volumes;
+using Actors.Testing.Machines;
+using Xunit.Abstractions;
 
-namespace Actors.Benchmarks.Machines;
+namespace Actors.Long.Tests.Machines;
 
 /// <summary>A site with PostgreSQL keeps its rows through ordinary commands, a drain, and the loss of its machine and of all machines.</summary>
-internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop laptop, string package, Report report)
+public sealed class SiteDataTests(ITestOutputHelper output) : FreshMachinesCase(3, output)
 {
     private const string Target = "/var/backups/actors";
     private const string Authority = "/var/lib/actors/tls/ca.pem";
@@ -18,18 +18,18 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
     private readonly List<int> _acknowledged = [];
     private int _nextRow;
 
-    private TestMachine A => machines[0];
+    private TestMachine A => Machines[0];
 
     private string[] Init =>
     [
-        "machine", "init", "-yes", "-package", package, "-config", laptop.SiteFile, "-server-config", laptop.PathOf("servers.hocon"),
-        .. machines.Select(machine => machine.Destination),
+        "machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile, "-server-config", Laptop.PathOf("servers.hocon"),
+        .. Machines.Select(machine => machine.Destination),
     ];
 
-    /// <param name="outsideAddress">The address at which the machines see this program.</param>
-    public async Task RunAsync(string outsideAddress)
+    [Fact]
+    public async Task A_site_keeps_its_rows_through_changes_a_drain_a_lost_machine_and_the_recovery_of_all_machines()
     {
-        using var alerts = new AlertReceiver(outsideAddress);
+        using var alerts = new AlertReceiver(Hosts.TestAddress);
         await DeployAsync(alerts);
         await ChangeUnderLoadAsync();
         await DrainUnderLoadAsync();
@@ -39,17 +39,17 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
 
     private async Task DeployAsync(AlertReceiver alerts)
     {
-        report.Title("The site is deployed, with its database on c");
-        await File.WriteAllTextAsync(laptop.PathOf("servers.hocon"), $"actors.server.backups.target = {Target}");
+        Output.WriteLine("The site is deployed, with its database on c");
+        await File.WriteAllTextAsync(Laptop.PathOf("servers.hocon"), $"actors.server.backups.target = {Target}");
         await PbmAsync(Init);
         await A.RunAsync($"echo {alerts.Url} | pbm alert set -url-file -");
         await PbmAsync("var", "put", "bank/secret", "pin=4711");
-        await PbmAsync("operator", "snapshot", "save", laptop.PathOf("before.snap"));
+        await PbmAsync("operator", "snapshot", "save", Laptop.PathOf("before.snap"));
 
-        var shop = laptop.PathOf("shop");
+        var shop = Laptop.PathOf("shop");
         await Programs.RunAsync("bash", Programs.Script("shop"), shop);
         await Programs.RunAsync("sed", "-i", "s/^  state:$/  state: { x-backup: { interval: 2m } }/", $"{shop}/compose.yaml");
-        laptop.BuildOn(A);
+        Laptop.BuildOn(A);
         await PbmAsync("up", "-yes", shop);
         await Programs.RunAsync("sed", "-i", "s/hostname == c/hostname != a/", $"{shop}/compose.yaml");
         await PbmAsync("up", "-yes", shop);
@@ -58,16 +58,16 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
 
     private async Task ChangeUnderLoadAsync()
     {
-        report.Title("The database is scaled and renamed under load, and the region returns to a state without the site");
-        var shop = laptop.PathOf("shop");
-        BankSteps.Expect((await laptop.TryRunAsync("job", "scale", "shop", "db", "2")).Output, "a second instance would damage its data");
+        Output.WriteLine("The database is scaled and renamed under load, and the region returns to a state without the site");
+        var shop = Laptop.PathOf("shop");
+        await ExpectAsync(1, "a second instance would damage its data", "job", "scale", "shop", "db", "2");
 
         const string Rename = "s/^  db:$/  database:\\n    networks: { default: { aliases: [db] } }/; s/^      - db$/      - database/";
         await Programs.RunAsync("sed", "-i", Rename, $"{shop}/compose.yaml");
         await UnderLoadAsync("up", "-yes", shop);
         await AuditAsync();
 
-        await UnderLoadAsync("operator", "snapshot", "restore", laptop.PathOf("before.snap"));
+        await UnderLoadAsync("operator", "snapshot", "restore", Laptop.PathOf("before.snap"));
         await PbmAsync("up", "-yes", shop);
         await AuditAsync();
     }
@@ -82,8 +82,10 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
 
     private async Task DrainUnderLoadAsync()
     {
-        report.Title("Machine c is drained under load");
-        BankSteps.Expect(await UnderLoadAsync("node", "drain", "-enable", "-yes", "c"), "Volume shop--data", "Drain complete");
+        Output.WriteLine("Machine c is drained under load");
+        var drain = await UnderLoadAsync("node", "drain", "-enable", "-yes", "c");
+        Assert.Contains("Volume shop--data", drain);
+        Assert.Contains("Drain complete", drain);
         await AuditAsync();
         await PbmAsync("node", "eligibility", "-enable", "c");
         await PbmAsync("volume", "move", "-node", "c", "shop--data");
@@ -92,14 +94,14 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
 
     private async Task LoseMachineAsync(AlertReceiver alerts)
     {
-        report.Title("Machine c is switched off for good");
+        Output.WriteLine("Machine c is switched off for good");
         await PbmAsync("volume", "backup", "shop--data");
-        BankSteps.Expect(await PbmAsync("why", "-if-lost", "c"), "would wait for volume shop--data", "majority");
-        await machines[2].CutPowerAsync();
+        Assert.Contains("majority", await ExpectAsync(0, "would wait for volume shop--data", "why", "-if-lost", "c"));
+        await Machines[2].CutPowerAsync();
         await WaitForAsync("/v1/job/shop/explain", "pbm volume restore shop--data");
-        BankSteps.Expect(await PbmAsync("why", "shop"), "Its last backup is from");
-        report.Note(await Eventually.BecomesAsync(
-            () => Task.FromResult(alerts.Text), text => text.Contains("pbm volume restore", StringComparison.Ordinal), "an alert names the command", Patience));
+        await ExpectAsync(0, "Its last backup is from", "why", "shop");
+        await Eventually.BecomesAsync(
+            () => Task.FromResult(alerts.Text), text => text.Contains("pbm volume restore", StringComparison.Ordinal), "an alert names the command", Patience);
         await PbmAsync("volume", "restore", "-yes", "shop--data");
         await AuditAsync();
         await PbmAsync("node", "purge", "-yes", "c");
@@ -107,25 +109,25 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
 
     private async Task LoseAllMachinesAsync()
     {
-        report.Title("All machines are deleted. Only its schedule has backed up the volume of the web service");
+        Output.WriteLine("All machines are deleted. Only its schedule has backed up the volume of the web service");
         await WaitForAsync("/v1/volumes/data", "\"Backups\":[{", times: 2);
         await WaitForAsync("/v1/operator/snapshot/scheduled", "\"HasLatestVolumes\":true");
         var authority = await File.ReadAllTextAsync(A.PathOf(Authority));
         await ReplaceMachinesAsync();
 
-        await File.WriteAllTextAsync(laptop.PathOf("wrong.key"), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
-        string[] withWrongKey = [.. Init, "-recover", laptop.PathOf("wrong.key")];
-        BankSteps.Expect((await laptop.TryRunAsync(withWrongKey)).Output, "Check the key");
-        string[] recover = [.. Init, "-recover", laptop.PathOf("contexts/prod-recovery.key")];
-        BankSteps.Expect(await PbmAsync(recover), "✓ 3 nodes ready");
+        await File.WriteAllTextAsync(Laptop.PathOf("wrong.key"), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
+        string[] withWrongKey = [.. Init, "-recover", Laptop.PathOf("wrong.key")];
+        await ExpectAsync(1, "Check the key", withWrongKey);
+        string[] recover = [.. Init, "-recover", Laptop.PathOf("contexts/prod-recovery.key")];
+        await ExpectAsync(0, "✓ 3 nodes ready", recover);
         await AuditAsync();
-        BankSteps.Expect(await PbmAsync("var", "get", "bank/secret"), "4711");
-        BankSteps.Expect(await File.ReadAllTextAsync(machines[2].PathOf(Authority)), authority);
+        await ExpectAsync(0, "4711", "var", "get", "bank/secret");
+        Assert.Contains(authority, await File.ReadAllTextAsync(Machines[2].PathOf(Authority)));
 
-        report.Title("A repeated command keeps newer rows, and backups continue");
+        Output.WriteLine("A repeated command keeps newer rows, and backups continue");
         await QueryAsync("insert into receipts values (-1) returning 'ack' || id", "ack-1");
         _acknowledged.Add(-1);
-        BankSteps.Expect((await laptop.TryRunAsync(withWrongKey)).Output, "a region with another key");
+        await ExpectAsync(1, "a region with another key", withWrongKey);
         await PbmAsync(recover);
         await AuditAsync();
         await PbmAsync("volume", "backup", "shop--data");
@@ -133,11 +135,11 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
 
     private async Task ReplaceMachinesAsync()
     {
-        await Task.WhenAll(machines.Select(machine => machine.CutPowerAsync()));
-        Directory.Move(A.PathOf(Target), laptop.PathOf("backups"));
-        await Programs.RunAsync("rm", ["-rf", "--one-file-system", laptop.PathOf("shop"), .. machines.Select(machine => machine.PathOf(""))]);
-        await TestMachine.StartAllAsync(machines, laptop);
-        Directory.Move(laptop.PathOf("backups"), A.PathOf(Target));
+        await Task.WhenAll(Machines.Select(machine => machine.CutPowerAsync()));
+        Directory.Move(A.PathOf(Target), Laptop.PathOf("backups"));
+        await Programs.RunAsync("rm", ["-rf", "--one-file-system", Laptop.PathOf("shop"), .. Machines.Select(machine => machine.PathOf(""))]);
+        await TestMachine.StartAllAsync(Machines, Laptop);
+        Directory.Move(Laptop.PathOf("backups"), A.PathOf(Target));
     }
 
     private async Task InsertAsync(int id)
@@ -158,8 +160,8 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
     {
         // The page repeats the statement, so the statement must not contain the expected text.
         var page = await QueryAsync($"select 'fou' || 'nd=' || count(distinct id) from receipts where id in ({string.Join(',', _acknowledged)})", "found=");
-        BankSteps.Expect(page, $"found={_acknowledged.Count}<");
-        report.Note($"The site has all {_acknowledged.Count} acknowledged rows");
+        Assert.Equal($"found={_acknowledged.Count}", Regex.Match(page, @"found=\d+(?=<)").Value);
+        Output.WriteLine($"The site has all {_acknowledged.Count} acknowledged rows");
     }
 
     private Task<string> QueryAsync(string statement, string expected) => Eventually.BecomesAsync(
@@ -175,11 +177,5 @@ internal sealed class DataTrial(IReadOnlyList<TestMachine> machines, Laptop lapt
         $"{path} has {expected}",
         Patience);
 
-    private async Task<string> PbmAsync(params string[] command)
-    {
-        var watch = Stopwatch.StartNew();
-        var output = await laptop.RunAsync(command);
-        report.Note($"pbm {string.Join(' ', command.Take(2))} took {watch.Elapsed.TotalSeconds:0} s\n{output.TrimEnd()}".ReplaceLineEndings("\n        "));
-        return output;
-    }
+    private Task<string> PbmAsync(params string[] command) => ExpectAsync(0, "", command);
 }

@@ -1,0 +1,101 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts.Images;
+using Actors.Testing;
+using Actors.Testing.Machines;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Logging;
+using Xunit.Abstractions;
+
+namespace Actors.Long.Tests.Machines;
+
+/// <summary>
+/// Runs the shell blocks of the tutorial with the <c>pbm</c> of a package, and compares what they print with their comments.
+/// Pebble stands in for Let's Encrypt, and images of this machine's programs for those of public registries.
+/// </summary>
+public sealed class TutorialTests(ITestOutputHelper output) : FreshMachinesCase(1, output)
+{
+    private const string Host = "visits.test";
+
+    private TestMachine Server => Machines[0];
+
+    [Fact]
+    public async Task All_commands_of_the_tutorial_work_and_print_what_it_says()
+    {
+        await StartPebbleAsync();
+        await using var registry = await ProvideImagesAsync();
+
+        await using var shell = PbmProcess.StartProgram("bash", ["-euo", "pipefail", "-c", WriteScript(new Uri(registry.Urls.First()).Port)]);
+        var exitCode = await shell.EndAsync(TimeSpan.FromMinutes(30));
+
+        Assert.True(exitCode == 0, $"A command of the tutorial ended with {exitCode}:\n{shell.Output}");
+        Assert.Contains("(expected: ", shell.Output);
+    }
+
+    private async Task StartPebbleAsync()
+    {
+        using var authority = new TestAuthority();
+        var own = authority.Make("server");
+        File.Copy("/usr/bin/pebble", Server.PathOf("/opt/pebble"));
+        File.Copy(authority.CertificateFile, Server.PathOf("/opt/ca.pem"));
+        File.Copy(own.CertFile!, Server.PathOf("/opt/pebble.pem"));
+        File.Copy(own.KeyFile!, Server.PathOf("/opt/pebble.key"));
+        await File.AppendAllTextAsync(Laptop.SiteFile, "actors.server.acme.ca-file = /opt/ca.pem\n");
+        await File.AppendAllTextAsync(Server.PathOf("/etc/hosts"), $"{Server.Address} {Host}\n");
+        await File.WriteAllTextAsync(Server.PathOf("/opt/pebble.json"), """
+            { "pebble": {
+              "listenAddress": "127.0.0.1:14000", "managementListenAddress": "127.0.0.1:15000", "httpPort": 80, "tlsPort": 443,
+              "certificate": "/opt/pebble.pem", "privateKey": "/opt/pebble.key"
+            } }
+            """);
+        await Server.RunAsync("""
+            systemd-run --setenv=PEBBLE_VA_NOSLEEP=1 /opt/pebble -config /opt/pebble.json
+            curl -fsS --retry 8 --retry-all-errors --cacert /opt/ca.pem -o /opt/root.pem https://localhost:15000/roots/0
+            """);
+    }
+
+    /// <returns>The registry of the base image.</returns>
+    private async Task<WebApplication> ProvideImagesAsync()
+    {
+        await Programs.RunAsync("bash", Programs.Script("tutorial-images"), Server.PathOf("/opt"));
+        await Server.RunAsync("""docker import -c 'CMD ["/bin/sh", "-e", "/start"]' /opt/postgres.tar postgres:17""");
+
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        var registry = builder.Build();
+        registry.Urls.Add("http://127.0.0.1:0");
+        registry.Map("/v2", () => "{}");
+        registry.Map("/v2/dotnet/{kind}/{name}", (string name) => Results.File(Server.PathOf($"/opt/registry/{name}"), ImageManifest.OciImage));
+        await registry.StartAsync();
+        return registry;
+    }
+
+    private string WriteScript(int registryPort)
+    {
+        return $$"""
+            cd '{{Laptop.PathOf("")}}'
+            server={{Server.Address}} host={{Host}} email=ann@example.com package='{{Builds.Package}}'
+            dpkg --extract "$package" installed
+            export PATH=$PWD:$PWD/installed/usr/bin:$PATH ACTORS_CONFIG_DIR=$PWD ContainerBaseImage=localhost:{{registryPort}}/dotnet:latest
+            export MSBUILDDISABLENODEREUSE=1 UseSharedCompilation=false
+            unset ACTORS_CONTEXT "${!NOMAD_@}"
+            pbm() {
+              echo "$ pbm $*"
+              [ "$1" != machine ] || set -- "$@" -config '{{Laptop.SiteFile}}'
+              command pbm "$@"
+            }
+            curl() { command curl --noproxy '*' --retry-max-time 180 --resolve "$host:443:$server" --cacert '{{Server.PathOf("/opt/root.pem")}}' "$@"; }
+            expect() { read -r found; echo "$found (expected: $1)"; [ "$found" = "$1" ]; }
+            {{ReadCommands()}}
+            """;
+    }
+
+    // The first block has the values that readers replace.
+    private static string ReadCommands()
+    {
+        var blocks = Regex.Matches(File.ReadAllText(Programs.Script("tutorial.md")), "```sh\n(.*?)```", RegexOptions.Singleline).Skip(1);
+        var commands = string.Concat(blocks.Select(block => block.Groups[1].Value));
+        commands = Regex.Replace(commands, "acme.directory.*", "acme.directory = \"https://localhost:14000/dir\"");
+        return Regex.Replace(commands, "# prints: (.*)", "| expect '$1'");
+    }
+}
