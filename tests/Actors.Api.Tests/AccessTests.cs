@@ -5,6 +5,7 @@ using Actors.Api.Access;
 using Actors.Api.Tests.Hosting;
 using Actors.Server.Access;
 using Microsoft.AspNetCore.Routing;
+using Actors.Testing;
 
 namespace Actors.Api.Tests;
 
@@ -294,7 +295,7 @@ public sealed class AccessTests : IAsyncLifetime
     {
         var (accessor, secret) = await TokenAsync("""namespace "default" { policy = "read" }""");
         var waiting = SendAsync(secret, "GET", $"/v1/jobs?index={_api.Region.State.Index}&wait=60s");
-        await Eventually(() => _api.Region.Waiting > 0);
+        await Eventually.IsSoAsync(() => Task.FromResult(_api.Region.Waiting > 0), "the query waits");
 
         await SendAsync(_management, "DELETE", $"/v1/acl/token/{accessor}");
 
@@ -379,12 +380,6 @@ public sealed class AccessTests : IAsyncLifetime
     [InlineData("no-such-job")]
     public async Task Callers_without_a_token_learn_nothing_of_jobs_from_an_explanation(string job) =>
         Assert.Equal(HttpStatusCode.Forbidden, (await SendAsync(null, "GET", $"/v1/acl/explain?token={job}&namespace=team&method=GET&path=/v1/jobs")).Status);
-
-    private static async Task Eventually(Func<bool> condition)
-    {
-        using var limit = new CancellationTokenSource(TimeSpan.FromSeconds(50));
-        while (!condition()) await Task.Delay(10, limit.Token);
-    }
 }
 
 /// <summary>The audit log.</summary>

@@ -119,9 +119,9 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
         for (var machine = 0; machine < ContainerRegion.Machines; machine++)
         {
             var page = new Uri($"http://{region.Address(machine)}:8000");
-            await Eventually.BecomesAsync(
+            await Eventually.DespiteHttpErrors.BecomesAsync(
                 async () => await (await _http.GetAsync(page)).Content.ReadAsStringAsync(),
-                text => text.Split("\nStored visits: ") is [var start, var count] && start == greeting && int.Parse(count) > 100,
+                text => text.Split("\nStored visits: ") is [var start, var count] && start == greeting && int.TryParse(count, out var visits) && visits > 100,
                 $"{page} answers",
                 TimeSpan.FromMinutes(4));
         }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using PuppeteerSharp;
 using Xunit.Abstractions;
 
 namespace Actors.Aspire.Tests;
@@ -118,7 +119,8 @@ public sealed class TemplateJourney(BaseImage dotnet, ContainerRegion region, Pa
     {
         await tab.Page.GoToAsync($"{portal}/counter");
         const string ClickAndRead = "document.querySelector('main .btn-primary').click(), document.querySelector('[role=status]').innerText";
-        await Eventually.BecomesAsync(() => tab.AskAsync<string>(ClickAndRead), text => text != "Current count: 0", "the counter counts");
+        await Eventually.Despite<PuppeteerException>().BecomesAsync(
+            () => tab.AskAsync<string>(ClickAndRead), text => text != "Current count: 0", "the counter counts");
     }
 
     private async Task CallServicesAsync(int ports)
@@ -133,7 +135,7 @@ public sealed class TemplateJourney(BaseImage dotnet, ContainerRegion region, Pa
         }
 
         static Task AnswersAsync(Func<Task<string>> call, string expected) =>
-            Eventually.BecomesAsync(call, text => text.Contains(expected, StringComparison.Ordinal), $"the answer has \"{expected}\"");
+            Eventually.DespiteHttpErrors.BecomesAsync(call, text => text.Contains(expected, StringComparison.Ordinal), $"the answer has \"{expected}\"");
     }
 
     private static async Task<string> GreetAsync(HttpClient http, string address)

@@ -52,7 +52,8 @@ internal sealed class DnsBenchmark : IBenchmark
         await Eventually.IsSoAsync(async () => (await PbmProcess.RunAsync(["run", job], environment)).ExitCode == 0, "the job runs", TimeSpan.FromMinutes(2));
 
         var question = Question("web.service.consul");
-        await Eventually.IsSoAsync(() => Task.FromResult(Ask(ports[3], question, TimeSpan.FromMilliseconds(100)) > 0), "the name is known");
+        await Eventually.Despite<SocketException>().IsSoAsync(
+            () => Task.FromResult(Ask(ports[3], question, TimeSpan.FromMilliseconds(100)) > 0), "the name is known");
         Measure(ports[3], question);
         report.AtLeast("answers per second", Measure(ports[3], question), "1/s", 50_000);
         await agent.StopAsync();

@@ -57,7 +57,8 @@ internal sealed class GrowthBenchmark : IBenchmark
     }
 
     private static Task DeployedAsync(AgentApi api) =>
-        Eventually.IsSoAsync(async () => (string?)(await api.GetAsync("/v1/job/large/deployment"))["Status"] == "successful", "the job is deployed", StepWithin);
+        Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (string?)(await api.GetAsync("/v1/job/large/deployment"))["Status"] == "successful", "the job is deployed", StepWithin);
 
     private static async Task BurstAsync(string program, AgentApi api)
     {

@@ -35,7 +35,8 @@ internal sealed class IdleAgents(string program) : IAsyncDisposable
         await Add("-server", "-bootstrap-expect", "1").ReadyAsync(nodes: 0);
         await Add("-dev").ReadyAsync(nodes: 1);
         var first = Add("-server", "-bootstrap-expect", "3");
-        await Eventually.IsSoAsync(async () => await first.Api.GetAsync("/v1/agent/self") is not null, $"the first of three servers of {Name} answers", TimeSpan.FromMinutes(1));
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => await first.Api.GetAsync("/v1/agent/self") is not null, $"the first of three servers of {Name} answers", TimeSpan.FromMinutes(1));
         for (var i = 1; i < 3; i++)
             Add("-server", "-bootstrap-expect", "3", "-join", first.ClusterAddress);
         foreach (var server in ThreeServers)
@@ -60,7 +61,10 @@ internal sealed class IdleAgents(string program) : IAsyncDisposable
             // Tasks outlive their client.
             if (_withTasks is not { } api) return;
             await api.DeleteAsync($"/v1/job/{Job}");
-            await Eventually.IsSoAsync(async () => (await api.AllocationsAsync(Job)).All(a => (string?)a["ClientStatus"] is not ("running" or "pending")), $"the tasks of {Name} have ended", TasksWithin);
+            await Eventually.DespiteHttpErrors.IsSoAsync(
+                async () => (await api.AllocationsAsync(Job)).All(a => (string?)a["ClientStatus"] is not ("running" or "pending")),
+                $"the tasks of {Name} have ended",
+                TasksWithin);
         }
         finally
         {

@@ -41,7 +41,8 @@ internal sealed class IngressBenchmark : IBenchmark
             Instance("secured", server, "ingress", "https://shop.test"),
             Instance("sink", sink.Port, "ingress_port", $"{tcp}"),
         ];
-        await Eventually.IsSoAsync(() => TellAsync(folder.At(ProxyChannel.SocketName), settings, instances), "the proxy runs");
+        await Eventually.Despite<SocketException>().Or<IOException>().IsSoAsync(
+            () => TellAsync(folder.At(ProxyChannel.SocketName), settings, instances), "the proxy runs");
 
         var secured = (https, peers.Nginx.Https, peers.Traefik.Https);
         await CompareAsync(report, "HTTP/1.1 requests", "http://shop.test/", isHttp2: false, (http, nginx, peers.Traefik.Http));

@@ -94,7 +94,10 @@ internal sealed class NomadBenchmark : IBenchmark
     private static async Task BurstAsync(AgentApi api)
     {
         await Task.WhenAll(Enumerable.Range(0, Jobs).Select(i => api.RunAsync(Mock($"burst-{i}"))));
-        await Eventually.IsSoAsync(async () => (await api.GetAsync("/v1/allocations")).AsArray().Count(a => (string?)a!["ClientStatus"] == "running") == Jobs * Count, "the burst runs", WorkWithin);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await api.GetAsync("/v1/allocations")).AsArray().Count(a => (string?)a!["ClientStatus"] == "running") == Jobs * Count,
+            "the burst runs",
+            WorkWithin);
     }
 
     private static string Mock(string name) => $$"""

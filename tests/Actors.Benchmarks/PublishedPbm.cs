@@ -20,7 +20,8 @@ internal static class PublishedPbm
         var output = Path.Combine(folder, "pbm");
         var start = new ProcessStartInfo("dotnet",
         [
-            "publish", Path.Combine(Builds.FindCheckout(), "src", "Actors.Cli"), "-c", "Release", "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "false",
+            "publish", Path.Combine(Builds.FindCheckout(), "src", "Actors.Cli"), "-c", "Release",
+            "-r", RuntimeInformation.RuntimeIdentifier, "--self-contained", "false",
             "-p:PublishReadyToRun=true", "--artifacts-path", folder, "-o", output, "-v", "quiet", "--nologo",
             // Compilers that stay to serve the next build take part of the machine that is measured.
             "--disable-build-servers",

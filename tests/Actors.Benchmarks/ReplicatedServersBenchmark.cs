@@ -79,7 +79,7 @@ internal sealed class ReplicatedServersBenchmark : IBenchmark
         {
             foreach (var server in servers.Servers)
             {
-                await Eventually.IsSoAsync(
+                await Eventually.DespiteHttpErrors.IsSoAsync(
                     async () => (await server.GetAsync("/v1/operator/autopilot/health"))["Servers"]!.AsArray() is { Count: 3 } all && all.All(s => (bool)s!["Healthy"]! && (bool)s["Voter"]!),
                     $"{server.Address} sees three healthy servers",
                     TimeSpan.FromSeconds(60));
@@ -90,9 +90,9 @@ internal sealed class ReplicatedServersBenchmark : IBenchmark
             var job = Job($"failover-{i}");
             await servers.KillServerAsync(leader);
             var killed = Stopwatch.StartNew();
-            await Eventually.IsSoAsync(async () => (await other.PutAsync("/v1/jobs", job.DeepClone())) is not null, "a job is accepted");
+            await Eventually.DespiteHttpErrors.IsSoAsync(async () => (await other.PutAsync("/v1/jobs", job.DeepClone())) is not null, "a job is accepted");
             written.Add(killed.Elapsed.TotalSeconds);
-            await Eventually.IsSoAsync(async () => (await other.AllocationsAsync($"failover-{i}")).Count > 0, "it is placed");
+            await Eventually.DespiteHttpErrors.IsSoAsync(async () => (await other.AllocationsAsync($"failover-{i}")).Count > 0, "it is placed");
             placed.Add(killed.Elapsed.TotalSeconds);
             servers.StartServer(leader);
             cancellationToken.ThrowIfCancellationRequested();

@@ -67,7 +67,10 @@ internal sealed class SecurityBenchmark : IBenchmark
         {
             if (isSecure)
             {
-                var token = await Eventually.BecomesAsync(async () => (string?)(await api.PutAsync("/v1/acl/bootstrap", new JsonObject()))["SecretID"], secret => secret is not null, "the region has access control");
+                var token = await Eventually.DespiteHttpErrors.BecomesAsync(
+                    async () => (string?)(await api.PutAsync("/v1/acl/bootstrap", new JsonObject()))["SecretID"],
+                    secret => secret is not null,
+                    "the region has access control");
                 api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", token);
                 environment["NOMAD_TOKEN"] = token!;
                 environment["NOMAD_CACERT"] = Tls("ca.pem");

@@ -50,7 +50,8 @@ internal sealed class ServicesBenchmark(bool isSmall) : IBenchmark
             for (var i = 0; i < Jobs; i++) await api.RunAsync(Job(i));
             for (var i = 0; i < Jobs; i++)
             {
-                foreach (var port in dns) await Eventually.IsSoAsync(() => Task.FromResult(CountOf(port, ServiceName(i, GroupsPerJob - 1)) >= Instances - 1), $"job {i} is known", Patience);
+                foreach (var port in dns) await Eventually.Despite<SocketException>().IsSoAsync(
+                    () => Task.FromResult(CountOf(port, ServiceName(i, GroupsPerJob - 1)) >= Instances - 1), $"job {i} is known", Patience);
             }
 
             report.AtMost("all services known to all nodes", Stopwatch.GetElapsedTime(start).TotalSeconds, "s");

@@ -75,7 +75,8 @@ internal sealed class SmallMachinesBenchmark : IBenchmark
             {
                 await Task.Delay(BetweenJobs, limit);
                 var (name, submitted) = ($"later-{i}", Stopwatch.StartNew());
-                await Eventually.IsSoAsync(async () => await api.PutAsync("/v1/jobs", ReplicatedServersBenchmark.Job(name)) is not null, $"{name} is accepted", StepWithin);
+                await Eventually.DespiteHttpErrors.IsSoAsync(
+                    async () => await api.PutAsync("/v1/jobs", ReplicatedServersBenchmark.Job(name)) is not null, $"{name} is accepted", StepWithin);
 
                 // Asking more often would use up the server's share.
                 while (!await IsRunningAsync(api, name))

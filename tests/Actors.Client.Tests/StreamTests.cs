@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
@@ -132,7 +133,7 @@ public sealed class StreamTests : IAsyncLifetime
         // All clients of this process share a recent list of processes, which may be older than the task.
         var usage = await Eventually.BecomesAsync(
             async () => JsonDocument.Parse(await Text(StreamMethods.AllocationStats, new AllocationArguments { AllocationId = _allocation })).RootElement,
-            told => told.GetProperty("Tasks").GetProperty("main").GetProperty("ResourceUsage").GetProperty("MemoryStats").GetProperty("RSS").GetInt64() > 0,
+            told => (long?)JsonObject.Create(told)!["Tasks"]?["main"]?["ResourceUsage"]?["MemoryStats"]?["RSS"] > 0,
             "the task uses memory",
             TestClient.Patience);
 

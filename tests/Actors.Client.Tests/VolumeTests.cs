@@ -54,6 +54,23 @@ public sealed class VolumeTests
     }
 
     [Fact]
+    public async Task The_node_reports_a_volume_as_empty_until_a_file_is_stored_in_it()
+    {
+        await using var client = await TestClient.StartAsync(o => o with { FingerprintInterval = TimeSpan.FromMilliseconds(200) });
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var path = Path.Combine(client.Data, "host_volumes", Volume.Id);
+        Directory.CreateDirectory(Path.Combine(path, "lost+found"));
+        await TestClient.Until(() => EmptyVolumes() == Volume.Id, "the node reports the empty volume");
+
+        File.WriteAllText(Path.Combine(path, "table"), "row");
+
+        await TestClient.Until(() => EmptyVolumes() is null, "the node reports no empty volume");
+
+        string? EmptyVolumes() => client.Server.Registered.LastOrDefault()?.Attributes.GetValueOrDefault(NodeAttributes.EmptyVolumes);
+    }
+
+    [Fact]
     public async Task What_was_deleted_while_the_node_was_away_is_removed_when_it_is_back_and_no_allocation_uses_it_any_more()
     {
         var directory = Directory.CreateTempSubdirectory("actors-volume-").FullName;

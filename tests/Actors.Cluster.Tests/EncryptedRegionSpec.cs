@@ -64,7 +64,8 @@ public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsy
         await RunAsync("stop", "-yes", "-detach", "secret");
 
         // Without a token, callers learn whether the region is healthy, and nothing else.
-        var health = await Eventually.BecomesAsync(() => StatusAsync("/v1/agent/health"), status => status < 500, "the second server has started");
+        var health = await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => StatusAsync("/v1/agent/health"), status => status < 500, "the second server has started");
         Assert.Equal((200, 403, 403), (health, await StatusAsync("/v1/jobs"), await StatusAsync("/v1/nodes")));
 
         // Without TLS, nobody from outside gets an answer.

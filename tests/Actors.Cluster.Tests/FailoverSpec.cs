@@ -105,7 +105,10 @@ public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
         await other.PutAsync($"/v1/node/{node}/drain", new JsonObject { ["DrainSpec"] = new JsonObject { ["Deadline"] = 600_000_000_000 } });
         await _cluster.KillServerAsync(leader);
 
-        await Eventually.IsSoAsync(async () => (await other.GetAsync($"/v1/node/{node}"))["LastDrain"] is { } drain && (string?)drain["Status"] == "complete", "the drain is over", TimeSpan.FromMinutes(4));
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await other.GetAsync($"/v1/node/{node}"))["LastDrain"] is { } drain && (string?)drain["Status"] == "complete",
+            "the drain is over",
+            TimeSpan.FromMinutes(4));
         var after = await other.RunningAsync("web", 6);
         Assert.DoesNotContain(after, a => (string)a["NodeID"]! == node);
     }

@@ -95,7 +95,8 @@ public sealed class FirewallUpgradeSpec(ITestOutputHelper output) : IAsyncLifeti
         string[] agent = ["agent", "-server", "-client", "-bind", _hosts.Address(0), "-config", _folder.At("agent.hocon"), "-data-dir", _folder.At("data")];
         var (command, arguments) = _hosts.InNetworkOf(0, "env", ["--unset=ACTORS_FIREWALL", "dotnet", "exec", program, .. agent]);
         _agent = PbmProcess.StartProgram(command, arguments);
-        await Eventually.IsSoAsync(async () => (bool)(await _api.GetAsync("/v1/agent/health"))["client"]!["ok"]!, "the client is connected", Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (bool?)(await _api.GetAsync("/v1/agent/health"))["client"]?["ok"] == true, "the client is connected", Patience);
     }
 
     /// <summary>Nodes that began with a release without the firewall have stored no decision about it.</summary>

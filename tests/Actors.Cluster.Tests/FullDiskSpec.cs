@@ -42,14 +42,16 @@ public sealed class FullDiskSpec(ITestOutputHelper output) : IAsyncLifetime
         await WriteUntilNoticedAsync(other, [full]);
 
         // Each server has some of so many.
-        await Task.WhenAll(Enumerable.Range(0, 24).Select(i => Eventually.IsSoAsync(async () => await other.PutAsync("/v1/jobs", Job($"job-{i}")) is not null, $"job-{i} is accepted", Within)));
+        await Task.WhenAll(Enumerable.Range(0, 24).Select(i => Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => await other.PutAsync("/v1/jobs", Job($"job-{i}")) is not null, $"job-{i} is accepted", Within)));
 
         _region.EmptyDisk(full);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await other.GetAsync("/v1/operator/autopilot/health"))["Servers"]!.AsArray() is { Count: 3 } all && all.All(s => (bool)s!["Healthy"]! && (bool)s["Voter"]!),
             "three servers are healthy",
             Within);
-        await Eventually.IsSoAsync(async () => (await _region.Servers[full].GetAsync("/v1/jobs?prefix=job-")).AsArray().Count == 24, "the server has what it missed", Within);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await _region.Servers[full].GetAsync("/v1/jobs?prefix=job-")).AsArray().Count == 24, "the server has what it missed", Within);
     }
 
     [Fact]
@@ -73,7 +75,7 @@ public sealed class FullDiskSpec(ITestOutputHelper output) : IAsyncLifetime
     private Task WriteUntilNoticedAsync(AgentApi api, int[] full)
     {
         var number = 0;
-        return Eventually.IsSoAsync(
+        return Eventually.DespiteHttpErrors.Or<OperationCanceledException>().IsSoAsync(
             async () =>
             {
                 if (full.All(i => _region.Process(i).Output.Contains(Noticed, StringComparison.Ordinal)))

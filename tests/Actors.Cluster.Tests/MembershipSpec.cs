@@ -41,7 +41,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
         await region.Cluster.Process(leader).ResumeAsync();
 
         var resumed = Stopwatch.StartNew();
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () =>
             {
                 // An error is an honest answer, an old state is not.
@@ -74,7 +74,8 @@ public sealed class MembershipSpec(ITestOutputHelper output)
         output.WriteLine($"the first write was acknowledged {healed.Elapsed.TotalSeconds:0.0} s after the network was back");
         await Task.WhenAll(writes);
         foreach (var server in region.Cluster.Servers)
-            await Eventually.IsSoAsync(async () => (await RunningRegion.AliveAsync(server)).Count == 3, "all servers are back", TimeSpan.FromMinutes(4));
+            await Eventually.DespiteHttpErrors.IsSoAsync(
+                async () => (await RunningRegion.AliveAsync(server)).Count == 3, "all servers are back", TimeSpan.FromMinutes(4));
         output.WriteLine($"all servers were back {healed.Elapsed.TotalSeconds:0.0} s after the network was");
     }
 
@@ -102,14 +103,15 @@ public sealed class MembershipSpec(ITestOutputHelper output)
         await using var region = await RunningRegion.StartAsync(output);
         await region.Cluster.KillServerAsync(2);
         var (one, other) = (region.Cluster.Servers[0], region.Cluster.Servers[1]);
-        await Eventually.IsSoAsync(async () => await RunningRegion.AliveAsync(one) is ["server-0", "server-1"], "it is missed");
+        await Eventually.DespiteHttpErrors.IsSoAsync(async () => await RunningRegion.AliveAsync(one) is ["server-0", "server-1"], "it is missed");
 
         var alive = await Assert.ThrowsAsync<HttpRequestException>(() => one.PutAsync("/v1/agent/force-leave?node=server-1", new JsonObject()));
         Assert.Contains("server-1 is alive", alive.Message);
         await one.PutAsync("/v1/agent/force-leave?node=server-2", new JsonObject());
 
         foreach (var server in (AgentApi[])[one, other])
-            await Eventually.IsSoAsync(async () => (await server.GetAsync("/v1/agent/members"))["Members"]!.AsArray().Count == 2, "it is no longer listed");
+            await Eventually.DespiteHttpErrors.IsSoAsync(
+                async () => (await server.GetAsync("/v1/agent/members"))["Members"]!.AsArray().Count == 2, "it is no longer listed");
     }
 
     /// <summary>Three servers that take jobs.</summary>
@@ -132,7 +134,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
             [.. (await server.GetAsync("/v1/agent/members"))["Members"]!.AsArray().Where(m => (string?)m!["Status"] == "alive").Select(m => ((string)m!["Name"]!).Split('.')[0])];
 
         /// <summary>Registers a job without tasks to run, again and again until it is acknowledged.</summary>
-        public Task WriteAsync(AgentApi server, string name) => Eventually.IsSoAsync(
+        public Task WriteAsync(AgentApi server, string name) => Eventually.DespiteHttpErrors.IsSoAsync(
             async () =>
             {
                 await server.RunAsync($$"""job "{{name}}" { group "main" { count = 0  task "sleep" { driver = "raw_exec"  config { command = "/bin/true" } } } }""");

@@ -35,7 +35,8 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
         var before = DateTimeOffset.UtcNow;
         await _regions.CutAsync(Ap);
 
-        var lost = await Eventually.BecomesAsync(async () => (await HealthAsync(Eu))["ap"], r => (string?)r["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromMinutes(3));
+        var lost = await Eventually.DespiteHttpErrors.Or<KeyNotFoundException>().BecomesAsync(
+            async () => (await HealthAsync(Eu))["ap"], r => (string?)r["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromMinutes(3));
         Assert.InRange((DateTimeOffset)lost["UnreachableSince"]!, before, DateTimeOffset.UtcNow);
         using var refused = await Apis[Eu].Http.GetAsync("/v1/jobs?region=ap");
         Assert.Equal(HttpStatusCode.BadGateway, refused.StatusCode);
@@ -52,11 +53,13 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
     public async Task A_server_that_restarts_while_another_region_is_away_finds_the_rest_and_then_that_region_again()
     {
         await _regions.CutAsync(Ap);
-        await Eventually.IsSoAsync(async () => (string?)(await HealthAsync(Eu))["ap"]["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromMinutes(3));
+        await Eventually.DespiteHttpErrors.Or<KeyNotFoundException>().IsSoAsync(
+            async () => (string?)(await HealthAsync(Eu))["ap"]["Status"] == "unreachable", "the cut is noticed", TimeSpan.FromMinutes(3));
         await _regions.Agent(Us).StopAsync();
         _regions.StartAgent(Us);
 
-        await Eventually.IsSoAsync(async () => (string?)(await HealthAsync(Eu))["us"]["Status"] == "healthy", "the restarted server is back", TimeSpan.FromMinutes(4));
+        await Eventually.DespiteHttpErrors.Or<KeyNotFoundException>().IsSoAsync(
+            async () => (string?)(await HealthAsync(Eu))["us"]["Status"] == "healthy", "the restarted server is back", TimeSpan.FromMinutes(4));
         Assert.Equal("unreachable", (string?)(await HealthAsync(Eu))["ap"]["Status"]);
 
         await _regions.CutAsync(Ap, isCut: false);
@@ -75,10 +78,10 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
 
         await Apis[Ap].DeleteAsync("/v1/job/rollout?global=true");
         foreach (var api in Apis)
-            await Eventually.IsSoAsync(async () => (bool)(await api.GetAsync("/v1/job/rollout"))["Stop"]!, "the job is stopped");
+            await Eventually.DespiteHttpErrors.IsSoAsync(async () => (bool)(await api.GetAsync("/v1/job/rollout"))["Stop"]!, "the job is stopped");
     }
 
-    private Task StatusesAsync(params string[] expected) => Eventually.BecomesAsync(
+    private Task StatusesAsync(params string[] expected) => Eventually.DespiteHttpErrors.BecomesAsync(
         async () => string.Join(", ", await Task.WhenAll(Apis.Select(async api => (string?)(await api.GetAsync("/v1/job/rollout/deployments")).AsArray().FirstOrDefault()?["Status"]))),
         statuses => statuses == string.Join(", ", expected),
         $"the deployments are {string.Join(", ", expected)}",

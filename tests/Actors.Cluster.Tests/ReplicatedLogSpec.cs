@@ -55,7 +55,7 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
         await _region.KillServerAsync(lost);
         Directory.Delete(_region.DataOf(lost), recursive: true);
         _region.StartServer(lost);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await _region.Servers[lost].GetAsync("/v1/operator/raft/configuration"))["Servers"]!.AsArray().Count(s => (bool)s!["Voter"]!) == 3
                 && (await _region.Servers[lost].GetAsync("/v1/jobs")).AsArray().Count >= 20,
             "it is a member with all jobs",

@@ -33,7 +33,7 @@ public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
         // What was sent to the silent leader is answered only when its time is over.
         using var impatient = new AgentApi(_region.Servers[others[0]].Address, timeout: TimeSpan.FromSeconds(3));
         var silent = Stopwatch.StartNew();
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => await impatient.PutAsync("/v1/namespace/after", new JsonObject { ["Name"] = "after" }) is not null, "a write is acknowledged", TimeSpan.FromSeconds(60));
         silent.Stop();
         output.WriteLine($"the next write was acknowledged {silent.Elapsed.TotalSeconds:0.0} s later");

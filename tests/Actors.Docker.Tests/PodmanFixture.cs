@@ -65,7 +65,7 @@ public sealed class PodmanFixture : IAsyncLifetime
         await RegistryAgent.TryAsync("podman", [.. Global, "rm", "--all", "--force", "--time", "0"]);
 
         // Monitors of containers mount the store again to clean up, and those of commands stay for five minutes.
-        await Eventually.IsSoAsync(
+        await Eventually.Despite<IOException>().IsSoAsync(
             async () =>
             {
                 string[] monitors = [.. Directory.EnumerateDirectories("/proc").Where(UsesStore).Select(process => Path.GetFileName(process))];

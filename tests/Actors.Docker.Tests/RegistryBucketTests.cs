@@ -21,7 +21,10 @@ public sealed class RegistryBucketTests
         var layer = (string)JsonNode.Parse(await agent.Api.Http.GetStringAsync("/v2/default/tools/manifests/1"))!["layers"]![0]!["digest"]!;
 
         var blobs = Path.Combine(agent.Folder, "data", "images", "blobs");
-        await Eventually.IsSoAsync(() => Task.FromResult(Directory.GetFiles(blobs, "*", SearchOption.AllDirectories).Length == 0), "the server's disk has no copy", TimeSpan.FromMinutes(4));
+        await Eventually.Despite<IOException>().IsSoAsync(
+            () => Task.FromResult(Directory.GetFiles(blobs, "*", SearchOption.AllDirectories).Length == 0),
+            "the server's disk has no copy",
+            TimeSpan.FromMinutes(4));
         await RegistryAgent.RunAsync("docker", "rmi", image);
         await RegistryAgent.RunAsync("docker", "pull", image);
         Assert.Equal(HttpStatusCode.NotFound, (await agent.Api.Http.GetAsync($"/v2/other/tools/blobs/{layer}")).StatusCode);

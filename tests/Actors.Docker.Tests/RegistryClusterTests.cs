@@ -40,7 +40,10 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
         Directory.Delete(Path.Combine(_region.DataOf(0), "images"), recursive: true);
         _region.StartServer(0);
         var whole = SizeOf(Path.Combine(_region.DataOf(1), "images", "blobs"));
-        await Eventually.IsSoAsync(() => Task.FromResult(SizeOf(Path.Combine(_region.DataOf(0), "images", "blobs")) >= whole), "the server copied what it lacked", TimeSpan.FromMinutes(4));
+        await Eventually.Despite<IOException>().IsSoAsync(
+            () => Task.FromResult(SizeOf(Path.Combine(_region.DataOf(0), "images", "blobs")) >= whole),
+            "the server copied what it lacked",
+            TimeSpan.FromMinutes(4));
         foreach (var image in (string[])[Name(1, "tools:1"), Name(0, "large:1"), Name(1, "large:1")])
             await RegistryAgent.TryAsync("docker", "rmi", image);
     }
@@ -59,7 +62,8 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
         await PodmanAsync("pull", "--tls-verify=false", Name(third, "large:1"));
 
         _region.StartServer(leader);
-        await Eventually.IsSoAsync(async () => (await _region.Servers[leader].GetAsync("/v1/jobs")) is not null, "the server is back", TimeSpan.FromMinutes(4));
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await _region.Servers[leader].GetAsync("/v1/jobs")) is not null, "the server is back", TimeSpan.FromMinutes(4));
         await _region.WaitForMembersAsync();
         (leader, other, third) = await RolesAsync(other);
         await KillDuringAsync(leader, other, SdkProject.PublishAsync(folder.At("hello"), _region.Servers[other].Address, "default/base:1", RandomNumberGenerator.GetBytes(LargeBytes)));

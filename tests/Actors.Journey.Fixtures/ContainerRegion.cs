@@ -1,3 +1,4 @@
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
 using Actors.Testing;
@@ -52,7 +53,8 @@ public sealed partial class ContainerRegion : IAsyncLifetime
         User["NOMAD_TOKEN"] = SecretOf(await Eventually.BecomesAsync(BootstrapAsync, output => SecretOf(output).Length > 0, "the region exists", Patience));
 
         // An agent may be ready before its engine.
-        await Eventually.BecomesAsync(CountNodesWithDockerAsync, count => count == Machines, "all nodes are ready and have Docker", Patience);
+        await Eventually.Despite<JsonException>().BecomesAsync(
+            CountNodesWithDockerAsync, count => count == Machines, "all nodes are ready and have Docker", Patience);
     }
 
     public async Task DisposeAsync()

@@ -53,7 +53,7 @@ internal sealed class RunningAgent : IAsyncDisposable
     {
         var (exitCode, output) = await PbmAsync("stop", "-yes", job);
         Assert.True(exitCode == 0, output);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await Api.AllocationsAsync(job)).All(a => (string)a["ClientStatus"]! is "complete" or "failed" or "lost"),
             $"the tasks of {job} have ended",
             Patience);

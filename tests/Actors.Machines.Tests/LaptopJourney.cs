@@ -44,7 +44,7 @@ public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper ou
         await Programs.TryRunAsync("psql", [database, "-c", "drop table large", "-c", "select no_such_column"]);
 
         Assert.Equal(100_000, File.ReadLines(Laptop.PathOf("dump")).Count(line => line.Split('\t') is [_, { Length: 32 }]));
-        await Eventually.BecomesAsync(
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
             () => Laptop.RunAsync("logs", "-since", "10m", "-search", "NO_SUCH_COLUMN", "shop"),
             text => text.Contains("column \"no_such_column\" does not exist", StringComparison.Ordinal),
             "the error is in the log");
@@ -54,7 +54,8 @@ public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper ou
     public async Task A_scheduled_command_reaches_the_database()
     {
         var begun = DateTimeOffset.UtcNow.ToString("O");
-        await Eventually.BecomesAsync(ReadAsync, text => text.Contains("reached the database", StringComparison.Ordinal), "the command has run");
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            ReadAsync, text => text.Contains("reached the database", StringComparison.Ordinal), "the command has run");
 
         async Task<string> ReadAsync()
         {

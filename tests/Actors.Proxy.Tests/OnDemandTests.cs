@@ -20,7 +20,8 @@ public sealed class OnDemandTests
         using var client = proxy.Client(port);
 
         var answer = client.GetStringAsync("http://shop.test/");
-        var reply = await Eventually.BecomesAsync(() => proxy.AskAsync(new ProxyRequest { Awaited = true }), r => r.Awaited!.Count > 0, "a request waits");
+        var reply = await Eventually.BecomesAsync(
+            () => proxy.AskAsync(new ProxyRequest { Awaited = true }), r => r.Awaited is { Count: > 0 }, "a request waits");
         Assert.Equal([new JobService("default", "shop", "shop")], reply.Awaited);
 
         await proxy.TellAsync(claims, instance with { Service = instance.Service with { Ready = false } });

@@ -250,7 +250,7 @@ public sealed class TcpTests
 
         Assert.Contains($"Port {port} is in use by another program.", (await StatusAsync()).Ports.Single().Problem, StringComparison.Ordinal);
         other.Dispose();
-        await Eventually.BecomesAsync(StatusAsync, status => status.Ports.Single().Problem.Length == 0, "the port is open");
+        await Eventually.BecomesAsync(StatusAsync, status => status.Ports is [{ Problem: "" }], "the port is open");
         Assert.Equal("db:x", await AskAsync(port, "x"));
 
         async Task<ProxyStatus> StatusAsync() => (await proxy.AskAsync(new ProxyRequest { Status = true })).Status!;

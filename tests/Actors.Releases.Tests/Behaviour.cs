@@ -89,7 +89,7 @@ internal sealed partial class Behaviour : IAsyncDisposable
         var agent = _agent = PbmProcess.Start(
             ["agent", "-dev", "-config", Path.Combine(Inputs, configuration), "-data-dir", _folder.At("data"), .. ports],
             new Dictionary<string, string> { ["SECRET_OF_AGENT"] = "inherited" });
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => !agent.Running || (await _api.GetAsync("/v1/nodes")).AsArray().Any(node => (string?)node!["Status"] == "ready"),
             "the agent is ready or has ended",
             Patience);

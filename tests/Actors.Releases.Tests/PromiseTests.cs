@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using Actors.Testing;
 
 namespace Actors.Releases.Tests;
@@ -116,7 +117,8 @@ public sealed class PromiseTests
 
         // The stored node is ready at once, but some members appear only when the client has started and restarted its tasks.
         var answers = JsonShape.Read(Recording.Read(release, "answers.txt"));
-        await Eventually.BecomesAsync(
+        // Until its tasks run again, the region has no running allocation to ask about.
+        await Eventually.DespiteHttpErrors.Or<InvalidOperationException>().Or<JsonException>().BecomesAsync(
             async () => string.Join('\n', JsonShape.FindMissing(answers, await Answers.ReadAsync(region, program, routes)).Where(line => !Withdrawn.ContainsKey(line.Split(": ")[0]))),
             missing => missing.Length == 0,
             $"the answers have all members that they had in release {release}",

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
@@ -134,7 +135,8 @@ public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLif
 
         Assert.True(token.Length > byte.MaxValue, token);
         var task = Connect(token);
-        await Eventually.IsSoAsync(async () => (await task.ReadAsync(new FindJob(Job), Patience)).Report is not null, "the task reads its job");
+        await Eventually.Despite<RegionException>().IsSoAsync(
+            async () => (await task.ReadAsync(new FindJob(Job), Patience)).Report is not null, "the task reads its job");
     }
 
     private async Task OthersAreRefusedAsync(string viewer)
@@ -188,11 +190,14 @@ public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLif
         var handler = new HttpClientHandler { UseProxy = false, ServerCertificateCustomValidationCallback = (_, _, _, _) => true };
         _api = new AgentApi($"https://{_hosts.Address(0)}:4646", handler, TimeSpan.FromMinutes(1));
         await _api.ReadyAsync(within: TimeSpan.FromMinutes(3));
-        var first = await Eventually.BecomesAsync(
+        var first = await Eventually.DespiteHttpErrors.BecomesAsync(
             () => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
         _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (string)first["SecretID"]!);
         await _api.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(2));
-        await Eventually.IsSoAsync(async () => (await _api.GetAsync("/v1/operator/raft/configuration"))["Servers"]!.AsArray().Count(server => (bool)server!["Voter"]!) == 3, "all servers vote", TimeSpan.FromMinutes(2));
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await _api.GetAsync("/v1/operator/raft/configuration"))["Servers"]!.AsArray().Count(server => (bool)server!["Voter"]!) == 3,
+            "all servers vote",
+            TimeSpan.FromMinutes(2));
     }
 
     private async Task<(string Accessor, string Secret)> CreateTokenAsync(string name, string policy, string? ttl = null)
@@ -203,7 +208,7 @@ public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLif
     }
 
     /// <summary>The entry has the address of the connection, not the one that the service's actor system claims.</summary>
-    private Task IsAuditedAsync(string caller, string target, int status) => Eventually.IsSoAsync(
+    private Task IsAuditedAsync(string caller, string target, int status) => Eventually.Despite<JsonException>().IsSoAsync(
         () => Task.FromResult(ReadAudit().Select(line => JsonNode.Parse(line)!).Any(entry =>
             ((string?)entry["Method"], (string?)entry["Caller"], (string?)entry["Target"], (int)entry["Status"]!) == ("MESSAGE", caller, target, status) && IPEndPoint.TryParse((string)entry["From"]!, out _))),
         $"the audit log has {target} with status {status}");

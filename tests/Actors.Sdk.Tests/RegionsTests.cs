@@ -28,7 +28,8 @@ public sealed class RegionsTests : IAsyncLifetime
         await eu.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(3));
         await us.ReadyAsync(nodes: 1, TimeSpan.FromMinutes(3));
         await eu.PutAsync($"/v1/agent/join?address=127.0.0.1:{_ports[1][2]}", new System.Text.Json.Nodes.JsonObject());
-        await Eventually.IsSoAsync(async () => (await eu.GetAsync("/v1/regions")).AsArray().Count == 2, "the regions know each other", TimeSpan.FromMinutes(1));
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await eu.GetAsync("/v1/regions")).AsArray().Count == 2, "the regions know each other", TimeSpan.FromMinutes(1));
     }
 
     public async Task DisposeAsync()

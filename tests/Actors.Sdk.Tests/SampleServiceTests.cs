@@ -49,7 +49,7 @@ public sealed class SampleServiceTests(ITestOutputHelper output) : IAsyncLifetim
 
         // Tasks outlive their agents, and must not outlive the test.
         await other.DeleteAsync("/v1/job/queue-worker");
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await other.AllocationsAsync("queue-worker")).All(a => (string?)a["ClientStatus"] is "complete" or "failed" or "lost"),
             "the workers have ended",
             Patience);

@@ -17,7 +17,8 @@ public sealed class UnencryptedRegionTests(AgentFixture agent) : IDisposable
     {
         await using (var service = Start(token: "", Patience))
         {
-            await Eventually.BecomesAsync(() => agent.Api.GetAsync("/v1/jobs?prefix=queue-worker"), all => all.AsArray().Count == 1, "it runs", Patience);
+            await Eventually.DespiteHttpErrors.BecomesAsync(
+                () => agent.Api.GetAsync("/v1/jobs?prefix=queue-worker"), all => all.AsArray().Count == 1, "it runs", Patience);
             await ShowsAsync(service, "the connection is not encrypted");
         }
 

@@ -33,7 +33,8 @@ public sealed class AgentApi(string address, HttpMessageHandler? handler = null,
     /// <exception cref="HttpRequestException">The first status below 500 is not a success; the message has the body.</exception>
     public async Task<JsonNode> GetWhenAvailableAsync(string path)
     {
-        using var response = await Eventually.BecomesAsync(() => _http.GetAsync(path), answer => (int)answer.StatusCode < 500, $"{Address} answers {path}");
+        using var response = await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => _http.GetAsync(path), answer => (int)answer.StatusCode < 500, $"{Address} answers {path}");
         return await ReadAsync(response, path);
     }
 
@@ -54,7 +55,7 @@ public sealed class AgentApi(string address, HttpMessageHandler? handler = null,
     }
 
     /// <summary>Waits until the agent answers, knows a leader, and (if asked) has some ready nodes.</summary>
-    public Task ReadyAsync(int nodes = 0, TimeSpan? within = null) => Eventually.IsSoAsync(
+    public Task ReadyAsync(int nodes = 0, TimeSpan? within = null) => Eventually.DespiteHttpErrors.IsSoAsync(
         async () =>
         {
             var leader = (await GetAsync("/v1/status/leader")).GetValue<string>();
@@ -77,7 +78,7 @@ public sealed class AgentApi(string address, HttpMessageHandler? handler = null,
     public async Task<IReadOnlyList<JsonNode>> AllocationsAsync(string job) => [.. (await GetAsync($"/v1/job/{job}/allocations")).AsArray().Select(a => a!)];
 
     /// <summary>Waits until so many allocations of a job run.</summary>
-    public Task<IReadOnlyList<JsonNode>> RunningAsync(string job, int count, TimeSpan? within = null) => Eventually.BecomesAsync(
+    public Task<IReadOnlyList<JsonNode>> RunningAsync(string job, int count, TimeSpan? within = null) => Eventually.DespiteHttpErrors.BecomesAsync(
         async () => (IReadOnlyList<JsonNode>)[.. (await AllocationsAsync(job)).Where(a => (string?)a["ClientStatus"] == "running" && (string?)a["DesiredStatus"] == "run")],
         running => running.Count == count,
         $"{count} allocations of {job} run",

@@ -1,18 +1,44 @@
 using System.Diagnostics;
+using System.Net.Sockets;
 
 namespace Actors.Testing;
 
-/// <summary>Waits for a condition instead of for a time.</summary>
+/// <summary>Waits for a condition instead of for a time. An exception ends the wait, unless the test has named it with <c>Despite</c>.</summary>
 public static class Eventually
 {
+    private static readonly Wait Strict = new(_ => false);
+
+    /// <summary>Also waits while a request cannot connect, breaks off, times out, or throws for its status.</summary>
+    public static Wait DespiteHttpErrors { get; } =
+        new(e => e is HttpRequestException or HttpIOException or SocketException or TaskCanceledException { InnerException: TimeoutException });
+
+    /// <summary>Also waits while a look throws this exception, or one that derives from it.</summary>
+    public static Wait Despite<TError>()
+        where TError : Exception => Strict.Or<TError>();
+
+    /// <inheritdoc cref="Wait.BecomesAsync{T}"/>
+    public static Task<T> BecomesAsync<T>(Func<Task<T>> look, Func<T, bool> right, string what, TimeSpan? within = null) =>
+        Strict.BecomesAsync(look, right, what, within);
+
+    /// <inheritdoc cref="Wait.IsSoAsync"/>
+    public static Task IsSoAsync(Func<Task<bool>> look, string what, TimeSpan? within = null) => Strict.IsSoAsync(look, what, within);
+}
+
+/// <param name="meansNotYet">Chooses the exceptions after which the wait continues. The last one is reported if the time runs out.</param>
+public sealed class Wait(Func<Exception, bool> meansNotYet)
+{
+    /// <inheritdoc cref="Eventually.Despite{TError}"/>
+    public Wait Or<TError>()
+        where TError : Exception => new(e => e is TError || meansNotYet(e));
+
     /// <summary>Looks again and again until the answer is right.</summary>
     /// <typeparam name="T">What is looked at.</typeparam>
-    /// <param name="look">Looks once. A failed assertion ends the wait. Any other exception counts as "not yet", and is reported if the time runs out.</param>
+    /// <param name="look">Looks once.</param>
     /// <param name="right">Whether the answer is right.</param>
     /// <param name="what">What is waited for, for the failure's message.</param>
     /// <param name="within">How long at most; 2 minutes by default.</param>
     /// <exception cref="TimeoutException">It did not become right in time; the message has the last answer.</exception>
-    public static async Task<T> BecomesAsync<T>(Func<Task<T>> look, Func<T, bool> right, string what, TimeSpan? within = null)
+    public async Task<T> BecomesAsync<T>(Func<Task<T>> look, Func<T, bool> right, string what, TimeSpan? within = null)
     {
         var limit = within ?? TimeSpan.FromMinutes(2);
         var watch = Stopwatch.StartNew();
@@ -31,7 +57,7 @@ public static class Eventually
 
                 (last, problem) = (answer?.ToString() ?? "null", null);
             }
-            catch (Exception e) when (e is not OutOfMemoryException && !IsFailedAssertion(e))
+            catch (Exception e) when (meansNotYet(e))
             {
                 (last, problem) = ($"{e.GetType().Name}: {e.Message}", e);
             }
@@ -47,8 +73,5 @@ public static class Eventually
 
     /// <summary>Looks again and again until it is so.</summary>
     /// <inheritdoc cref="BecomesAsync{T}"/>
-    public static Task IsSoAsync(Func<Task<bool>> look, string what, TimeSpan? within = null) => BecomesAsync(look, so => so, what, within);
-
-    // The benchmarks use this library too, so it does not refer to xunit.
-    private static bool IsFailedAssertion(Exception exception) => exception.GetType().Namespace == "Xunit.Sdk";
+    public Task IsSoAsync(Func<Task<bool>> look, string what, TimeSpan? within = null) => BecomesAsync(look, so => so, what, within);
 }

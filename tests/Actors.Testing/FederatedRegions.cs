@@ -77,7 +77,7 @@ public sealed class FederatedRegions(params (string Name, int Servers)[] regions
         var start = System.Diagnostics.Stopwatch.StartNew();
         foreach (var api in Apis)
         {
-            await Eventually.IsSoAsync(
+            await Eventually.DespiteHttpErrors.IsSoAsync(
                 async () => (await HealthAsync(api)).Values.Count(r => (string?)r["Status"] == "healthy") == regions.Length,
                 $"{api.Address} reaches all regions",
                 within - start.Elapsed);
@@ -114,20 +114,23 @@ public sealed class FederatedRegions(params (string Name, int Servers)[] regions
     {
         var (api, region, job) = (Apis[from], Names[to], $"from-{Names[from]}");
         await api.RunAsync(Job(job, region));
-        var allocation = await Eventually.BecomesAsync(
+        var allocation = await Eventually.DespiteHttpErrors.BecomesAsync(
             async () => (await api.GetAsync($"/v1/job/{job}/allocations?region={region}")).AsArray().FirstOrDefault(a => (string?)a!["ClientStatus"] == "running"),
             found => found is not null,
             $"{job} runs in {region}",
             TimeSpan.FromMinutes(3));
         var id = (string)allocation!["ID"]!;
-        await Eventually.IsSoAsync(async () => (await api.Http.GetStringAsync($"/v1/client/fs/logs/{id}?task=main&type=stdout&plain=true&region={region}")).Contains($"I am {job}"), "its log is read");
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await api.Http.GetStringAsync($"/v1/client/fs/logs/{id}?task=main&type=stdout&plain=true&region={region}")).Contains($"I am {job}"),
+            "its log is read");
 
         var (code, answer) = await PbmProcess.RunAsync(["alloc", "exec", "-address", $"http://{api.Address}", "-region", region, id, "/bin/sh", "-c", "echo inside; exit 7"]);
         if ((code, answer.Trim()) != (7, "inside"))
             throw new InvalidOperationException($"alloc exec from {Names[from]} to {region}: expected \"inside\" and exit code 7, found \"{answer.Trim()}\" and {code}");
 
         await api.DeleteAsync($"/v1/job/{job}?purge=true&region={region}");
-        await Eventually.IsSoAsync(async () => (await Apis[to].GetAsync("/v1/jobs")).AsArray().All(j => (string?)j!["ID"] != job), $"{job} is gone from {region}");
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await Apis[to].GetAsync("/v1/jobs")).AsArray().All(j => (string?)j!["ID"] != job), $"{job} is gone from {region}");
     }
 
     /// <summary>Stops all agents, and removes what they left.</summary>

@@ -91,7 +91,7 @@ public sealed class ScalingAgent : IAsyncDisposable
     public async Task<int> CountAsync(string job) => (int)(await Api.GetAsync($"/v1/job/{job}"))["TaskGroups"]![0]!["Count"]!;
 
     /// <summary>Waits until a job has scaled to zero and its last instance has ended.</summary>
-    public Task StoppedAsync(string job) => Eventually.IsSoAsync(
+    public Task StoppedAsync(string job) => Eventually.DespiteHttpErrors.IsSoAsync(
         async () => await CountAsync(job) == 0 && (await Api.AllocationsAsync(job)).All(a => (string?)a["ClientStatus"] is not ("running" or "pending")),
         $"{job} has stopped",
         TimeSpan.FromMinutes(2));

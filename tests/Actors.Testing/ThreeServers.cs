@@ -84,11 +84,12 @@ public sealed class ThreeServers
     public async Task WaitForMembersAsync()
     {
         foreach (var server in Servers)
-            await Eventually.IsSoAsync(() => HasAllMembersAsync(server), $"{server.Address} knows three members", TimeSpan.FromMinutes(4));
+            await Eventually.DespiteHttpErrors.IsSoAsync(() => HasAllMembersAsync(server), $"{server.Address} knows three members", TimeSpan.FromMinutes(4));
     }
 
     /// <summary>Which server leads, by number. Waits while there is no leader.</summary>
-    public Task<int> LeaderAsync(int askedOf) => Eventually.BecomesAsync(() => ReadLeaderAsync(askedOf), _ => true, $"server {askedOf} knows a leader");
+    public Task<int> LeaderAsync(int askedOf) => Eventually.DespiteHttpErrors.BecomesAsync(
+        () => ReadLeaderAsync(askedOf), leader => leader >= 0, $"server {askedOf} knows a leader");
 
     private async Task<bool> HasAllMembersAsync(AgentApi server)
     {
@@ -99,12 +100,15 @@ public sealed class ThreeServers
         return !WithoutDatabase || (await server.GetAsync("/v1/operator/autopilot/health"))["Servers"]!.AsArray().Count(s => (bool)s!["Voter"]!) == 3;
     }
 
+    /// <returns>-1 if the server knows no leader.</returns>
     private async Task<int> ReadLeaderAsync(int askedOf)
     {
         var address = (await Servers[askedOf].GetAsync("/v1/status/leader")).GetValue<string>();
         var members = (await Servers[askedOf].GetAsync("/v1/agent/members"))["Members"]!.AsArray();
-        var leader = members.Single(m => address == $"{(string)m!["Addr"]!}:{(string)m["Tags"]!["port"]!}");
-        return int.Parse(((string)leader!["Name"]!).Split('.')[0]["server-".Length..], System.Globalization.CultureInfo.InvariantCulture);
+        var leader = members.FirstOrDefault(m => address == $"{(string)m!["Addr"]!}:{(string)m["Tags"]!["port"]!}");
+        if (leader is null)
+            return -1;
+        return int.Parse(((string)leader["Name"]!).Split('.')[0]["server-".Length..], System.Globalization.CultureInfo.InvariantCulture);
     }
 
     /// <summary>The network between the servers, if each is on a host of its own.</summary>

@@ -43,7 +43,7 @@ public sealed class MixedRegionJourney(Wine wine, ITestOutputHelper output) : IA
         await using var agent = wine.StartLogged(Log, Wine.Pbm, "agent", "-config", Settings);
         await _linux.Api.ReadyAsync(nodes: 2, Patience);
         Assert.Contains("1 of 1 healthy on win", await DeployAsync("first"));
-        await Eventually.IsSoAsync(async () => await _linux.VisitAsync("site") is (200, _), "the ingress of the Linux node knows the site");
+        await Eventually.DespiteHttpErrors.IsSoAsync(async () => await _linux.VisitAsync("site") is (200, _), "the ingress of the Linux node knows the site");
 
         var answers = new HashSet<(int Status, string Text)>();
         for (var update = UpdateAsync(); !update.IsCompletedSuccessfully; await await Task.WhenAny(update, Task.Delay(50)))
@@ -67,13 +67,14 @@ public sealed class MixedRegionJourney(Wine wine, ITestOutputHelper output) : IA
 
         await _linux.Api.DeleteAsync("/v1/job/site");
         await Eventually.IsSoAsync(async () => (await PbmAsync("alloc", "logs", allocation)).Contains("Application is shutting down"), "it was asked to end");
-        await Eventually.IsSoAsync(IsCollectedAsync, "nothing of it is left");
+        await Eventually.DespiteHttpErrors.IsSoAsync(IsCollectedAsync, "nothing of it is left");
     }
 
     private async Task UpdateAsync()
     {
         await DeployAsync("second");
-        await Eventually.IsSoAsync(async () => (await _linux.Api.AllocationsAsync("site")).Any(a => (string?)a["ClientStatus"] == "complete"), "the first has ended");
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await _linux.Api.AllocationsAsync("site")).Any(a => (string?)a["ClientStatus"] == "complete"), "the first has ended");
     }
 
     private async Task LookInsideAsync(string allocation, string answer)
@@ -86,7 +87,7 @@ public sealed class MixedRegionJourney(Wine wine, ITestOutputHelper output) : IA
         Assert.Equal(answer, await (await _linux.Visitor.SendAsync(request)).Content.ReadAsStringAsync());
     }
 
-    private Task FindsTaskAsync(string allocation, int starts) => Eventually.IsSoAsync(
+    private Task FindsTaskAsync(string allocation, int starts) => Eventually.DespiteHttpErrors.Or<IOException>().IsSoAsync(
         async () => wine.PathOf(@"C:\ProgramData\Actors\log\agent.0") is var log && File.Exists(log)
             && File.ReadLines(log).Count(line => line.Contains("is starting with")) == starts
             && (await _linux.Api.GetAsync($"/v1/client/allocation/{allocation}/stats"))["Tasks"]?["site"] is not null,

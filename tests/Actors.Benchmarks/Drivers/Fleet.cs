@@ -61,7 +61,7 @@ internal static class Fleet
     }
 
     /// <summary>A task that can be asked what it uses is the agent's again.</summary>
-    private static Task AttachedAsync(AgentApi api, string allocation) => Eventually.IsSoAsync(
+    private static Task AttachedAsync(AgentApi api, string allocation) => Eventually.DespiteHttpErrors.IsSoAsync(
         async () => (await api.GetAsync($"/v1/client/allocation/{allocation}/stats"))["Tasks"]?["main"] is JsonObject,
         $"allocation {allocation} is attached");
 
@@ -69,7 +69,7 @@ internal static class Fleet
     {
         if (!agent.Running) return;
         await api.DeleteAsync("/v1/job/fleet?purge=true");
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await api.GetAsync("/v1/allocations")).AsArray().All(a => (string?)a!["ClientStatus"] is "complete" or "failed"),
             "all tasks of the benchmark have ended",
             TimeSpan.FromSeconds(120));

@@ -67,8 +67,9 @@ internal sealed class LoadShapesBenchmark : IBenchmark
             ? ("query = \"avg_memory-allocated\"", LoadShape.TargetMb, Leak)
             : ("source = \"ingress\"\nquery = \"requests\"", LoadShape.TargetRate, Nginx);
         await agent.Api.RunAsync(ScalingAgent.Job(shape.Name, FirstCount, LoadShape.CooldownSeconds, check, target, $"sleep {LoadShape.StartSeconds}\n{script}"));
-        await Eventually.IsSoAsync(async () => await ServingAsync(agent, shape) == FirstCount, $"{shape.Name} serves");
-        await Eventually.IsSoAsync(async () => shape.Rates is null || await agent.VisitAsync(shape.Name) is (200, _), $"the ingress knows {shape.Name}");
+        await Eventually.DespiteHttpErrors.IsSoAsync(async () => await ServingAsync(agent, shape) == FirstCount, $"{shape.Name} serves");
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => shape.Rates is null || await agent.VisitAsync(shape.Name) is (200, _), $"the ingress knows {shape.Name}");
 
         var start = DateTimeOffset.FromUnixTimeSeconds(DateTimeOffset.UtcNow.ToUnixTimeSeconds() + 2);
         var sending = shape.Rates is null ? Task.FromResult("") : SendAsync(agent, shape, start);

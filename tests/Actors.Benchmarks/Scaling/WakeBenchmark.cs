@@ -22,7 +22,7 @@ internal sealed class WakeBenchmark : IBenchmark
         var start = $"cd '{agent.Folder.At("out")}' && exec dotnet site.dll --urls http://";
         await agent.Api.ReadyAsync(nodes: 1);
         await agent.Api.RunAsync(ScalingAgent.Job("site", min: 0, cooldownSeconds: 3, "query = \"avg_cpu\"", target: 70, start + "$NOMAD_ADDR_http"));
-        await Eventually.IsSoAsync(async () => await agent.VisitAsync("site") is (200, _), "the site answers");
+        await Eventually.DespiteHttpErrors.IsSoAsync(async () => await agent.VisitAsync("site") is (200, _), "the site answers");
         foreach (var callers in (int[])[1, 500])
         {
             var (woken, byHand, failed) = (new Samples(), new Samples(), 0);

@@ -176,7 +176,10 @@ public sealed class AgentJourney
 
         // It is managed again: stopping the job ends the process.
         Assert.Equal(0, (await again.PbmAsync("stop", "-purge", "talker")).ExitCode);
-        await Eventually.IsSoAsync(async () => (await again.Api.GetAsync("/v1/allocations")).AsArray().All(entry => (string?)entry!["ClientStatus"] == "complete"), "the task ends", Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await again.Api.GetAsync("/v1/allocations")).AsArray().All(entry => (string?)entry!["ClientStatus"] == "complete"),
+            "the task ends",
+            Patience);
         await again.Process.StopAsync();
     }
 
@@ -241,7 +244,10 @@ public sealed class AgentJourney
 
         // Tasks outlive an agent that is not one for development.
         Assert.Equal(0, (await PbmProcess.RunAsync(["stop", "-address", $"http://127.0.0.1:{ports[0]}", "talker"])).ExitCode);
-        await Eventually.IsSoAsync(async () => (await api.GetAsync("/v1/allocations")).AsArray().All(entry => (string?)entry!["ClientStatus"] == "complete"), "the task ends", Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await api.GetAsync("/v1/allocations")).AsArray().All(entry => (string?)entry!["ClientStatus"] == "complete"),
+            "the task ends",
+            Patience);
     }
 
     [Fact]

@@ -58,7 +58,8 @@ public sealed class AssistantJourney : IAsyncLifetime
     [Fact]
     public async Task An_assistant_does_what_its_token_and_the_flag_allow()
     {
-        var first = await Eventually.BecomesAsync(() => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
+        var first = await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => _api.PutAsync("/v1/acl/bootstrap", new JsonObject()), _ => true, "the region has a token", TimeSpan.FromMinutes(2));
         _api.Http.DefaultRequestHeaders.Add("X-Nomad-Token", (string)first["SecretID"]!);
         await _api.ReadyAsync(nodes: 1, RunningAgent.Patience);
         var (write, read) = (await CreateTokenAsync("write", ""), await CreateTokenAsync("read", "\"read-logs\", \"plan-job\""));
@@ -92,7 +93,10 @@ public sealed class AssistantJourney : IAsyncLifetime
         Assert.Contains("Not enough memory", await SucceedAsync(viewer, "why", ("id", "huge")), StringComparison.Ordinal);
 
         await SucceedAsync(deployer, "stop", ("id", "web"));
-        await Eventually.IsSoAsync(async () => (await _api.AllocationsAsync("web")).All(allocation => (string)allocation["ClientStatus"]! is not ("running" or "pending")), "the tasks have ended", TimeSpan.FromMinutes(1));
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await _api.AllocationsAsync("web")).All(allocation => (string)allocation["ClientStatus"]! is not ("running" or "pending")),
+            "the tasks have ended",
+            TimeSpan.FromMinutes(1));
     }
 
     private async Task JobTextReadsNothingLocalAsync(McpClient assistant)

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Testing;
 using Actors.Tls;
@@ -24,7 +25,8 @@ public sealed class AttackSpecs : IAsyncLifetime
         await File.WriteAllTextAsync(_folder.At("audit.hocon"), $"actors.audit.file = \"{_folder.At("audit.log")}\"");
         _agent = PbmProcess.Start(["agent", "-server", "-tls", "-data-dir", DataDir, "-config", _folder.At("audit.hocon"), "-http-port", $"{_ports[0]}", "-rpc-port", $"{_ports[1]}", "-cluster-port", $"{_ports[2]}"], new Dictionary<string, string> { ["ACTORS_TLS"] = "" });
         _http = new HttpClient(new HttpClientHandler { ServerCertificateCustomValidationCallback = (_, _, _, _) => true }) { BaseAddress = new Uri($"https://127.0.0.1:{_ports[0]}") };
-        await Eventually.IsSoAsync(async () => (await _http.GetAsync("/v1/agent/health")).IsSuccessStatusCode, "the agent is ready", RunningAgent.Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await _http.GetAsync("/v1/agent/health")).IsSuccessStatusCode, "the agent is ready", RunningAgent.Patience);
     }
 
     public async Task DisposeAsync()
@@ -68,7 +70,11 @@ public sealed class AttackSpecs : IAsyncLifetime
             ("PUT", "The join token expired on", 1),
             ("PUT", "The join token was not made by this region", 1),
             ("GET", "", 1)])
-            await Eventually.IsSoAsync(async () => (await ReadAuditAsync()).Count(entry => (string?)entry["Method"] == method && ((string?)entry["Reason"] ?? "").StartsWith(reason, StringComparison.Ordinal)) >= count, $"the audit log has \"{reason}\"", TimeSpan.FromSeconds(20));
+            await Eventually.Despite<JsonException>().IsSoAsync(
+                async () => (await ReadAuditAsync()).Count(entry =>
+                    (string?)entry["Method"] == method && ((string?)entry["Reason"] ?? "").StartsWith(reason, StringComparison.Ordinal)) >= count,
+                $"the audit log has \"{reason}\"",
+                TimeSpan.FromSeconds(20));
         Assert.All(await ReadAuditAsync(), entry => Assert.Equal(("127.0.0.1", 403), ((string?)entry["From"], (int)entry["Status"]!)));
     }
 

@@ -1,5 +1,6 @@
 using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Actors.Testing;
@@ -57,7 +58,10 @@ public sealed class CertificatesJourney : IAsyncLifetime
         // Validations for alpn.test reach the server's node, which has no port 80. All others reach the node that orders nothing, which has no port 443.
         _dns = Start("pebble-challtestsrv", "-defaultIPv4", _region.Hosts.Address(1), "-defaultIPv6", "", "-dns01", "127.0.0.1:8053", "-http01", "", "-https01", "", "-tlsalpn01", "", "-management", $"{_region.Hosts.Address(0)}:8055");
         using var dns = new AgentApi($"{_region.Hosts.Address(0)}:8055");
-        await Eventually.BecomesAsync(() => dns.PutAsync("/add-a", new JsonObject { ["host"] = "alpn.test", ["addresses"] = new JsonArray(_region.Hosts.Address(0)) }), _ => true, "the name server runs");
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => dns.PutAsync("/add-a", new JsonObject { ["host"] = "alpn.test", ["addresses"] = new JsonArray(_region.Hosts.Address(0)) }),
+            _ => true,
+            "the name server runs");
         await StartPebbleAsync();
         var files = Directory.CreateDirectory(_region.Folder.At("files")).FullName;
         foreach (var name in (string[])["file.test", "default"])
@@ -129,9 +133,11 @@ public sealed class CertificatesJourney : IAsyncLifetime
     }
 
     /// <summary>Waits until the certificate of shop.test has a problem.</summary>
-    private Task<JsonNode> StatusAsync(string problem, DateTimeOffset? nextAfter = null) => Eventually.BecomesAsync(
-        async () => (await _region.Api.GetAsync("/v1/ingress/routes")).AsArray().Single(route => (string?)route!["Host"] == "shop.test")!["Certificate"]!,
-        certificate => ((string)certificate["Problem"]!).Contains(problem, StringComparison.Ordinal) && (nextAfter is null || (DateTimeOffset?)certificate["NextAttempt"] > nextAfter),
+    private Task<JsonNode> StatusAsync(string problem, DateTimeOffset? nextAfter = null) => Eventually.DespiteHttpErrors.BecomesAsync(
+        async () => (await _region.Api.GetAsync("/v1/ingress/routes")).AsArray()
+            .FirstOrDefault(route => (string?)route!["Host"] == "shop.test")?["Certificate"] ?? new JsonObject(),
+        certificate => (string?)certificate["Problem"] is { } found && found.Contains(problem, StringComparison.Ordinal)
+            && (nextAfter is null || (DateTimeOffset?)certificate["NextAttempt"] > nextAfter),
         $"the problem is \"{problem}\"",
         TwoNodes.Patience);
 
@@ -140,7 +146,8 @@ public sealed class CertificatesJourney : IAsyncLifetime
     {
         try
         {
-            return await Eventually.BecomesAsync(GreetAsync, isRight, $"node {node} has the certificate of {host}", TwoNodes.Patience);
+            return await Eventually.Despite<SocketException>().Or<IOException>().Or<AuthenticationException>().BecomesAsync(
+                GreetAsync, isRight, $"node {node} has the certificate of {host}", TwoNodes.Patience);
         }
         catch (TimeoutException e)
         {

@@ -51,7 +51,10 @@ public sealed class HostNamesJourney
         finally
         {
             await region.PbmAsync("stop", "-yes", "shop");
-            await Eventually.IsSoAsync(async () => (await region.Api.AllocationsAsync("shop")).All(a => (string?)a["ClientStatus"] is "complete" or "failed"), "the tasks have ended", TwoNodes.Patience);
+            await Eventually.DespiteHttpErrors.IsSoAsync(
+                async () => (await region.Api.AllocationsAsync("shop")).All(a => (string?)a["ClientStatus"] is "complete" or "failed"),
+                "the tasks have ended",
+                TwoNodes.Patience);
             await BaseImage.RunAsync("docker", "rmi", "--force", _image);
         }
     }
@@ -69,7 +72,11 @@ public sealed class HostNamesJourney
         var (second, cache) = (await AllocationAsync(region, "api", version: 1), await AllocationAsync(region, "cache", version: 1));
         await AnsweredAsync(region, caller, "v2");
         await AnsweredAsync(region, cache, "v2");
-        await Eventually.BecomesAsync(() => ExecAsync(region, caller, "busybox wget -qO- redis:8080; busybox wget -qO- web:8080"), text => text == "cached\nweb\n", "the running group finds the new service", TwoNodes.Patience);
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => ExecAsync(region, caller, "busybox wget -qO- redis:8080; busybox wget -qO- web:8080"),
+            text => text == "cached\nweb\n",
+            "the running group finds the new service",
+            TwoNodes.Patience);
         Assert.Equal("cached\n10.0.0.7\tmail\n", await ExecAsync(region, second, "busybox wget -qO- redis:8080; busybox grep mail /etc/hosts"));
 
         await region.StartAsync(1, settings);
@@ -130,8 +137,9 @@ public sealed class HostNamesJourney
         await region.PbmAsync("run", "-detach", file);
     }
 
-    private static Task<JsonNode> AllocationAsync(TwoNodes region, string group, int version = 0) => Eventually.BecomesAsync(
-        async () => (await region.Api.AllocationsAsync("shop")).Single(a => (string?)a["TaskGroup"] == group && (string?)a["ClientStatus"] == "running"),
+    private static Task<JsonNode> AllocationAsync(TwoNodes region, string group, int version = 0) => Eventually.DespiteHttpErrors.BecomesAsync(
+        async () => (await region.Api.AllocationsAsync("shop"))
+            .Where(a => (string?)a["TaskGroup"] == group && (string?)a["ClientStatus"] == "running").ToList() is [var only] ? only : new JsonObject(),
         allocation => (int?)allocation["JobVersion"] == version,
         $"one instance of {group} runs",
         TwoNodes.Patience);
@@ -141,8 +149,9 @@ public sealed class HostNamesJourney
     /// <param name="more">Answers that the task has already do not count.</param>
     private static async Task AnsweredAsync(TwoNodes region, JsonNode allocation, string answer, bool more = false)
     {
-        var before = more ? await Eventually.BecomesAsync(CountAsync, _ => true, "the output can be read", TwoNodes.Patience) : 0;
-        await Eventually.BecomesAsync(CountAsync, count => count >= before + 20, $"{allocation["TaskGroup"]} gets the answer {answer}", TwoNodes.Patience);
+        var before = more ? await Eventually.DespiteHttpErrors.BecomesAsync(CountAsync, _ => true, "the output can be read", TwoNodes.Patience) : 0;
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            CountAsync, count => count >= before + 20, $"{allocation["TaskGroup"]} gets the answer {answer}", TwoNodes.Patience);
 
         async Task<int> CountAsync() => (await region.OutputAsync(allocation, "main")).Split('\n').Count(line => line == answer);
     }

@@ -94,9 +94,9 @@ public sealed partial class IngressJourney
             await caller.UntilAsync("v3 ");
 
             // A canary gets requests before it is reported as healthy, and only then can it be promoted.
-            await Eventually.BecomesAsync(
+            await Eventually.DespiteHttpErrors.BecomesAsync(
                 () => agent.Api.GetAsync("/v1/job/shop/deployment"),
-                deployment => (int)deployment["TaskGroups"]!["web"]!["HealthyAllocs"]! > 0,
+                deployment => (int?)deployment["TaskGroups"]?["web"]?["HealthyAllocs"] > 0,
                 "the canary is healthy",
                 RunningAgent.Patience);
             Assert.Equal(0, (await agent.PbmAsync("job", "promote", "shop")).ExitCode);
@@ -165,7 +165,7 @@ public sealed partial class IngressJourney
             await agent.StopJobAsync("staging");
         }
 
-        Task UntilAsync(string expected) => Eventually.IsSoAsync(
+        Task UntilAsync(string expected) => Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await GetAsync()).StartsWith(expected, StringComparison.Ordinal), $"the answer is {expected}", RunningAgent.Patience);
 
         async Task<string> GetAsync()

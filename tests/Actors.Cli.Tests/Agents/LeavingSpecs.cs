@@ -18,7 +18,7 @@ public sealed class LeavingSpecs
         await using var first = Server(0);
         await using var second = Server(1);
         using var http = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{ports[1]}") };
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await LeaveAsync(http)).Contains("is leaving", StringComparison.Ordinal), "it is asked to leave", RunningAgent.Patience);
 
         Assert.Equal(0, await second.EndAsync(RunningAgent.Patience));

@@ -156,7 +156,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
         Assert.Matches(@"Index +\d+\nTerm +1\nVersion +1", await RunAsync("operator", "snapshot", "inspect", file));
 
         var node = "";
-        await Eventually.IsSoAsync(
+        await Eventually.Despite<JsonException>().IsSoAsync(
             async () => (node = (string?)JsonNode.Parse(await RunAsync("node", "status", "-json"))!.AsArray().FirstOrDefault()?["ID"] ?? "").Length > 0,
             "the node is registered",
             RunningAgent.Patience);

@@ -38,7 +38,8 @@ public sealed class ScalingJourney
         await agent.Api.RunAsync(worker);
         Assert.Equal(3, await agent.CountAsync("worker"));
 
-        var refused = await Eventually.BecomesAsync(() => agent.VisitAsync("huge"), answer => answer.Status != 404, "the ingress knows all jobs");
+        var refused = await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => agent.VisitAsync("huge"), answer => answer.Status != 404, "the ingress knows all jobs");
         Assert.Equal((503, "huge.test cannot start, because no node has room for it.\n"), refused);
         Assert.Equal(0, await agent.CountAsync("site"));
         Assert.All(await Task.WhenAll(Enumerable.Range(0, 5).Select(_ => agent.VisitAsync("site"))), answer => Assert.Equal((200, "hello\n"), answer));

@@ -79,7 +79,7 @@ public sealed partial class ServiceJourney
         using var http = new HttpClient();
 
         var instances = new HashSet<string>();
-        await Eventually.IsSoAsync(async () =>
+        await Eventually.DespiteHttpErrors.IsSoAsync(async () =>
         {
             var text = await http.GetStringAsync(new Uri(Address().Match(output).Groups[1].Value));
             Assert.Contains("<li>pears 7</li>", text, StringComparison.Ordinal);

@@ -53,7 +53,7 @@ internal sealed class TwoNodes : IAsyncDisposable
     public async Task<string> PbmAsync(params string[] arguments)
     {
         var (exitCode, output) = await PbmProcess.RunAsync(arguments, new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{Api.Address}" }, Patience);
-        return exitCode == 0 ? output : throw new InvalidOperationException($"pbm {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
+        return exitCode == 0 ? output : throw new ProgramFailedException($"pbm {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
     }
 
     /// <summary>What a task has written to its standard output.</summary>

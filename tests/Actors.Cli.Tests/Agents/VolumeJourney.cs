@@ -70,7 +70,7 @@ public sealed class VolumeJourney
 
         await agent.Process.KillHardAsync();
         await using var later = await RunningAgent.StartAsync(folder.At("data"), agent.Ports);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (string?)(await later.Api.GetAsync($"/v1/volume/host/{id}"))["State"] == "ready", "the volume is ready again", RunningAgent.Patience);
         Assert.Equal("started\n", await File.ReadAllTextAsync(log));
         Assert.Equal(0, (await later.PbmAsync("job", "restart", "writer")).ExitCode);

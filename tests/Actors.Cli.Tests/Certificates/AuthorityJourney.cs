@@ -59,7 +59,7 @@ public sealed class AuthorityJourney : IAsyncLifetime
         await acme.StartAsync();
         await StartServerAsync($"{acme.Url}/directory", "retry = 1h");
         await AskForAsync("paused.test");
-        var paused = await StatusAsync("paused.test", status => ((string)status["Problem"]!).Length > 0);
+        var paused = await StatusAsync("paused.test", status => (string?)status["Problem"] is { Length: > 0 });
 
         await AskForAsync("shop.test");
 
@@ -84,7 +84,7 @@ public sealed class AuthorityJourney : IAsyncLifetime
 
         await StartServerAsync(directory, "retry = 1s");
         await AskForAsync("shop.test");
-        await StatusAsync("shop.test", status => ((string)status["Problem"]!).Contains("server.acme.eab", StringComparison.Ordinal));
+        await StatusAsync("shop.test", status => ((string?)status["Problem"] ?? "").Contains("server.acme.eab", StringComparison.Ordinal));
 
         await StartServerAsync(directory, $"retry = 1s, {Binding}");
         await AskForAsync("shop.test", "blog.test");
@@ -120,7 +120,7 @@ public sealed class AuthorityJourney : IAsyncLifetime
         }
         """);
 
-    private async Task<JsonNode> StatusAsync(string host, Func<JsonNode, bool> isRight) => (await Eventually.BecomesAsync(
+    private async Task<JsonNode> StatusAsync(string host, Func<JsonNode, bool> isRight) => (await Eventually.DespiteHttpErrors.BecomesAsync(
         async () => (await _api.GetAsync("/v1/ingress/routes")).AsArray().FirstOrDefault(route => (string?)route!["Host"] == host)?["Certificate"],
         status => status is not null && isRight(status),
         $"the certificate of {host} has the expected status",

@@ -32,7 +32,10 @@ public sealed class ComposeRegion : IAsyncLifetime
         await File.WriteAllTextAsync(Path.Combine(MachineFolder, "note"), "from the machine\n");
         await Task.WhenAll(StartAsync(0), StartAsync(1), BaseImage.RunAsync("bash", "-euc", MakeImages, "bash", Nodes.Folder.At("image"), _base));
         await Nodes.Api.ReadyAsync(nodes: 2, TwoNodes.Patience);
-        await Eventually.IsSoAsync(async () => (await Nodes.Api.GetAsync("/v1/nodes")).AsArray().All(node => (bool?)node!["Drivers"]?["docker"]?["Healthy"] == true), "both nodes have Docker", TwoNodes.Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => (await Nodes.Api.GetAsync("/v1/nodes")).AsArray().All(node => (bool?)node!["Drivers"]?["docker"]?["Healthy"] == true),
+            "both nodes have Docker",
+            TwoNodes.Patience);
         var store = new Actors.Deploy.Images.ImageUploader(Nodes.Api.Http.SendAsync, Nodes.Folder.Path);
         foreach (var (name, tag, archive) in new[] { ("box", "latest", "box"), ("postgres", "17", "box"), ("listener", "latest", "listener") })
             await store.PushAsync($"default/{name}", tag, await Actors.Deploy.Images.ImageArchive.ReadAsync(Nodes.Folder.At($"image.{archive}"), default), default);
@@ -77,14 +80,22 @@ public sealed class ComposeRegion : IAsyncLifetime
     public async Task<string> OutputAsync(string job, string service, string last)
     {
         var allocation = (await RunningAsync(job)).First(candidate => (string?)candidate["TaskGroup"] == service);
-        return await Eventually.BecomesAsync(() => Nodes.OutputAsync(allocation, service), text => text.Contains(last, StringComparison.Ordinal), $"{service} has written \"{last}\"", TwoNodes.Patience);
+        return await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => Nodes.OutputAsync(allocation, service),
+            text => text.Contains(last, StringComparison.Ordinal),
+            $"{service} has written \"{last}\"",
+            TwoNodes.Patience);
     }
 
     /// <summary>Waits until a public port of a node answers with a text.</summary>
     public async Task AnswersAsync(int node, int port, string path, string expected)
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false });
-        await Eventually.BecomesAsync(() => http.GetStringAsync(new Uri($"http://{Nodes.Hosts.Address(node)}:{port}{path}")), text => text == expected, $"port {port} answers {expected}", TwoNodes.Patience);
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => http.GetStringAsync(new Uri($"http://{Nodes.Hosts.Address(node)}:{port}{path}")),
+            text => text == expected,
+            $"port {port} answers {expected}",
+            TwoNodes.Patience);
     }
 
     /// <summary>Everything that a reader of the job sees: all its versions, and the text of the last one.</summary>

@@ -37,7 +37,7 @@ public sealed class UpArchitectureJourney
         File.Copy("/bin/busybox", Path.Combine(source, "busybox"));
         await File.WriteAllTextAsync(Path.Combine(source, "Dockerfile"), "FROM scratch\nCOPY busybox /\nCMD [\"/busybox\", \"sleep\", \"1d\"]\n");
         await File.WriteAllTextAsync(Path.Combine(source, "mixed.nomad.hcl"), Job);
-        var nodes = await Eventually.BecomesAsync(
+        var nodes = await Eventually.DespiteHttpErrors.BecomesAsync(
             async () => (await agent.Api.GetAsync("/v1/nodes")).AsArray().Where(node => (string?)node!["Status"] == "ready" && (bool?)node["Drivers"]?["docker"]?["Healthy"] == true).ToList(),
             ready => ready.Count == 2,
             "both nodes have Docker",

@@ -116,7 +116,7 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
         foreach (var file in (string[])["/orders.db", "/data/log", "/site/log"])
             await SaysAsync(folder, "store", $"cat {file}", "local one one two");
         Assert.Equal(0, (await region.RunAsync(folder, ["stop", "-detach", "kept"])).ExitCode);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await region.Nodes.Api.AllocationsAsync("kept")).All(allocation => (string?)allocation["ClientStatus"] == "complete"),
             "all allocations have ended",
             TwoNodes.Patience);

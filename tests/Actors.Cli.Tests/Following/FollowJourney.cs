@@ -133,12 +133,19 @@ public sealed class FollowJourney
 
         // Jobs whose files are gone are stopped.
         git.Push("Keep only a report", ("prod/report.nomad", Job("report", "/bin/false 0", "type = \"batch\"\n periodic { crons = [\"0 0 1 1 *\"] }")));
-        await Eventually.BecomesAsync(() => api.GetAsync("/v1/follow/prod"), status => status["Jobs"]!.AsArray() is [{ } only] && (string?)only["ID"] == "report", "only one job is left", RegionCommands.Patience);
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => api.GetAsync("/v1/follow/prod"),
+            status => status["Jobs"]!.AsArray() is [{ } only] && (string?)only["ID"] == "report",
+            "only one job is left",
+            RegionCommands.Patience);
         foreach (var job in (string[])["web", "db"])
-            await Eventually.IsSoAsync(async () => (await api.AllocationsAsync(job)).All(a => (string?)a["ClientStatus"] is "complete" or "failed"), $"{job} has ended", RegionCommands.Patience);
+            await Eventually.DespiteHttpErrors.IsSoAsync(
+                async () => (await api.AllocationsAsync(job)).All(a => (string?)a["ClientStatus"] is "complete" or "failed"),
+                $"{job} has ended",
+                RegionCommands.Patience);
 
         // The end of an earlier incident may be reported late, and would be a second alert that waits. That of a service is reported after 15 s.
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (int)(await api.GetAsync("/v1/alerts"))["Waiting"]! == 0 && receiver.IsAllResolved, "all incidents are over", RegionCommands.Patience);
 
         // An alert waits for its receiver, and has the reason of "pbm why".

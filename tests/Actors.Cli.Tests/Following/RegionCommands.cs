@@ -18,9 +18,9 @@ internal static class RegionCommands
     }
 
     /// <summary>Waits until the folder "prod" has a state at a commit.</summary>
-    public static Task<JsonNode> FollowsAsync(this AgentApi api, string state, string commit) => Eventually.BecomesAsync(
+    public static Task<JsonNode> FollowsAsync(this AgentApi api, string state, string commit) => Eventually.DespiteHttpErrors.BecomesAsync(
         () => api.GetAsync("/v1/follow/prod"), status => (string?)status["State"] == state && ((string)status["Commit"]!).StartsWith(commit, StringComparison.Ordinal), $"{commit} is {state}", Patience);
 
-    public static Task AlertsAsync(this AgentApi api, int waiting, string problem) => Eventually.BecomesAsync(
+    public static Task AlertsAsync(this AgentApi api, int waiting, string problem) => Eventually.DespiteHttpErrors.BecomesAsync(
         () => api.GetAsync("/v1/alerts"), alerts => (int)alerts["Waiting"]! == waiting && ((string)alerts["Problem"]!).StartsWith(problem, StringComparison.Ordinal), $"{waiting} alerts wait", Patience);
 }

@@ -173,7 +173,8 @@ public sealed class TeamJourney(TeamRegion region) : IClassFixture<TeamRegion>
         Task WaitForAsync(string word) => Eventually.BecomesAsync(() => ReadAsync("-search", word.ToUpperInvariant()), text => text.Contains(word), word);
 
         async Task<string> ReadAsync(params string[] flags) => string.Join(
-            ',', (await region.AdminAsync(["logs", .. flags, "talk"])).Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split(" | ")[1]));
+            ',', (await region.AdminAsync(["logs", .. flags, "talk"])).Split('\n', StringSplitOptions.RemoveEmptyEntries)
+                .Select(line => line.Split(" | ").ElementAtOrDefault(1)));
     }
 
     [Fact]
@@ -212,7 +213,8 @@ public sealed class TeamJourney(TeamRegion region) : IClassFixture<TeamRegion>
     }
 
     private static Task<TcpClient> ConnectAsync(int port) =>
-        Eventually.BecomesAsync(() => Task.FromResult(new TcpClient("127.0.0.1", port)), client => client.Connected, "the port is open");
+        Eventually.Despite<SocketException>().BecomesAsync(
+            () => Task.FromResult(new TcpClient("127.0.0.1", port)), client => client.Connected, "the port is open");
 
     private static async Task SendAndCloseAsync(NetworkStream from, NetworkStream to, CancellationToken stop)
     {

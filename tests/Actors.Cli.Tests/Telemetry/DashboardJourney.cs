@@ -30,7 +30,10 @@ public sealed class DashboardJourney
         using var prometheus = new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") };
 
         // Rates need two samples, and what tasks use is known from the second collection on.
-        await Eventually.IsSoAsync(async () => await AskAsync(prometheus, "count_over_time(nomad_client_allocs_memory_usage[1m]) > 2") is { Count: > 0 }, "Prometheus has collected", Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => await AskAsync(prometheus, "count_over_time(nomad_client_allocs_memory_usage[1m]) > 2") is { Count: > 0 },
+            "Prometheus has collected",
+            Patience);
 
         var dashboard = JsonNode.Parse(await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "observability", "dashboard.json")))!;
         var queries = dashboard["panels"]!.AsArray().SelectMany(panel => panel!["targets"]?.AsArray() ?? []).Select(target => (string)target!["expr"]!).ToList();
@@ -41,7 +44,8 @@ public sealed class DashboardJourney
             foreach (var template in queries.Concat(OfNomad))
             {
                 var query = template.Replace("$__rate_interval", "1m", StringComparison.Ordinal).Replace("$job", ".*", StringComparison.Ordinal);
-                await Eventually.IsSoAsync(async () => await AskAsync(prometheus, query) is { Count: > 0 }, $"{query} has an answer", Patience);
+                await Eventually.DespiteHttpErrors.IsSoAsync(
+                    async () => await AskAsync(prometheus, query) is { Count: > 0 }, $"{query} has an answer", Patience);
             }
         }
         finally

@@ -46,7 +46,7 @@ public sealed class ExportJourney
             ["run", file],
             new Dictionary<string, string> { ["NOMAD_ADDR"] = http.BaseAddress!.ToString(), ["OTEL_EXPORTER_OTLP_ENDPOINT"] = collector.Addresses[0], ["OTEL_EXPORTER_OTLP_PROTOCOL"] = "http/protobuf" },
             Patience);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await agent.Api.GetAsync("/v1/job/traced/evaluations")).AsArray().Count > 0, "the job is registered", Patience);
         var delay = await DelayAsync();
         await PauseEvaluationsAsync(http, false);

@@ -74,7 +74,7 @@ public sealed partial class AkkaClusterTests(ITestOutputHelper output) : IAsyncL
     private async Task AwaitWholeAsync()
     {
         await Eventually.IsSoAsync(() => Task.FromResult(_visitors.IsWhole), "three members are up and ready", RecoveryLimit);
-        await Eventually.BecomesAsync(_visitors.FindSingletonAsync, _ => true, "the singleton answers", RecoveryLimit);
+        await Eventually.DespiteHttpErrors.BecomesAsync(_visitors.FindSingletonAsync, _ => true, "the singleton answers", RecoveryLimit);
         await Task.Delay(TimeSpan.FromSeconds(5));
     }
 

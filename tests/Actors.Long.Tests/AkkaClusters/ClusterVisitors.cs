@@ -36,7 +36,8 @@ internal sealed class ClusterVisitors(AgentApi api) : IAsyncDisposable
     /// <summary>The address of the member that runs the singleton.</summary>
     public async Task<string> FindSingletonAsync()
     {
-        using var answer = await _http.PostAsync($"http://{_ready[0]}/tickets", null);
+        var instance = _ready.FirstOrDefault() ?? throw new HttpRequestException("No instance is ready.");
+        using var answer = await _http.PostAsync($"http://{instance}/tickets", null);
         return (string)JsonNode.Parse(await answer.EnsureSuccessStatusCode().Content.ReadAsStringAsync())!["member"]!;
     }
 

@@ -1,4 +1,3 @@
-using Actors.Testing;
 using Actors.Testing.Ledgers;
 using Actors.Testing.Volumes;
 using Xunit.Abstractions;
@@ -49,7 +48,7 @@ public abstract class LedgerCase(ITestOutputHelper output) : IAsyncLifetime
         await App.SettleAsync();
     }
 
-    protected Task<string> WaitForObstacleAsync(string part) => Eventually.BecomesAsync(
+    protected Task<string> WaitForObstacleAsync(string part) => VolumeRegion.DespiteRestarts.BecomesAsync(
         async () => (string)(await App.ReadVolumeAsync())["Obstacle"]!, text => text.Contains(part, StringComparison.Ordinal), $"the status says \"{part}\"");
 
     /// <summary>Runs the restore that a message advises, and waits until the application works on one of the given contents.</summary>

@@ -60,7 +60,8 @@ public sealed class OlderStateTests(ITestOutputHelper output) : LedgerCase(outpu
 
         var problem = await App.WaitForDataProblemAsync();
         Assert.Contains($"the later one on node n{second}", problem);
-        await Eventually.BecomesAsync(() => Region.PbmAsync("why ledger"), why => why.Contains("two copies", StringComparison.Ordinal), "the job waits");
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => Region.PbmAsync("why ledger"), why => why.Contains("two copies", StringComparison.Ordinal), "the job waits");
         await FollowAdviceAsync(problem, later);
         Assert.Equal(second, await App.FindHolderAsync());
     }

@@ -56,7 +56,8 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
             await machine.RunAsync("systemctl enable --now actors");
         }
 
-        await Eventually.BecomesAsync(() => Machines[0].RunAsync("pbm node status"), text => text.Split(" ready").Length == 4, "three nodes are ready");
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => Machines[0].RunAsync("pbm node status"), text => text.Split(" ready").Length == 4, "three nodes are ready");
         var (servers, data) = (string.Join(',', Machines.Select(machine => $"https://{machine.Address}:4646")), Machines[0].PathOf("/var/lib/actors"));
         var token = await File.ReadAllTextAsync($"{data}/management-token");
         await Laptop.RunAsync("context", "add", "prod", "-address", servers, "-ca-cert", $"{data}/tls/ca.pem", "-token", token);

@@ -57,7 +57,7 @@ public sealed class OutageTests(MachinesFixture machines, ITestOutputHelper outp
         var address = machines.Database.Address;
         if (!await IsLeaderAsync())
             await machines.A.RunAsync("pbm operator raft transfer-leadership -peer-id c");
-        await Eventually.IsSoAsync(IsLeaderAsync, "the database's machine is the leader", TimeSpan.FromMinutes(1));
+        await Eventually.Despite<ProgramFailedException>().IsSoAsync(IsLeaderAsync, "the database's machine is the leader", TimeSpan.FromMinutes(1));
 
         await _outages.BreakAsync(machines.Database.CutPowerAsync, "the data of volume shop--data is on that node", machines.Database.BootAsync);
 

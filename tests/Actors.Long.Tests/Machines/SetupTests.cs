@@ -66,7 +66,8 @@ public sealed class SetupTests(ITestOutputHelper output) : FreshMachinesCase(4, 
     {
         await ExpectAsync(0, "d becomes a server", "machine", "remove", "-yes", "a");
         await B.CutPowerAsync();
-        await Eventually.BecomesAsync(() => Laptop.RunAsync("node", "status"), text => text.Split(" ready").Length == 3, "two nodes are ready");
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => Laptop.RunAsync("node", "status"), text => text.Split(" ready").Length == 3, "two nodes are ready");
         await ExpectAsync(0, "Two servers remain", "machine", "remove", "-yes", "-gone", "b");
         await ExpectAsync(1, "no majority", "machine", "remove", "-yes", "c");
         await ExpectAsync(0, "✓ 3 nodes ready, 6 of 6", [.. Add, A.Destination]);

@@ -164,10 +164,10 @@ public sealed class SiteDataTests(ITestOutputHelper output) : FreshMachinesCase(
         Output.WriteLine($"The site has all {_acknowledged.Count} acknowledged rows");
     }
 
-    private Task<string> QueryAsync(string statement, string expected) => Eventually.BecomesAsync(
+    private Task<string> QueryAsync(string statement, string expected) => Eventually.DespiteHttpErrors.BecomesAsync(
         () => Visitor.QueryAsync(A, statement), page => page.Contains(expected, StringComparison.Ordinal), "the site answers", Patience);
 
-    private Task<string> WaitForAsync(string path, string expected, int times = 1) => Eventually.BecomesAsync(
+    private Task<string> WaitForAsync(string path, string expected, int times = 1) => Eventually.Despite<ProgramFailedException>().BecomesAsync(
         async () =>
         {
             await Task.Delay(LookInterval);

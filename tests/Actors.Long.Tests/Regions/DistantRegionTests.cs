@@ -94,7 +94,7 @@ public sealed class DistantRegionTests(ITestOutputHelper output) : IAsyncLifetim
         var watch = Stopwatch.StartNew();
         var at = DateTimeOffset.UtcNow;
         await _regions.CutAsync(Ap);
-        var lost = await Eventually.BecomesAsync(
+        var lost = await Eventually.DespiteHttpErrors.Or<KeyNotFoundException>().BecomesAsync(
             async () => (await FederatedRegions.HealthAsync(_regions.Apis[Eu]))["ap"],
             health => (string?)health["Status"] == "unreachable",
             "eu notices that ap is cut off",
@@ -111,7 +111,7 @@ public sealed class DistantRegionTests(ITestOutputHelper output) : IAsyncLifetim
         var jobs = 0;
         while (watch.Elapsed < CutTime)
             await _regions.Apis[Ap].RunAsync(FederatedRegions.Job($"alone-{jobs++ % 10}", "ap"));
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await _regions.Apis[Ap].GetAsync("/v1/jobs")).AsArray().All(job => (string?)job!["Status"] == "running"),
             "all jobs of the region that is cut off run",
             TimeSpan.FromMinutes(2));
@@ -121,7 +121,7 @@ public sealed class DistantRegionTests(ITestOutputHelper output) : IAsyncLifetim
         watch.Restart();
         await _regions.ConnectedAsync(TimeSpan.FromMinutes(2));
         AssertInTime("connected again after", watch.Elapsed, 15);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await _regions.Apis[Ap].GetAsync("/v1/namespaces")).AsArray().Any(n => (string?)n!["Name"] == MadeMeanwhile),
             "ap has the namespace that was made meanwhile",
             TimeSpan.FromMinutes(2));

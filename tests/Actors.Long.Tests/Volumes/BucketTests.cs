@@ -10,7 +10,8 @@ public sealed class BucketFixture : IAsyncLifetime
     public SeaweedBucket Store { get; } = new();
 
     public Task InitializeAsync() =>
-        Eventually.BecomesAsync(() => VolumeRegion.ShellAsync($"curl -fsS -X PUT -d x {Store.Filer}/exists"), _ => true, "the bucket exists");
+        Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => VolumeRegion.ShellAsync($"curl -fsS -X PUT -d x {Store.Filer}/exists"), _ => true, "the bucket exists");
 
     public async Task DisposeAsync() => await Store.DisposeAsync();
 }

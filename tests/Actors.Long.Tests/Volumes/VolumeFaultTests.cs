@@ -123,10 +123,10 @@ public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output
         if (Region.Agent(node).Running) await Region.Agent(node).KillHardAsync();
         Region.Start(node);
         Region.Entry = node;
-        await Eventually.BecomesAsync(() => Region.GetAsync("/v1/agent/health"), _ => true, "the agent is back", VolumeRegion.Patience);
+        await Eventually.DespiteHttpErrors.BecomesAsync(() => Region.GetAsync("/v1/agent/health"), _ => true, "the agent is back", VolumeRegion.Patience);
         await Region.WaitForNodesAsync();
     }
 
     private Task<JsonNode> WaitAsync(Func<JsonNode, bool> isReached) =>
-        Eventually.BecomesAsync(() => Bank.ReadVolumeAsync(), isReached, "the volume reaches the next step", VolumeRegion.Patience);
+        VolumeRegion.DespiteRestarts.BecomesAsync(() => Bank.ReadVolumeAsync(), isReached, "the volume reaches the next step", VolumeRegion.Patience);
 }

@@ -20,7 +20,7 @@ public sealed class ClockJourney
         await using var cluster = await TestCluster.StartAsync(1);
         var wrong = await cluster.AddAsync("server-2", new ShiftedClock(direction * Offset));
         var right = cluster.Servers[0];
-        await Eventually.IsSoAsync(() => Task.FromResult(OffsetSeenBy(right, "server-2") != TimeSpan.Zero && OffsetSeenBy(wrong, "server-1") != TimeSpan.Zero), "both know that their clocks differ");
+        await Eventually.IsSoAsync(() => Task.FromResult(SeesOffset(right, "server-2") && SeesOffset(wrong, "server-1")), "both know that their clocks differ");
         Assert.InRange(direction * OffsetSeenBy(right, "server-2"), Offset - TimeSpan.FromSeconds(5), Offset + TimeSpan.FromSeconds(5));
         Assert.Equal(TimeSpan.Zero, OffsetSeenBy(right, "server-1"));
 
@@ -40,6 +40,8 @@ public sealed class ClockJourney
         var state = await right.Region.Replica.ReadConsistentAsync(CancellationToken.None);
         Assert.All(state.Deployments, d => Assert.InRange(d.CreateTime, begun - TimeSpan.FromSeconds(5), DateTimeOffset.UtcNow + TimeSpan.FromSeconds(5)));
     }
+
+    private static bool SeesOffset(TestServer server, string other) => server.Region.Members.Any(m => m.Name == other && m.ClockOffset != TimeSpan.Zero);
 
     private static TimeSpan OffsetSeenBy(TestServer server, string other) => server.Region.Members.First(m => m.Name == other).ClockOffset;
 }

@@ -126,7 +126,7 @@ public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixt
     }
 
     /// <summary>A server that stood still for 2 s is not sure who leads, and refuses such reads for 15 s while its log is closed.</summary>
-    private static Task<Actors.State.RegionState> ReadConsistentAsync(TestServer server) => Eventually.BecomesAsync(
+    private static Task<Actors.State.RegionState> ReadConsistentAsync(TestServer server) => Eventually.Despite<RegionUnavailableException>().BecomesAsync(
         () => server.Region.Replica.ReadConsistentAsync(CancellationToken.None), _ => true, "a consistent read is answered", TestServer.Patience);
 
     /// <summary>On a busy machine, the probe can take a working database for silent, which closes the log for a moment.</summary>

@@ -303,7 +303,7 @@ public abstract class RegionLogSpec : IDisposable
                 async () =>
                 {
                     await server.Node(99).WriteAsync(server.Node(99).Registered);
-                    return (await RowsAsync(storage)) is { Count: < 100 } rows && rows[0].FirstIndex > 300;
+                    return await RowsAsync(storage) is { Count: < 100 } and [{ FirstIndex: > 300 }, ..];
                 },
                 "most rows are deleted",
                 TestServer.Patience);
@@ -338,7 +338,7 @@ public abstract class RegionLogSpec : IDisposable
         var updates = new List<ReplicaUpdate>();
         using var subscription = follower.Replica.Subscribe(updates.Add);
         await WriteAsync(leader, nodes: 30, each: 20);
-        await Eventually.IsSoAsync(async () => (await RowsAsync(storage))[0].FirstIndex > 100, "rows are deleted", TestServer.Patience);
+        await Eventually.IsSoAsync(async () => await RowsAsync(storage) is [{ FirstIndex: > 100 }, ..], "rows are deleted", TestServer.Patience);
 
         follower.Log.ReplicaActor.Tell(new LogBeat(1, leader.Replica.State.Index));
 

@@ -122,7 +122,8 @@ public sealed class SqliteRegionLogSpec : RegionLogSpec
         if (reachesMajority)
         {
             // A server that stood still for 2 s is not sure who leads, and refuses for 15 s.
-            var state = await Eventually.BecomesAsync(() => server.Replica.ReadConsistentAsync(), _ => true, "a read is answered", TestServer.Patience);
+            var state = await Eventually.Despite<RegionUnavailableException>().BecomesAsync(
+                () => server.Replica.ReadConsistentAsync(), _ => true, "a read is answered", TestServer.Patience);
             Assert.NotNull(state.FindNode(node.Id));
         }
         else

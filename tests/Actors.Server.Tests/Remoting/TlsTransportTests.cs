@@ -69,7 +69,8 @@ public sealed class TlsTransportTests : IAsyncLifetime
 
         _region.Make("server", into: files);
         Assert.True(renewed.Reload());
-        await Eventually.IsSoAsync(async () => await Echo(one, other).Ask<string>("hello", TimeSpan.FromSeconds(3)) == "hello", "the peer with the new certificate answers");
+        await Eventually.Despite<AskTimeoutException>().IsSoAsync(
+            async () => await Echo(one, other).Ask<string>("hello", TimeSpan.FromSeconds(3)) == "hello", "the peer with the new certificate answers");
     }
 
     private ActorSystem Start(TlsOptions files) => Start(new TlsCredentials(files, "global", TimeProvider.System));

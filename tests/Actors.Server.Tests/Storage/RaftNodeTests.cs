@@ -108,7 +108,8 @@ public sealed class RaftNodeTests : IAsyncLifetime
     public async Task A_server_without_its_disk_gets_the_state_and_the_entries_after_it()
     {
         await WriteAsync(400);
-        await Eventually.IsSoAsync(() => Task.FromResult(_servers.All(s => s!.Node.Region.Latest is not null)), "every server has stored its state and shortened its log");
+        await Eventually.Despite<RegionUnavailableException>().IsSoAsync(
+            () => Task.FromResult(_servers.All(s => s!.Node.Region.Latest is not null)), "every server has stored its state and shortened its log");
         var (leader, _) = await LeaderAsync();
         var lost = Array.FindIndex(_servers, s => s != leader);
         await _servers[lost]!.Node.DisposeAsync();
@@ -120,7 +121,10 @@ public sealed class RaftNodeTests : IAsyncLifetime
         Assert.True(await leader.Node.RemoveAsync(_servers[lost]!.Node.Address, CancellationToken.None));
         await _servers[lost]!.Node.StartAsync(null, CancellationToken.None);
         Assert.Equal(RaftRole.Joining, _servers[lost]!.Node.Status.Role);
-        await Eventually.IsSoAsync(async () => await (await LeaderAsync()).Server.Node.AddAsync(_servers[lost]!.Node.Address, CancellationToken.None), "it is added", Long);
+
+        // The leader may change meanwhile, or not reach the new server yet.
+        await Eventually.Despite<InvalidOperationException>().Or<OperationCanceledException>().Or<IOException>().Or<RegionUnavailableException>().IsSoAsync(
+            async () => await (await LeaderAsync()).Server.Node.AddAsync(_servers[lost]!.Node.Address, CancellationToken.None), "it is added", Long);
         await WriteAsync(10);
 
         await EqualAsync(410);

@@ -147,7 +147,7 @@ internal sealed partial class CommandsRound(CommandsRegion region, TimeSpan pati
         await region.ReadyAsync();
 
         // When other programs fill the disk, a node has less to give, and its jobs are evaluated. A finished job is "pending" meanwhile.
-        await Eventually.IsSoAsync(async () => !await IsEvaluatingNodesAsync(region.Apis[0]), "the changes of nodes are evaluated", patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(async () => !await IsEvaluatingNodesAsync(region.Apis[0]), "the changes of nodes are evaluated", patience);
         var after = await ReadAtRestAsync(region.Apis[0]);
         var changed = (await RegionCopy.ReadResourcesAsync(region.Apis[0])).Where(node => !JsonNode.DeepEquals(node.Value, resources.GetValueOrDefault(node.Key))).Select(node => node.Key).ToHashSet();
         problems.AddRange(RegionCopy.Compare(before, RegionCopy.WithoutEvaluations(after, before, changed)).Select(difference => new CommandsProblem("a restart changes the state", difference)));

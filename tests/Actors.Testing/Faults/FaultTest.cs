@@ -102,7 +102,7 @@ public static class FaultTest
         var before = writes.Count;
         foreach (var server in region.Servers)
         {
-            await Eventually.IsSoAsync(
+            await Eventually.DespiteHttpErrors.IsSoAsync(
                 async () => (await server.GetAsync("/v1/operator/autopilot/health"))["Servers"]!.AsArray() is { Count: 3 } all && all.All(s => (bool)s!["Healthy"]! && (bool)s["Voter"]!),
                 $"{server.Address} sees three healthy servers",
                 RecoverWithin);
@@ -116,7 +116,7 @@ public static class FaultTest
         var wrong = new List<string>();
         try
         {
-            await Eventually.IsSoAsync(
+            await Eventually.DespiteHttpErrors.IsSoAsync(
                 async () =>
                 {
                     var all = (await region.Servers[0].GetAsync("/v1/allocations")).AsArray();

@@ -35,7 +35,7 @@ public sealed class LedgerApp : IAsyncDisposable
     public async Task DeployAsync()
     {
         var volume = await WriteAsync("volume.hcl", "name = \"data\"\nparameters = { mode = \"0777\" }");
-        await Eventually.IsSoAsync(
+        await VolumeRegion.DespiteRestarts.IsSoAsync(
             async () => (await ReadVolumesAsync()).Count > 0 || await TryAsync($"volume create {volume}"), "the volume exists", SettlesWithin);
         await InsistAsync($"run -detach {await WriteJobAsync()}");
     }
@@ -47,7 +47,7 @@ public sealed class LedgerApp : IAsyncDisposable
         var confirmed = long.MaxValue;
         try
         {
-            await Eventually.BecomesAsync(DescribeUnrestAsync, unrest => unrest.Length == 0, "the application works", SettlesWithin);
+            await VolumeRegion.DespiteRestarts.BecomesAsync(DescribeUnrestAsync, unrest => unrest.Length == 0, "the application works", SettlesWithin);
         }
         finally
         {
@@ -63,7 +63,10 @@ public sealed class LedgerApp : IAsyncDisposable
     }
 
     /// <summary>The volume with its backups, operations and problems.</summary>
-    public async Task<JsonNode> ReadVolumeAsync() => (await ReadVolumesAsync()).Single(volume => (string?)volume["Name"] == "data");
+    public async Task<JsonNode> ReadVolumeAsync() =>
+        (await ReadVolumesAsync()).FindAll(volume => (string?)volume["Name"] == "data") is [var only]
+            ? only
+            : throw new KeyNotFoundException("The region does not list exactly one volume \"data\".");
 
     public async Task<List<JsonNode>> ReadVolumesAsync() => [.. (await Region.GetAsync("/v1/volumes/data")).AsArray().OfType<JsonNode>()];
 
@@ -74,7 +77,7 @@ public sealed class LedgerApp : IAsyncDisposable
     public async Task<int> FindHolderAsync() => int.Parse(((string)(await ReadVolumeAsync())["NodeName"]!)[1..], CultureInfo.InvariantCulture);
 
     /// <summary>Waits until the volume has a problem for a person to decide, and returns it.</summary>
-    public Task<string> WaitForDataProblemAsync() => Eventually.BecomesAsync(
+    public Task<string> WaitForDataProblemAsync() => VolumeRegion.DespiteRestarts.BecomesAsync(
         async () => (string?)(await ReadVolumeAsync())["DataProblem"] ?? "", problem => problem.Length > 0, "the region reports another copy");
 
     /// <summary>The words of a command that a message advises, such as "volume restore -copy 0 data".</summary>
@@ -95,14 +98,15 @@ public sealed class LedgerApp : IAsyncDisposable
             await Region.PbmAsync(command);
             return true;
         }
-        catch (InvalidOperationException)
+        catch (ProgramFailedException)
         {
             return false;
         }
     }
 
     /// <summary>Repeats a command that a fault may interrupt.</summary>
-    public Task InsistAsync(string command) => Eventually.BecomesAsync(() => Region.PbmAsync(command), _ => true, $"pbm {command} succeeds", SettlesWithin);
+    public Task InsistAsync(string command) => Eventually.Despite<ProgramFailedException>().BecomesAsync(
+        () => Region.PbmAsync(command), _ => true, $"pbm {command} succeeds", SettlesWithin);
 
     public async Task<string> WriteAsync(string name, string text)
     {

@@ -31,7 +31,7 @@ public sealed class LedgerMachines(VolumeRegion region, int servers)
     public async Task WaitUntilConnectedAsync()
     {
         foreach (var number in Nodes.Where(number => region.Agent(number).Running))
-            await Eventually.BecomesAsync(() => AskAsync(number), _ => true, $"n{number} is connected", VolumeRegion.Patience);
+            await VolumeRegion.DespiteRestarts.BecomesAsync(() => AskAsync(number), _ => true, $"n{number} is connected", VolumeRegion.Patience);
 
         async Task<JsonNode> AskAsync(int number) => await region.GetAsync($"/v1/client/metadata?node_id={await region.FindNodeIdAsync(number)}");
     }

@@ -186,7 +186,8 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     private async Task RevertAsync()
     {
         await app.DeployAsync();
-        var history = await Eventually.BecomesAsync(() => Region.GetAsync($"/v1/job/{app.Job}/versions"), _ => true, "the versions are listed");
+        var history = await VolumeRegion.DespiteRestarts.BecomesAsync(
+            () => Region.GetAsync($"/v1/job/{app.Job}/versions"), _ => true, "the versions are listed");
         var versions = history["Versions"]!.AsArray();
         var earlier = versions.Skip(1).Where(job => (bool?)job!["Stop"] != true && (int?)job["TaskGroups"]![0]!["Count"] == 1).ToList();
         var chosen = Draw(earlier)!;
@@ -279,14 +280,14 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
         var (backup, holder) = (await DrawBackupAsync(), await app.FindHolderAsync());
         await app.Machines.CutPowerAsync(holder);
         var lost = Ledger.Present;
-        await Eventually.IsSoAsync(async () => (string?)(await app.ReadVolumeAsync())["State"] != "ready", "the node is missed");
+        await VolumeRegion.DespiteRestarts.IsSoAsync(async () => (string?)(await app.ReadVolumeAsync())["State"] != "ready", "the node is missed");
         await ReplaceAsync($"volume restore -yes -at {backup} data", _backups[backup]);
 
         await app.Machines.StartAsync(holder);
         var problem = await app.WaitForDataProblemAsync();
         if (_random.Next(2) == 0) await OperateAsync(LedgerApp.Advised(problem, "volume discard"));
         else await ReplaceAsync(LedgerApp.AdvisedRestore(problem), lost);
-        await Eventually.IsSoAsync(async () => (string?)(await app.ReadVolumeAsync())["DataProblem"] == "", "the copy is decided");
+        await VolumeRegion.DespiteRestarts.IsSoAsync(async () => (string?)(await app.ReadVolumeAsync())["DataProblem"] == "", "the copy is decided");
     }
 
     private async Task RecoverAsync()
@@ -318,12 +319,12 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     // A volume that was adopted lists none.
     private async Task<string> DrawBackupAsync()
     {
-        var listed = await Eventually.BecomesAsync(app.ReadBackupsAsync, _ => true, "the backups are listed");
+        var listed = await VolumeRegion.DespiteRestarts.BecomesAsync(app.ReadBackupsAsync, _ => true, "the backups are listed");
         if (listed.Count > 0) return Draw(listed);
 
         var began = Ledger.Moment;
         await app.InsistAsync("volume backup data");
-        var made = (await Eventually.BecomesAsync(app.ReadBackupsAsync, all => all.Count > 0, "the backup is listed"))[0];
+        var made = (await VolumeRegion.DespiteRestarts.BecomesAsync(app.ReadBackupsAsync, all => all.Count > 0, "the backup is listed"))[0];
         _backups[made] = Ledger.ContentsSince(began);
         return made;
     }

@@ -40,10 +40,10 @@ public sealed class Laptop
 
     public Task<(int ExitCode, string Output)> TryRunAsync(params string[] arguments) => PbmProcess.RunAsync(arguments, _environment, TimeSpan.FromMinutes(15));
 
-    /// <exception cref="InvalidOperationException">It failed.</exception>
+    /// <exception cref="ProgramFailedException">It failed.</exception>
     public async Task<string> RunAsync(params string[] arguments)
     {
         var (exitCode, output) = await TryRunAsync(arguments);
-        return exitCode == 0 ? output : throw new InvalidOperationException($"pbm {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
+        return exitCode == 0 ? output : throw new ProgramFailedException($"pbm {string.Join(' ', arguments)} ended with {exitCode}:\n{output}");
     }
 }

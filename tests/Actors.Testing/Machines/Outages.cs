@@ -29,7 +29,8 @@ public sealed class Outages(ThreeMachines machines, Action<string> log)
 
             async Task NamesAsync(string place, Func<Task<string>> read)
             {
-                var text = await Eventually.BecomesAsync(ReadSlowlyAsync, text => text.Contains(cause, StringComparison.Ordinal), $"{place} says \"{cause}\"", Promised);
+                var text = await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+                    ReadSlowlyAsync, text => text.Contains(cause, StringComparison.Ordinal), $"{place} says \"{cause}\"", Promised);
                 log($"After {broken.Elapsed.TotalSeconds:0} s, {place}: {text.Split('\n').First(line => line.Contains(cause, StringComparison.Ordinal))}");
 
                 // Commands that run without a pause would take the processors from the machines.
@@ -49,7 +50,7 @@ public sealed class Outages(ThreeMachines machines, Action<string> log)
     }
 
     /// <summary>Visits the site meanwhile. Otherwise the errors that the ingress saw during an outage count for two more minutes.</summary>
-    public Task WaitUntilHealthyAsync() => Eventually.BecomesAsync(
+    public Task WaitUntilHealthyAsync() => Eventually.Despite<ProgramFailedException>().Or<TimeoutException>().BecomesAsync(
         async () =>
         {
             await machines.WaitForSiteAsync();

@@ -58,7 +58,7 @@ public sealed class TestMachine(string name, string address, string root, string
     public async Task BootAsync()
     {
         var container = _container = PbmProcess.StartProgram("bash", [Programs.Script("machine"), "boot", root, network]);
-        await Eventually.BecomesAsync(
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
             async () =>
             {
                 if (!container.Running)
@@ -90,7 +90,7 @@ public sealed class TestMachine(string name, string address, string root, string
 
     /// <summary>Runs a shell script as root on the machine.</summary>
     /// <returns>What it printed.</returns>
-    /// <exception cref="InvalidOperationException">It failed.</exception>
+    /// <exception cref="ProgramFailedException">It failed.</exception>
     public Task<string> RunAsync(string script) => Programs.RunAsync("nsenter", Enter(script));
 
     public Task<(int ExitCode, string Output)> TryRunAsync(string script) => Programs.TryRunAsync("nsenter", Enter(script));

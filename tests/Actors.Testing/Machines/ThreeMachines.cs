@@ -64,7 +64,7 @@ public class ThreeMachines
     /// <summary>The HTML of the web UI's first page.</summary>
     public Task<string> ReadOverviewAsync() => A.RunAsync($"{Curl}/ui");
 
-    public Task WaitForNodesAsync() => Eventually.BecomesAsync(
+    public Task WaitForNodesAsync() => Eventually.Despite<ProgramFailedException>().BecomesAsync(
         () => GetAsync("/v1/nodes"),
         nodes => nodes.AsArray().Count(node => (string?)node!["Status"] == "ready" && (bool?)node["Drivers"]?["docker"]?["Healthy"] == true) == All.Count,
         "all nodes are ready and have Docker",
@@ -75,7 +75,7 @@ public class ThreeMachines
     {
         foreach (var machine in All)
         {
-            await Eventually.BecomesAsync(
+            await Eventually.DespiteHttpErrors.BecomesAsync(
                 () => Visitor.QueryAsync(machine, "select name from orders"),
                 page => page.Contains("first order", StringComparison.Ordinal),
                 $"the site answers on machine {machine.Name}",
@@ -86,7 +86,7 @@ public class ThreeMachines
     /// <summary>The dynamic port of a service's running instance.</summary>
     public async Task<int> FindPortAsync(string service)
     {
-        var allocations = await Eventually.BecomesAsync(
+        var allocations = await Eventually.Despite<ProgramFailedException>().BecomesAsync(
             async () => (await GetAsync("/v1/job/shop/allocations")).AsArray().Where(IsRunning).ToList(),
             running => running.Count == 1,
             $"one instance of {service} runs",

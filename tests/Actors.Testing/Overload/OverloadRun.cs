@@ -154,9 +154,11 @@ public sealed class OverloadRun : IAsyncDisposable
 
         // Nothing is complete before all are submitted, and asking for the list of jobs meanwhile would be a load of its own.
         await callers.SubmitAsync(_options.Jobs, _options.Callers);
-        await Eventually.BecomesAsync(async () => (await SummariesAsync(callers.Prefix)).Sum(s => s.Placed), placed => placed >= wanted, $"{wanted} allocations are placed", Patience);
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            async () => (await SummariesAsync(callers.Prefix)).Sum(s => s.Placed), placed => placed >= wanted, $"{wanted} allocations are placed", Patience);
         Add("All allocations committed", begun.Elapsed.TotalSeconds, "s", 30);
-        await Eventually.BecomesAsync(async () => (await SummariesAsync(callers.Prefix)).Sum(s => s.Running), running => running >= wanted, $"{wanted} allocations run", Patience);
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            async () => (await SummariesAsync(callers.Prefix)).Sum(s => s.Running), running => running >= wanted, $"{wanted} allocations run", Patience);
         Add("All allocations running", begun.Elapsed.TotalSeconds, "s", 90);
     }
 
@@ -187,12 +189,12 @@ public sealed class OverloadRun : IAsyncDisposable
         using var callers = new JobCallers(_address, name, ReferenceCount);
         var begun = Stopwatch.StartNew();
         await callers.SubmitAsync(ReferenceJobs, ReferenceJobs);
-        await Eventually.BecomesAsync(
+        await Eventually.DespiteHttpErrors.BecomesAsync(
             async () => (await SummariesAsync(name)).Sum(s => s.Running), running => running >= ReferenceJobs * ReferenceCount, $"the allocations of {name} run", Patience);
         return begun.Elapsed;
     }
 
-    private Task AllRunAsync(JobCallers callers) => Eventually.BecomesAsync(
+    private Task AllRunAsync(JobCallers callers) => Eventually.DespiteHttpErrors.BecomesAsync(
         async () => await CountLostAsync(callers), lost => lost == 0, $"all accepted jobs of {callers.Prefix} run", Patience);
 
     /// <summary>How many accepted jobs do not exist, or do not run with all their allocations.</summary>

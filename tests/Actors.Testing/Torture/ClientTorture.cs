@@ -92,7 +92,7 @@ public sealed class ClientTorture : IAsyncDisposable
         await StartAgentAsync();
         var node = (await _api.GetAsync("/v1/nodes")).AsArray()[0]!;
         // A plugin and Podman may take longer to answer than the node to become ready.
-        var drivers = await Eventually.BecomesAsync(
+        var drivers = await Eventually.DespiteHttpErrors.BecomesAsync(
             async () => (await _api.GetAsync($"/v1/node/{(string)node["ID"]!}"))["Drivers"]!.AsObject().Where(d => (bool)d.Value!["Healthy"]!).Select(d => d.Key).Order(StringComparer.Ordinal).ToList(),
             found => _files is null || (found.Contains(TortureFiles.Plugin) && found.Contains("podman")),
             "the plugin and Podman are drivers",
@@ -165,7 +165,7 @@ public sealed class ClientTorture : IAsyncDisposable
     private async Task ChangeAsync(TortureJob job, int count)
     {
         if (_random.Next(3) == 0) _version++;
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () =>
             {
                 if (count == 0) await _api.DeleteAsync($"/v1/job/{job.Id}");
@@ -202,7 +202,7 @@ public sealed class ClientTorture : IAsyncDisposable
     }
 
     /// <summary>For each job as many allocations run as it asks for, each has processes, and no other has.</summary>
-    private Task IsActualAsync(IReadOnlyList<TortureJob> jobs) => Eventually.BecomesAsync(
+    private Task IsActualAsync(IReadOnlyList<TortureJob> jobs) => Eventually.DespiteHttpErrors.BecomesAsync(
         async () =>
         {
             var listed = (await _api.GetAsync("/v1/allocations")).AsArray();
@@ -234,7 +234,7 @@ public sealed class ClientTorture : IAsyncDisposable
     private async Task NothingIsLeftAsync(IReadOnlyList<TortureJob> jobs, string node)
     {
         foreach (var job in jobs) await _api.DeleteAsync($"/v1/job/{job.Id}?purge=true");
-        await Eventually.BecomesAsync(
+        await Eventually.DespiteHttpErrors.Or<IOException>().BecomesAsync(
             async () =>
             {
                 await _api.PutAsync("/v1/system/gc", new JsonObject());

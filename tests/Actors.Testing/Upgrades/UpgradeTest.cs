@@ -107,7 +107,8 @@ public sealed partial class UpgradeTest : IAsyncDisposable
         if (Starts() != Tasks)
             _problems.Add($"{Tasks} tasks were started {Starts()} times");
         await _servers[0].DeleteAsync("/v1/job/steady?purge=true");
-        await Eventually.IsSoAsync(async () => !(await _servers[0].AllocationsAsync("steady")).Any(a => (string?)a["ClientStatus"] == "running"), "the tasks stop");
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => !(await _servers[0].AllocationsAsync("steady")).Any(a => (string?)a["ClientStatus"] == "running"), "the tasks stop");
         return new UpgradeOutcome(writes.Count, _pauses, _problems);
     }
 
@@ -157,9 +158,9 @@ public sealed partial class UpgradeTest : IAsyncDisposable
     {
         await ReplaceAsync(server, program);
         var expected = (ulong)(await _servers[(server + 1) % Servers].GetWhenAvailableAsync("/v1/jobs")).AsArray().Max(job => (ulong)job!["ModifyIndex"]!);
-        await Eventually.IsSoAsync(
+        await Eventually.DespiteHttpErrors.IsSoAsync(
             async () => (await _servers[server].GetAsync("/v1/agent/health?type=server"))["server"]?["ok"]?.GetValue<bool>() == true
-                && (await _servers[server].GetAsync("/v1/jobs")).AsArray().Max(job => (ulong)job!["ModifyIndex"]!) >= expected,
+                && (await _servers[server].GetAsync("/v1/jobs")).AsArray().Any(job => (ulong)job!["ModifyIndex"]! >= expected),
             $"server {server + 1} is back",
             TimeSpan.FromMinutes(4));
     });

@@ -80,16 +80,19 @@ public sealed class Bank(VolumeRegion region)
     public async Task ConfigureAsync(string backup) => await region.PbmAsync($"volume create -id bank {await WriteVolumeAsync("bank", "", backup)}");
 
     public async Task<JsonNode> ReadVolumeAsync(string name = "bank") =>
-        (await region.GetAsync("/v1/volumes/data")).AsArray().First(volume => (string?)volume!["Name"] == name)!;
+        (await region.GetAsync("/v1/volumes/data")).AsArray().FirstOrDefault(volume => (string?)volume!["Name"] == name)
+        ?? throw new KeyNotFoundException($"The region does not list volume {name}.");
 
-    public async Task<int> FindNodeAsync() => ((string)(await ReadVolumeAsync())["NodeName"]!)[1] - '0';
+    public async Task<int> FindNodeAsync() =>
+        (string?)(await ReadVolumeAsync())["NodeName"] is ['n', var digit] ? digit - '0' : throw new KeyNotFoundException("The volume has no known node.");
 
     public async Task<string> FindDirectoryAsync(string name = "bank") =>
         (string)(await region.GetAsync($"/v1/volume/host/{(await ReadVolumeAsync(name))["ID"]}"))["HostPath"]!;
 
     /// <summary>Waits until the database answers on the node that has the volume.</summary>
     public Task<T> QueryAsync<T>(string sql) =>
-        Eventually.BecomesAsync(async () => await QueryAsync<T>(await FindNodeAsync(), sql), _ => true, "PostgreSQL answers", VolumeRegion.Patience);
+        VolumeRegion.DespiteRestarts.Or<NpgsqlException>().Or<TimeoutException>().BecomesAsync(
+            async () => await QueryAsync<T>(await FindNodeAsync(), sql), _ => true, "PostgreSQL answers", VolumeRegion.Patience);
 
     public async Task<T> QueryAsync<T>(int node, string sql)
     {

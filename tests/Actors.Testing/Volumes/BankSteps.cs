@@ -45,7 +45,7 @@ public sealed class BankSteps(VolumeRegion region, Bank bank)
         Expect(await region.PbmAsync($"why -if-lost n{node}"), "would wait for volume bank", "Volume bank would lose the changes since");
         await File.WriteAllTextAsync(Path.Combine(directory, "newest"), "only on the lost node");
         await region.Agent(node).PauseAsync();
-        await Eventually.BecomesAsync(
+        await Eventually.DespiteHttpErrors.BecomesAsync(
             async () => (await region.GetAsync("/v1/job/bank/explain")).ToString(),
             text => text.Contains("pbm volume restore ", StringComparison.Ordinal),
             "the explanation names the command",

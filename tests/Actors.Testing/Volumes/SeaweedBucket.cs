@@ -38,7 +38,7 @@ public sealed class SeaweedBucket : IAsyncDisposable
         const string Put = "curl -fsS --noproxy '*' --aws-sigv4 aws:amz:us-east-1:s3 -u key:secret -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -X PUT";
         const string Retention = "<ObjectLockConfiguration><ObjectLockEnabled>Enabled</ObjectLockEnabled>"
             + "<Rule><DefaultRetention><Mode>COMPLIANCE</Mode><Days>1</Days></DefaultRetention></Rule></ObjectLockConfiguration>";
-        await Eventually.BecomesAsync(
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
             () => VolumeRegion.ShellAsync($"{Put} -H 'x-amz-bucket-object-lock-enabled: true' {Endpoint}/backups"),
             _ => true,
             "the bucket exists",

@@ -14,6 +14,9 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
 {
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
+    /// <summary>A server that restarts does not answer, and one with older state does not list every node and volume yet.</summary>
+    public static readonly Wait DespiteRestarts = Eventually.DespiteHttpErrors.Or<KeyNotFoundException>();
+
     private const int PortsPerAgent = 6;
 
     private readonly TemporaryFolder _folder = new("actors-volumes-", parent);
@@ -46,7 +49,7 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
         string[] joining = [];
         if (!isReplicated)
         {
-            await Eventually.BecomesAsync(() => GetAsync("/v1/nodes"), _ => true, "the server answers", Patience);
+            await Eventually.DespiteHttpErrors.BecomesAsync(() => GetAsync("/v1/nodes"), _ => true, "the server answers", Patience);
             joining = ["-join-token", (await PbmAsync("node token -uses 2")).Split('\n').First(line => line.Length > 100 && !line.Contains(' '))];
         }
 
@@ -80,14 +83,14 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
         _agents[number] = PbmProcess.Start(["agent", tls, "-node-name", name, "-config", At($"{name}.hocon"), .. ports, .. arguments]);
     }
 
-    public Task WaitForNodesAsync() => Eventually.BecomesAsync(
+    public Task WaitForNodesAsync() => Eventually.DespiteHttpErrors.BecomesAsync(
         () => GetAsync("/v1/nodes"),
         nodes => nodes.AsArray().Count(node => (string?)node!["Status"] == "ready") == (isReplicated ? 3 : 2),
         "all nodes are ready",
         Patience);
 
     /// <summary>Waits until a recovery would find the newest backup of each volume.</summary>
-    public Task WaitUntilSavedAsync() => Eventually.BecomesAsync(
+    public Task WaitUntilSavedAsync() => Eventually.DespiteHttpErrors.BecomesAsync(
         () => GetAsync("/v1/operator/snapshot/scheduled"),
         status => (bool)status["HasLatestVolumes"]!,
         "the region's backup names that of the volume",
@@ -112,7 +115,8 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
     }
 
     public async Task<string> FindNodeIdAsync(int number) =>
-        (string)(await GetAsync("/v1/nodes")).AsArray().First(node => (string?)node!["Name"] == $"n{number}")!["ID"]!;
+        (string?)(await GetAsync("/v1/nodes")).AsArray().FirstOrDefault(node => (string?)node!["Name"] == $"n{number}")?["ID"]
+        ?? throw new KeyNotFoundException($"The region does not list node n{number}.");
 
     public async Task<int> FindLeaderAsync() =>
         (int.Parse(((string)(await GetAsync("/v1/status/leader"))!).Split(':')[1], CultureInfo.InvariantCulture) - _firstPort) / PortsPerAgent;
@@ -125,19 +129,19 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
     }
 
     /// <param name="command">Its words, with spaces between them.</param>
-    /// <exception cref="InvalidOperationException">It ended with another code.</exception>
+    /// <exception cref="ProgramFailedException">It ended with another code.</exception>
     public async Task<string> PbmAsync(string command, int exitCode = 0)
     {
         var environment = new Dictionary<string, string> { ["NOMAD_ADDR"] = Address, ["NOMAD_TOKEN"] = Token };
         var (code, output) = await PbmProcess.RunAsync(command.Split(' '), environment, 2 * Patience);
         tell($"{DateTime.UtcNow:HH:mm:ss} pbm {command}\n{output}");
-        return code == exitCode ? output : throw new InvalidOperationException($"pbm {command} ended with {code}:\n{output}");
+        return code == exitCode ? output : throw new ProgramFailedException($"pbm {command} ended with {code}:\n{output}");
     }
 
     public static async Task<string> ShellAsync(string script)
     {
         await using var shell = PbmProcess.StartProgram("bash", ["-ec", script]);
-        return await shell.EndAsync(2 * Patience) == 0 ? shell.Output : throw new InvalidOperationException($"{script}\n{shell.Output}");
+        return await shell.EndAsync(2 * Patience) == 0 ? shell.Output : throw new ProgramFailedException($"{script}\n{shell.Output}");
     }
 
     public async ValueTask DisposeAsync()
