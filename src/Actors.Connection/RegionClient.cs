@@ -36,17 +36,43 @@ public abstract class RegionClient : IDisposable
 
     public JobOperations Jobs => new(this);
 
+    public EvaluationOperations Evaluations => new(this);
+
+    public DeploymentOperations Deployments => new(this);
+
+    public AllocationOperations Allocations => new(this);
+
     public NodeOperations Nodes => new(this);
 
     public VolumeOperations Volumes => new(this);
 
     public VariableOperations Variables => new(this);
 
+    public ServiceOperations Services => new(this);
+
     public IngressOperations Ingress => new(this);
+
+    public ImageOperations Images => new(this);
+
+    public FollowOperations Follows => new(this);
+
+    public AlertOperations Alerts => new(this);
 
     public AccessOperations Access => new(this);
 
+    public QuotaOperations Quotas => new(this);
+
+    public AgentOperations Agent => new(this);
+
+    public OperatorOperations Operator => new(this);
+
+    public DebugOperations Debug => new(this);
+
     public MessageOperations Messages => new(this);
+
+    public ObjectOperations<ApiNamedThing, NamedThingRequest> Namespaces => new(this, "namespace");
+
+    public ObjectOperations<ApiNamedThing, NamedThingRequest> NodePools => new(this, "node/pool");
 
     public Uri Address => Connection.Address;
 
@@ -104,14 +130,14 @@ public abstract class RegionClient : IDisposable
 
     /// <summary>Opens a stream; the deadline is for its beginning only.</summary>
     /// <exception cref="ApiException">The agent answered with an error.</exception>
-    public async Task<HttpResponseMessage> OpenAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query)
+    public async Task<AnswerStream> OpenAsync(HttpRequestMessage request, TimeSpan? within, CancellationToken cancellation)
     {
-        using var request = new HttpRequestMessage(HttpMethod.Get, Url(path, query));
-        var response = await SendRawAsync(request, cancellation).ConfigureAwait(false);
+        var response = await SendRawAsync(request, cancellation, within).ConfigureAwait(false);
+        var body = await AnswerStream.OpenAsync(response, Address, cancellation).ConfigureAwait(false);
         if (response.IsSuccessStatusCode)
-            return response;
-        using (response)
-            throw new ApiException(response.StatusCode, (await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false)).Trim()) { Advice = _advice };
+            return body;
+        await using (body)
+            throw Refusal(response, await body.ReadToEndAsync(cancellation).ConfigureAwait(false));
     }
 
     /// <summary>Opens a WebSocket.</summary>
@@ -215,17 +241,13 @@ public abstract class RegionClient : IDisposable
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(limit);
         using var response = await TrySendAsync(request, deadline, limit, cancellation).ConfigureAwait(false);
-        var bytes = await response.Content.ReadAsByteArrayAsync(deadline.Token).ConfigureAwait(false);
+        var bytes = await ReadBodyAsync(response, deadline, limit, cancellation).ConfigureAwait(false);
         if (response.Content.Headers.ContentType?.MediaType == "text/html")
             throw Failure($"{Address} is another web server, not an agent. By default, agents listen on port 4646.");
         if (response.StatusCode == HttpStatusCode.BadRequest && bytes.AsSpan().IndexOf("HTTP/2 only endpoint"u8) >= 0)
             throw Failure($"{Address} is the port for clients (RPC) of an agent. Use the port of its HTTP API instead. Default: 4646.");
         if (!response.IsSuccessStatusCode)
-            throw new ApiException(response.StatusCode, System.Text.Encoding.UTF8.GetString(bytes).Trim())
-            {
-                RetryAfter = response.Headers.RetryAfter?.Delta,
-                Advice = _advice,
-            };
+            throw Refusal(response, bytes);
         var index = response.Headers.TryGetValues("X-Nomad-Index", out var values) && ulong.TryParse(values.First(), CultureInfo.InvariantCulture, out var parsed)
             ? parsed
             : 0;
@@ -245,6 +267,29 @@ public abstract class RegionClient : IDisposable
             throw Failure($"{Address} answered {method} {path} with invalid JSON ({e.Message}). Check that it is the address of an agent", e);
         }
     }
+
+    private async Task<byte[]> ReadBodyAsync(HttpResponseMessage response, CancellationTokenSource deadline, TimeSpan limit, CancellationToken cancellation)
+    {
+        try
+        {
+            return await response.Content.ReadAsByteArrayAsync(deadline.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
+        {
+            throw Failure($"The agent at {Address} did not complete its answer within {GoDuration.Format(limit)}. Try again.", e);
+        }
+        catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException)
+        {
+            throw Failure(AnswerStream.DescribeBreak(Address), e);
+        }
+    }
+
+    private ApiException Refusal(HttpResponseMessage response, byte[] body) => new(response.StatusCode, System.Text.Encoding.UTF8.GetString(body).Trim())
+    {
+        Code = response.Headers.TryGetValues("X-Actors-Error", out var codes) ? codes.First() : null,
+        RetryAfter = response.Headers.RetryAfter?.Delta,
+        Advice = _advice,
+    };
 
     private async Task<HttpResponseMessage> TrySendAsync(HttpRequestMessage request, CancellationTokenSource deadline, TimeSpan limit, CancellationToken cancellation)
     {

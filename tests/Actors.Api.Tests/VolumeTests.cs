@@ -90,7 +90,9 @@ public sealed class VolumeTests : IAsyncLifetime
         var id = (await CreateAsync("database")).GetProperty("Volume").GetProperty("ID").GetString();
         _api.Region.Client = (node, _, _) => throw new ClientUnreachableException(node);
 
-        Assert.Equal(HttpStatusCode.NotFound, (await _api.Http.DeleteAsync($"/v1/volume/host/{id}")).StatusCode);
+        using var refused = await _api.Http.DeleteAsync($"/v1/volume/host/{id}");
+        Assert.Equal(HttpStatusCode.NotFound, refused.StatusCode);
+        Assert.Equal(["node-unreachable"], refused.Headers.GetValues("X-Actors-Error"));
         Assert.Single(_api.Region.State.Operator.HostVolumes);
         Assert.Equal(HttpStatusCode.OK, (await _api.Http.DeleteAsync($"/v1/volume/host/{id}/delete?force=true")).StatusCode);
         Assert.Empty(_api.Region.State.Operator.HostVolumes);

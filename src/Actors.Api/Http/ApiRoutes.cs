@@ -260,6 +260,8 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         request.Http.Response.Clear();
         foreach (var header in kept)
             headers[header.Key] = header.Value;
+        if (error is ClientUnreachableException)
+            headers["X-Actors-Error"] = "node-unreachable";
         if (status == 429)
             request.Http.Response.Headers.RetryAfter = Math.Ceiling(_region.Admission.RetryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         await request.WriteTextAsync(message, status);

@@ -54,7 +54,7 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
 
     public async Task<RolloutEnd> FollowRolloutAsync(Registration registration)
     {
-        foreach (var warning in registration.Change.WarningList)
+        foreach (var warning in registration.Change.Warnings)
             ShowWarning(warning);
         await new Rollout(context, api, id).FollowAsync(registration.Document.Job, _indexBefore).ConfigureAwait(false);
         return RolloutEnd.Succeeded;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Deployments;
@@ -27,9 +26,9 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         while (true)
         {
             // Allocations change without their deployment, so a terminal asks often.
-            var answer = await api.GetAfterAsync($"/v1/deployment/{deploymentId}", index, cli.IsTerminal ? Frame : Wait, cancellation).ConfigureAwait(false);
-            index = Math.Max(answer.Index, 1);
-            var deployment = answer.As<ApiDeployment>();
+            var after = new BlockingQuery(index, cli.IsTerminal ? Frame : Wait);
+            var deployment = await api.Deployments.GetAsync(deploymentId, cancellation, after).ConfigureAwait(false);
+            index = Math.Max(deployment.StateIndex, 1);
             var allocations = await AllocationsAsync(deploymentId, cancellation).ConfigureAwait(false);
             var status = deployment.Status;
             if (status is "successful" or "failed" or "cancelled" or "blocked")
@@ -48,18 +47,8 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
 
     private async Task<IReadOnlyList<ApiAllocation>> AllocationsAsync(string deploymentId, CancellationToken cancellation)
     {
-        try
-        {
-            var answer = await api.GetAsync($"/v1/deployment/allocations/{deploymentId}", cancellation).ConfigureAwait(false);
-            return [.. answer
-                .AsList<ApiAllocation>()
-                .OrderBy(allocation => allocation.CreateIndex)
-                .ThenBy(allocation => allocation.Name, StringComparer.Ordinal)];
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return [];
-        }
+        var allocations = await api.Deployments.ListAllocationsAsync(deploymentId, cancellation).ConfigureAwait(false);
+        return [.. allocations.OrderBy(allocation => allocation.CreateIndex).ThenBy(allocation => allocation.Name, StringComparer.Ordinal)];
     }
 
     // The job says what makes an allocation healthy: asked for once, when something keeps the deployment waiting for no known reason.
@@ -67,16 +56,8 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
     {
         if (allocations.Any(allocation => allocation.Problem.Length > 0) || !allocations.Any(allocation => HealthWaits.IsWaiting(allocation, cli.Time)))
             return [];
-        try
-        {
-            _job ??= (await api.GetAsync(
-                $"/v1/job/{Uri.EscapeDataString(deployment.JobId)}", cancellation, ("namespace", deployment.Namespace)).ConfigureAwait(false)).As<ApiJob>();
-            return [.. HealthWaits.Lines(_job, deployment, allocations, cli.Time)];
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return [];
-        }
+        _job ??= await api.Jobs.FindAsync(deployment.JobId, deployment.Namespace, cancellation).ConfigureAwait(false);
+        return _job is null ? [] : [.. HealthWaits.Lines(_job, deployment, allocations, cli.Time)];
     }
 
     private async Task<IReadOnlyList<string>> UnplacedAsync(ApiDeployment deployment, CancellationToken cancellation)
@@ -85,8 +66,7 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
             return [];
         try
         {
-            var explanation = (await api.GetAsync($"/v1/deployment/{deployment.Id}/explain", cancellation).ConfigureAwait(false)).As<ApiExplanation>();
-            return [.. explanation.Unplaced];
+            return (await api.Deployments.ExplainAsync(deployment.Id, cancellation).ConfigureAwait(false)).Unplaced;
         }
         catch (ApiException)
         {

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Contracts.Evaluations;
@@ -61,22 +60,14 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
             return await IsNewsAsync(named, evaluation, cancellation).ConfigureAwait(false) ? named : null;
         if (evaluation.Type != "service" || evaluation.JobId is not { Length: > 0 } job)
             return null;
-        try
-        {
-            var latest = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/deployment", cancellation,
-                ("namespace", evaluation.Namespace)).ConfigureAwait(false)).As<ApiDeployment>();
-            return latest.Exists && latest.Status is "running" or "pending" or "initializing" ? latest.Id : null;
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
+        var latest = await api.Jobs.FindLatestDeploymentAsync(job, evaluation.Namespace, cancellation).ConfigureAwait(false);
+        return latest?.Status is "running" or "pending" or "initializing" ? latest.Id : null;
     }
 
     // A stopped allocation belongs to the deployment that started it. If that ended long ago, its outcome says nothing about the replacement.
     private async Task<bool> IsNewsAsync(string deploymentId, ApiEvaluation evaluation, CancellationToken cancellation)
     {
-        var deployment = (await api.GetAsync($"/v1/deployment/{deploymentId}", cancellation).ConfigureAwait(false)).As<ApiDeployment>();
+        var deployment = await api.Deployments.GetAsync(deploymentId, cancellation).ConfigureAwait(false);
 
         // A version that failed is still a failure when it is registered again. An old success says nothing about now.
         if (evaluation.TriggeredBy == EvaluationTriggers.JobRegister && deployment.Status == "failed")
@@ -91,20 +82,19 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
         string? before = null;
         while (true)
         {
-            Answer answer;
+            ApiEvaluation evaluation;
             try
             {
-                answer = await api.GetAfterAsync($"/v1/evaluation/{evaluationId}", index, Wait, cancellation).ConfigureAwait(false);
+                evaluation = await api.Evaluations.GetAsync(evaluationId, cancellation, new BlockingQuery(index, Wait)).ConfigureAwait(false);
             }
-            catch (ApiException e) when (e.Status == HttpStatusCode.NotFound && missing++ < 50)
+            catch (ApiException e) when (e.IsNotFound && missing++ < 50)
             {
                 // Another server than the one that took the job may be a moment behind.
                 await Task.Delay(TimeSpan.FromMilliseconds(100), cli.Time, cancellation).ConfigureAwait(false);
                 continue;
             }
 
-            index = Math.Max(answer.Index, 1);
-            var evaluation = answer.As<ApiEvaluation>();
+            index = Math.Max(evaluation.StateIndex, 1);
             await TellAllocationsAsync(evaluationId, cancellation).ConfigureAwait(false);
             var status = evaluation.Status;
             if (status is "complete" or "failed" or "canceled" or "cancelled")
@@ -118,9 +108,8 @@ internal sealed class EvaluationMonitor(ApiClient api, CliContext cli, bool whol
 
     private async Task TellAllocationsAsync(string evaluationId, CancellationToken cancellation)
     {
-        var answer = await api.GetAsync($"/v1/evaluation/{evaluationId}/allocations", cancellation).ConfigureAwait(false);
-        var changed = answer
-            .AsList<ApiAllocation>()
+        var allocations = await api.Evaluations.ListAllocationsAsync(evaluationId, cancellation).ConfigureAwait(false);
+        var changed = allocations
             .Where(allocation => _known.Add(allocation.Id))
             .OrderBy(allocation => allocation.Name, StringComparer.Ordinal).ToList();
         foreach (var allocation in changed.Take(ShownAllocations))

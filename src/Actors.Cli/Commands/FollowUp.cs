@@ -23,9 +23,8 @@ internal static class FollowUp
     }
 
     /// <summary>The answer's warnings, without those that the caller shows itself.</summary>
-    public static IEnumerable<string> Warnings(string warnings, IReadOnlyList<Diagnostic>? shown = null) =>
-        warnings.Split('\n').Where(line => line.StartsWith("* ", StringComparison.Ordinal)).Select(line => line[2..])
-            .Where(warning => shown?.Any(diagnostic => warning.Contains(diagnostic.Message, StringComparison.Ordinal)) != true);
+    public static IEnumerable<string> Warnings(IEnumerable<string> warnings, IReadOnlyList<Diagnostic>? shown) =>
+        warnings.Where(warning => shown?.Any(diagnostic => warning.Contains(diagnostic.Message, StringComparison.Ordinal)) != true);
 
     private static async Task<int> FollowAsync(Invocation invocation, ApiClient api, ApiChange answer, string done)
     {

@@ -1,4 +1,3 @@
-using System.Net;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -19,7 +18,7 @@ internal static class Lookup
     /// <exception cref="CommandFailedException">There are several; the message names them.</exception>
     public static async Task<(string Id, string Namespace)?> FindJobAsync(ApiClient api, string prefix, CancellationToken cancellation)
     {
-        var found = (await api.GetAsync("/v1/jobs", cancellation, ("prefix", prefix)).ConfigureAwait(false)).AsList<ApiJob>();
+        var found = await api.Jobs.ListAsync(null, cancellation, prefix).ConfigureAwait(false);
         var all = found.Where(job => job.Id.StartsWith(prefix, StringComparison.Ordinal)).ToList();
         var exact = all.Where(job => job.Id == prefix).ToList();
         var matches = exact.Count > 0 ? exact : all;
@@ -61,7 +60,7 @@ internal static class Lookup
                     return kind;
                 searched.Add(kind.Word());
             }
-            catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden && kind == ThingKind.Node)
+            catch (ApiException e) when (e.IsForbidden && kind == ThingKind.Node)
             {
                 refused = ". Your token may not read nodes";
             }
@@ -81,17 +80,30 @@ internal static class Lookup
         try
         {
             var asked = !isId ? null : prefix.Count(char.IsAsciiHexDigit) % 2 == 0 ? prefix : prefix[..^1].TrimEnd('-');
-            var answer = await api.GetAsync(kind.ListPath(), cancellation, ("prefix", asked), ("namespace", kind == ThingKind.Node ? null : "*")).ConfigureAwait(false);
-            var byId = answer.AsList<ApiListed>().Where(thing => isId && thing.Id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).ToList();
+            var listed = await ListAsync(api, kind, asked, cancellation).ConfigureAwait(false);
+            var byId = listed.Where(thing => isId && thing.Id.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)).ToList();
             if (byId.Count > 0 || kind != ThingKind.Node)
                 return byId;
-            var nodes = isId ? (await api.GetAsync(kind.ListPath(), cancellation).ConfigureAwait(false)).AsList<ApiListed>() : answer.AsList<ApiListed>();
+            var nodes = isId ? await ListAsync(api, kind, null, cancellation).ConfigureAwait(false) : listed;
             return [.. nodes.Where(node => node.Name == prefix)];
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.BadRequest && e.Body.Contains("prefix", StringComparison.OrdinalIgnoreCase))
+        catch (ApiException e) when (e.IsInvalidPrefix)
         {
             return [];
         }
+    }
+
+    private static async Task<ApiList<ApiListed>> ListAsync(ApiClient api, ThingKind kind, string? prefix, CancellationToken cancellation)
+    {
+        var options = new ListOptions { Prefix = prefix };
+        ApiValue list = kind switch
+        {
+            ThingKind.Node => await api.Nodes.ListAsync(cancellation, options).ConfigureAwait(false),
+            ThingKind.Allocation => await api.Allocations.ListAsync("*", cancellation, options).ConfigureAwait(false),
+            ThingKind.Evaluation => await api.Evaluations.ListAsync(options, "*", cancellation).ConfigureAwait(false),
+            _ => await api.Deployments.ListAsync(options, "*", cancellation).ConfigureAwait(false),
+        };
+        return new ApiList<ApiListed>(list.Json);
     }
 
     private static string About(ThingKind kind, ApiListed thing) => kind switch
@@ -111,7 +123,6 @@ internal enum ThingKind
     Deployment,
 }
 
-/// <summary>What each kind is called, and where it is listed.</summary>
 internal static class ThingKinds
 {
     /// <summary>The kind's name.</summary>
@@ -122,7 +133,4 @@ internal static class ThingKinds
         ThingKind.Evaluation => "evaluation",
         _ => "deployment",
     };
-
-    /// <summary>The API's list of the kind.</summary>
-    public static string ListPath(this ThingKind kind) => $"/v1/{kind.Word()}s";
 }

@@ -59,11 +59,17 @@ internal static class Output
     public static JsonElement NewestFirst(JsonElement list) =>
         list.ValueKind == JsonValueKind.Array ? JsonText.Array(list.EnumerateArray().OrderByDescending(item => item.Number("CreateIndex"))) : list;
 
+    /// <summary>What <c>-filter</c>, <c>-per-page</c> and <c>-page-token</c> select.</summary>
+    public static ListOptions PageOf(ParsedFlags flags) =>
+        new() { Filter = flags.Text("filter"), PerPage = flags.Number("per-page"), PageToken = flags.Text("page-token") };
+
     /// <summary>Says how to get the rest of a list that was asked for in pages.</summary>
-    public static void ShowNextPage(Invocation invocation, string command, Answer answer)
+    public static void ShowNextPage(Invocation invocation, string command, string token)
     {
-        if (answer.NextPage.Length > 0)
-            invocation.Cli.Out.WriteLine($"\nThere is more. To see the next page:\n\n{command} -per-page {invocation.Flags.Text("per-page")} -page-token {answer.NextPage}");
+        if (token.Length == 0)
+            return;
+        var next = $"{command} -per-page {invocation.Flags.Text("per-page")} -page-token {token}";
+        invocation.Cli.Out.WriteLine($"\nThere is more. To see the next page:\n\n{next}");
     }
 
     /// <summary>Tells a change: on a terminal as it is, elsewhere with its time, as in a log.</summary>
@@ -80,11 +86,4 @@ internal static class Output
 
     /// <summary>A row of a table.</summary>
     public static IReadOnlyList<string> Row(params string[] cells) => cells;
-
-    /// <summary>Writes a JSON object's text member, if there is a text.</summary>
-    public static void TextMember(Utf8JsonWriter writer, string name, string? value)
-    {
-        if (value is not null)
-            writer.WriteString(name, value);
-    }
 }

@@ -59,8 +59,7 @@ internal static class PlacementFailures
             return null;
         try
         {
-            var answer = await api.GetAsync($"/v1/evaluation/{evaluation.Id}/explain", cancellation).ConfigureAwait(false);
-            return answer.As<ApiExplanation>().Failed;
+            return (await api.Evaluations.ExplainAsync(evaluation.Id, cancellation).ConfigureAwait(false)).Failed;
         }
         catch (ApiException)
         {

@@ -1,5 +1,3 @@
-using System.Net;
-using System.Text.Json;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 
@@ -33,16 +31,12 @@ internal static class RegionWarnings
             await cli.Error.WriteLineAsync($"\nWarning: the data directory of node {name} was copied to {copy}, which is rejected and runs nothing. {Remedy}").ConfigureAwait(false);
     }
 
-    // An agent that is not healthy answers 500 with the same body; one without this route has nothing to say.
+    // An agent without this route has nothing to say.
     private static async Task<ApiAgentHealth?> HealthAsync(ApiClient api, CancellationToken cancellation)
     {
         try
         {
-            return (await api.GetAsync("/v1/agent/health", cancellation, ("type", "server")).ConfigureAwait(false)).As<ApiAgentHealth>();
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.InternalServerError && e.Body.StartsWith('{'))
-        {
-            return new ApiAgentHealth { Json = JsonDocument.Parse(e.Body).RootElement };
+            return await api.Agent.GetServerHealthAsync(cancellation).ConfigureAwait(false);
         }
         catch (ApiException)
         {

@@ -19,7 +19,7 @@ internal static class TopCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var usage = (await api.GetAsync("/v1/usage", invocation.Cancellation).ConfigureAwait(false)).As<ApiRegionUsage>();
+        var usage = await api.Nodes.GetRegionUsageAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, usage))
             return 0;
 

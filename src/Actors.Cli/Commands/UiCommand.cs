@@ -23,8 +23,7 @@ internal static class UiCommand
         var page = invocation.Arguments.Count == 0 ? "" : await FindAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (invocation.Flags.IsOn("authenticate"))
         {
-            var oneTime = (await api.PutAsync("/v1/acl/token/onetime", "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false))
-                .As<ApiSignIn>().OneTimeToken!;
+            var oneTime = await api.Access.CreateOneTimeTokenAsync(invocation.Cancellation).ConfigureAwait(false);
             page = $"sign-in?ott={oneTime.OneTimeSecretId}";
         }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -37,33 +36,40 @@ internal static class WhyCommand
 
     private static async Task<ApiExplanation> FindAsync(Invocation invocation, ApiClient api, string prefix)
     {
+        var cancellation = invocation.Cancellation;
         if (invocation.Flags.IsOn("if-lost"))
         {
-            var node = await Lookup.IdAsync(api, ThingKind.Node, prefix, invocation.Cancellation).ConfigureAwait(false);
-            return await GetAsync(api, $"/v1/node/{node}/if-lost", invocation.Cancellation).ConfigureAwait(false);
+            var node = await Lookup.IdAsync(api, ThingKind.Node, prefix, cancellation).ConfigureAwait(false);
+            return await ReadAsync(api.Nodes.ExplainLossAsync(node, cancellation)).ConfigureAwait(false);
         }
 
-        (string, string?) nodes = ("nodes", invocation.Flags.IsOn("nodes") ? "true" : null);
-        if (await Lookup.FindJobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false) is var (job, home))
-            return await GetAsync(api, $"/v1/job/{Uri.EscapeDataString(job)}/explain", invocation.Cancellation, ("namespace", home), nodes).ConfigureAwait(false);
+        var withNodes = invocation.Flags.IsOn("nodes");
+        if (await Lookup.FindJobAsync(api, prefix, cancellation).ConfigureAwait(false) is var (job, home))
+            return await ReadAsync(api.Jobs.ExplainAsync(job, home, cancellation, withNodes)).ConfigureAwait(false);
         foreach (var kind in (ThingKind[])[ThingKind.Allocation, ThingKind.Evaluation, ThingKind.Deployment])
         {
-            if ((await Lookup.MatchesAsync(api, kind, prefix, invocation.Cancellation).ConfigureAwait(false)).Count == 0)
+            if ((await Lookup.MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false)).Count == 0)
                 continue;
-            var id = await Lookup.IdAsync(api, kind, prefix, invocation.Cancellation).ConfigureAwait(false);
-            return await GetAsync(api, $"/v1/{kind.Word()}/{id}/explain", invocation.Cancellation, nodes).ConfigureAwait(false);
+            var id = await Lookup.IdAsync(api, kind, prefix, cancellation).ConfigureAwait(false);
+            var explanation = kind switch
+            {
+                ThingKind.Allocation => api.Allocations.ExplainAsync(id, cancellation, withNodes),
+                ThingKind.Evaluation => api.Evaluations.ExplainAsync(id, cancellation, withNodes),
+                _ => api.Deployments.ExplainAsync(id, cancellation, withNodes),
+            };
+            return await ReadAsync(explanation).ConfigureAwait(false);
         }
 
         throw new CommandFailedException($"no job, allocation, evaluation or deployment has the ID or prefix \"{prefix}\"");
     }
 
-    private static async Task<ApiExplanation> GetAsync(ApiClient api, string path, CancellationToken cancellation, params (string, string?)[] query)
+    private static async Task<ApiExplanation> ReadAsync(Task<ApiExplanation> explanation)
     {
         try
         {
-            return (await api.GetAsync(path, cancellation, query).ConfigureAwait(false)).As<ApiExplanation>();
+            return await explanation.ConfigureAwait(false);
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound && e.Body.Contains("no such path", StringComparison.OrdinalIgnoreCase))
+        catch (ApiException e) when (e.IsUnknownRoute)
         {
             throw new CommandFailedException("the agent does not support this command", 1, e);
         }

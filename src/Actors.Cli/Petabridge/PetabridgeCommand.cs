@@ -28,24 +28,18 @@ internal static class PetabridgeCommand
     }
 
     /// <summary>Has the server carry out a command line, and shows its lines as they come.</summary>
-    /// <exception cref="ApiException">The server refused it; the message says why.</exception>
+    /// <exception cref="CommandFailedException">The server refused it; the message says why.</exception>
     public static async Task<int> ExecuteAsync(ApiClient api, string commandLine, CliContext cli, CancellationToken cancellation)
     {
-        var body = JsonText.Write(writer =>
+        try
         {
-            writer.WriteStartObject();
-            writer.WriteString("Command", commandLine);
-            writer.WriteEndObject();
-        });
-        using var request = new HttpRequestMessage(HttpMethod.Post, "/v1/operator/cmd")
+            await using var output = await api.Agent.RunCommandAsync(commandLine, cancellation).ConfigureAwait(false);
+            await PlainOutput.CopyAsync(output, cli, cancellation).ConfigureAwait(false);
+            return 0;
+        }
+        catch (ApiException e)
         {
-            Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } },
-        };
-        using var response = await api.SendRawAsync(request, cancellation).ConfigureAwait(false);
-        if (!response.IsSuccessStatusCode)
-            throw new CommandFailedException((await response.Content.ReadAsStringAsync(cancellation).ConfigureAwait(false)).Trim() is { Length: > 0 } why ? why : $"the server answered {(int)response.StatusCode}");
-        await using var stream = await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false);
-        await PlainOutput.CopyAsync(stream, cli, cancellation).ConfigureAwait(false);
-        return 0;
+            throw new CommandFailedException(e.Body.Length > 0 ? e.Body : $"the server answered {(int)e.Status}", 1, e);
+        }
     }
 }

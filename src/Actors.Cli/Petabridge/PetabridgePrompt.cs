@@ -14,7 +14,7 @@ internal sealed class PetabridgePrompt(ApiClient api, CliContext cli)
     public async Task<int> RunAsync(CancellationToken cancellation)
     {
         // Typing nothing else is of use before it is known that somebody answers.
-        _ = await api.GetAsync("/v1/status/peers", cancellation).ConfigureAwait(false);
+        await api.Agent.ListPeersAsync(cancellation).ConfigureAwait(false);
         if (cli.IsInteractive)
             await cli.Out.WriteLineAsync($"Connected to {api.Address.Authority}. \"help\" lists the commands, \"exit\" leaves.").ConfigureAwait(false);
         var editor = new LineEditor(cli, $"[{api.Address.Authority}] pbm> ", _history);

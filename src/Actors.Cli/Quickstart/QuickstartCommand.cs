@@ -138,7 +138,7 @@ internal static class QuickstartCommand
         var until = cli.Time.GetUtcNow() + DriverLimit;
         while (true)
         {
-            var nodes = (await api.GetAsync("/v1/nodes", stop).ConfigureAwait(false)).AsList<ApiNode>();
+            var nodes = await api.Nodes.ListAsync(stop).ConfigureAwait(false);
             if (nodes.Any(node => node.Status == "ready" && node.Drivers.Find(driver)?.Healthy == true))
                 return true;
             if (cli.Time.GetUtcNow() > until)
@@ -149,8 +149,7 @@ internal static class QuickstartCommand
 
     private static async Task<ApiAllocation> LatestAsync(ApiClient api, SampleChoice choice, CancellationToken stop)
     {
-        var allocations = (await api.GetAsync($"/v1/job/{choice.JobId}/allocations", stop, ("resources", "true")).ConfigureAwait(false))
-            .AsList<ApiAllocation>();
+        var allocations = await api.Jobs.ListAllocationsAsync(choice.JobId, null, stop, withResources: true).ConfigureAwait(false);
         return allocations.Where(allocation => allocation.TaskGroup == choice.Group).OrderByDescending(allocation => allocation.CreateIndex).FirstOrDefault()
             ?? new();
     }
@@ -196,12 +195,11 @@ internal static class QuickstartCommand
         Say(cli, $"Stopping job \"{choice.JobId}\" and the agent");
         try
         {
-            await api.DeleteAsync($"/v1/job/{choice.JobId}", limit.Token, ("purge", "true")).ConfigureAwait(false);
-            while ((await api.GetAsync("/v1/allocations", limit.Token).ConfigureAwait(false))
-                .AsList<ApiAllocation>().Any(allocation => allocation.JobId == choice.JobId && allocation.ClientStatus is "running" or "pending"))
+            await api.Jobs.PurgeAsync(choice.JobId, null, limit.Token).ConfigureAwait(false);
+            while ((await api.Allocations.ListAsync(null, limit.Token).ConfigureAwait(false)).Any(IsActive))
                 await Task.Delay(TimeSpan.FromMilliseconds(100), cli.Time, limit.Token).ConfigureAwait(false);
         }
-        catch (ApiException e) when (e.Status == System.Net.HttpStatusCode.NotFound)
+        catch (ApiException e) when (e.IsNotFound)
         {
             // It was never registered.
         }
@@ -222,6 +220,8 @@ internal static class QuickstartCommand
         }
 
         await cli.Out.WriteLineAsync("    Done").ConfigureAwait(false);
+
+        bool IsActive(ApiAllocation allocation) => allocation.JobId == choice.JobId && allocation.ClientStatus is "running" or "pending";
     }
 
     private static void Say(CliContext cli, string text)

@@ -13,7 +13,7 @@ public readonly record struct Answer(JsonElement Body, ulong Index)
 
     public T As<T>() where T : ApiObject, new() => new() { Json = Body, StateIndex = Index };
 
-    public ApiList<T> AsList<T>() where T : ApiObject, new() => new(Body) { StateIndex = Index };
+    public ApiList<T> AsList<T>() where T : ApiObject, new() => new(Body) { StateIndex = Index, NextPage = NextPage };
 
     public ApiMap<T> AsMap<T>() where T : ApiObject, new() => new(Body, value => new T { Json = value });
 }

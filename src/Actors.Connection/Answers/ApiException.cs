@@ -27,6 +27,18 @@ public sealed class ApiException(HttpStatusCode status, string body) : Exception
     /// <summary>The job does not have the modify index that the request expected. The text is part of Nomad's protocol.</summary>
     public bool IsJobIndexOutdated => Body.Contains("Enforcing job modify index", StringComparison.OrdinalIgnoreCase);
 
+    /// <summary>The servers have no connection to the node that must answer. Earlier releases and Nomad say that only in words.</summary>
+    public bool IsNodeUnreachable => Code == "node-unreachable" || Body.StartsWith("No path to node", StringComparison.Ordinal);
+
+    /// <summary>The agent is of a release that lacks the operation.</summary>
+    public bool IsUnknownRoute => IsNotFound && Body.Contains("no such path", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>No ID can begin with the prefix of a list.</summary>
+    public bool IsInvalidPrefix => Status == HttpStatusCode.BadRequest && Body.Contains("prefix", StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>The agent's name for an error that its status does not identify, or null.</summary>
+    internal string? Code { get; init; }
+
     /// <summary>Whether the request was refused because a server of an earlier release lacks this feature.</summary>
     internal bool LacksFeature(string name) => Body.Contains($"\"{name}\"", StringComparison.Ordinal);
 }

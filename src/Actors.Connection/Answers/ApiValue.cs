@@ -35,6 +35,10 @@ public abstract class ApiObject : ApiValue
 
     protected IReadOnlyList<string> Texts(string name) => [.. Json.Items(name).Select(item => item.Show())];
 
+    /// <summary>The items of a text that is a list in Markdown.</summary>
+    protected IEnumerable<string> Bullets(string name) =>
+        Json.Text(name).Split('\n').Where(line => line.StartsWith("* ", StringComparison.Ordinal)).Select(line => line[2..]);
+
     protected long? OptionalNumber(string name) => Json.Child(name) is null ? null : Json.Number(name);
 
     protected JsonElement Member(string name) => Json.Child(name) ?? default;
@@ -50,6 +54,9 @@ public sealed class ApiList<T> : ApiValue, IReadOnlyList<T> where T : ApiObject,
         foreach (var item in json.Entries())
             _items.Add(new T { Json = item });
     }
+
+    /// <summary>Where the next page begins; "": this is the last.</summary>
+    public string NextPage { get; init; } = "";
 
     public int Count => _items.Count;
 

@@ -28,30 +28,4 @@ public static class JsonText
             item.WriteTo(writer);
         writer.WriteEndArray();
     });
-
-    public static void WriteOptional(this Utf8JsonWriter writer, string name, string? text)
-    {
-        if (text is not null)
-            writer.WriteString(name, text);
-    }
-
-    public static void WriteOptional(this Utf8JsonWriter writer, string name, long? number)
-    {
-        if (number is { } value)
-            writer.WriteNumber(name, value);
-    }
-
-    public static void WriteOptional(this Utf8JsonWriter writer, string name, bool? flag)
-    {
-        if (flag is { } value)
-            writer.WriteBoolean(name, value);
-    }
-
-    public static void WriteMap(this Utf8JsonWriter writer, string name, IEnumerable<KeyValuePair<string, string>> members)
-    {
-        writer.WriteStartObject(name);
-        foreach (var (key, value) in members)
-            writer.WriteString(key, value);
-        writer.WriteEndObject();
-    }
 }

@@ -82,3 +82,13 @@ public sealed class ApiFinding : ApiObject
     public bool IsProblem => Json.Flag("IsProblem");
     public string Text => Json.Text("Text");
 }
+
+public sealed class ApiNodeMeta : ApiObject
+{
+    public ApiMap<string?> All => Values("Meta");
+    public ApiMap<string?> Dynamic => Values("Dynamic");
+    public ApiMap<string?> Static => Values("Static");
+
+    // A key that was unset has the value null.
+    private ApiMap<string?> Values(string name) => new(Member(name), value => value.GetString());
+}

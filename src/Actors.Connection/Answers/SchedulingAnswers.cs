@@ -8,9 +8,7 @@ public sealed class ApiChange : ApiObject
     public long JobModifyIndex => Json.Number("JobModifyIndex");
     public string NoEffect => Json.Text("NoEffect");
     public long? RevertedJobVersion => OptionalNumber("RevertedJobVersion");
-    public string Warnings => Json.Text("Warnings");
-
-    public IEnumerable<string> WarningList => Warnings.Split('\n').Where(line => line.StartsWith("* ", StringComparison.Ordinal)).Select(line => line[2..]);
+    public IEnumerable<string> Warnings => Bullets("Warnings");
 }
 
 public sealed class ApiPlan : ApiObject
@@ -22,7 +20,7 @@ public sealed class ApiPlan : ApiObject
     public long JobModifyIndex => Json.Number("JobModifyIndex");
     public DateTimeOffset? NextPeriodicLaunch => Json.Time("NextPeriodicLaunch");
     public IReadOnlyList<string> Sizing => Texts("Sizing");
-    public string Warnings => Json.Text("Warnings");
+    public IEnumerable<string> Warnings => Bullets("Warnings");
 }
 
 public sealed class ApiPlanAnnotations : ApiObject

@@ -3,12 +3,7 @@ namespace Actors.Connection.Answers;
 public sealed class ApiAgent : ApiObject
 {
     public ApiAgentConfig? Config => Child<ApiAgentConfig>("config");
-    public ApiAgentStats? Stats => Child<ApiAgentStats>("stats");
-}
-
-public sealed class ApiAgentStats : ApiObject
-{
-    public TextMap Client => TextMap("client");
+    public ApiMap<TextMap> Stats => new(Member("stats"), part => new(part));
 }
 
 public sealed class ApiAgentConfig : ApiObject

@@ -11,4 +11,8 @@ public abstract class ApiArea(RegionClient client)
     private protected ApiRequest Get(Route route) => new(client, HttpMethod.Get, route.ToString());
 
     private protected ApiRequest Put(Route route) => new ApiRequest(client, HttpMethod.Put, route.ToString()).Body(ReadOnlyMemory<byte>.Empty);
+
+    private protected ApiRequest Post(Route route) => new(client, HttpMethod.Post, route.ToString());
+
+    private protected ApiRequest Delete(Route route) => new(client, HttpMethod.Delete, route.ToString());
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using System.Net;
+using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
@@ -10,6 +12,23 @@ namespace Actors.Connection.Operations;
 /// <summary>The agent answers when its state is newer than <paramref name="Index"/>, or when <paramref name="Wait"/> has passed.</summary>
 /// <param name="Index">The <see cref="ApiValue.StateIndex"/> of the previous answer, or 0.</param>
 public sealed record BlockingQuery(ulong Index, TimeSpan Wait);
+
+/// <summary>Selects the entries of a list.</summary>
+public sealed record ListOptions
+{
+    /// <summary>The beginning of an ID.</summary>
+    public string? Prefix { get; init; }
+
+    /// <summary>A filter expression.</summary>
+    public string? Filter { get; init; }
+
+    public long? PerPage { get; init; }
+
+    /// <summary>The <see cref="ApiList{T}.NextPage"/> of the previous answer.</summary>
+    public string? PageToken { get; init; }
+
+    public bool IsNewestFirst { get; init; }
+}
 
 /// <summary>A path whose interpolated values are escaped. A value with the format <c>path</c> keeps its slashes.</summary>
 [InterpolatedStringHandler]
@@ -42,6 +61,7 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
     private ReadOnlyMemory<byte>? _body;
     private TimeSpan _wait;
     private bool _isOptional;
+    private HttpStatusCode? _unhealthyStatus;
 
     public ApiRequest In(string? jobNamespace) => With("namespace", jobNamespace);
 
@@ -54,6 +74,19 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
     public ApiRequest With(string name, bool isOn) => With(name, isOn ? "true" : null);
 
     public ApiRequest With(string name, long? number) => With(name, number?.ToString(CultureInfo.InvariantCulture));
+
+    public ApiRequest With(string name, IEnumerable<string> values)
+    {
+        foreach (var value in values)
+            With(name, value);
+        return this;
+    }
+
+    public ApiRequest With(ListOptions? list) => list is null ? this : With("prefix", list.Prefix)
+        .With("filter", list.Filter)
+        .With("per_page", list.PerPage)
+        .With("next_token", list.PageToken)
+        .With("reverse", list.IsNewestFirst);
 
     public ApiRequest After(BlockingQuery? query)
     {
@@ -77,6 +110,15 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
         writer.WriteEndObject();
     }));
 
+    public ApiRequest NoMembers() => Body("{}"u8.ToArray());
+
+    /// <summary>Takes an error with this status for an answer if it has a JSON object. Health routes answer so when something is unhealthy.</summary>
+    public ApiRequest OrUnhealthy(HttpStatusCode status)
+    {
+        _unhealthyStatus = status;
+        return this;
+    }
+
     /// <summary>Takes 404 for an empty answer.</summary>
     public ApiRequest OrEmpty()
     {
@@ -95,7 +137,25 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
         {
             return new Answer(default, 0);
         }
+        catch (ApiException e) when (e.Status == _unhealthyStatus && e.Body.StartsWith('{'))
+        {
+            return new Answer(JsonElement.Parse(e.Body), 0);
+        }
     }
+
+    /// <param name="content">What to upload, or null.</param>
+    /// <param name="within">How long the answer may take to begin; null: as long as other answers.</param>
+    public async Task<AnswerStream> OpenAsync(CancellationToken cancellation, HttpContent? content = null, TimeSpan? within = null)
+    {
+        using var request = new HttpRequestMessage(method, client.Url(path, [.. _query])) { Content = content };
+
+        // The agent refuses an upload before it is sent. Otherwise it would end the connection, and its reason would be lost.
+        if (content is StreamContent)
+            request.Headers.ExpectContinue = true;
+        return await client.OpenAsync(request, within, cancellation).ConfigureAwait(false);
+    }
+
+    public Task<WebSocket> OpenSocketAsync(CancellationToken cancellation) => client.OpenSocketAsync(path, cancellation, [.. _query]);
 
     public async Task<T> ReadAsync<T>(CancellationToken cancellation) where T : ApiObject, new() =>
         (await SendAsync(cancellation).ConfigureAwait(false)).As<T>();
@@ -108,4 +168,7 @@ internal sealed class ApiRequest(RegionClient client, HttpMethod method, string 
 
     public async Task<ApiList<T>> ListAsync<T>(CancellationToken cancellation) where T : ApiObject, new() =>
         (await SendAsync(cancellation).ConfigureAwait(false)).AsList<T>();
+
+    public async Task<IReadOnlyList<string>> ListTextsAsync(CancellationToken cancellation) =>
+        [.. (await SendAsync(cancellation).ConfigureAwait(false)).Body.Entries().Select(entry => entry.Show())];
 }

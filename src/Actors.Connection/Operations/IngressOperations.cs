@@ -8,6 +8,24 @@ public sealed class IngressOperations(RegionClient client) : ApiArea(client)
         Get("/v1/ingress/routes").In(jobNamespace).ListAsync<ApiRoute>(cancellation);
 
     /// <summary>The listeners and the traffic of a node's proxy.</summary>
-    public Task<ApiProxy> GetStatisticsAsync(string nodeId, CancellationToken cancellation) =>
+    /// <param name="nodeId">Null: the node of the agent.</param>
+    public Task<ApiProxy> GetStatisticsAsync(string? nodeId, CancellationToken cancellation) =>
         Get("/v1/client/ingress/stats").With("node_id", nodeId).ReadAsync<ApiProxy>(cancellation);
+
+    /// <summary>The services that have a port on the loopback address of each node.</summary>
+    public Task<ApiList<ApiRoute>> ListPortsAsync(CancellationToken cancellation) => Get("/v1/ingress/ports").ListAsync<ApiRoute>(cancellation);
+
+    public Task<ApiRouteExplanation> ExplainAsync(string url, CancellationToken cancellation) =>
+        Get("/v1/ingress/why").With("url", url).ReadAsync<ApiRouteExplanation>(cancellation);
+
+    /// <param name="page">HTML, or "" for the default page.</param>
+    /// <param name="allowed">The addresses of callers who still reach the job.</param>
+    public Task<ApiMaintenance> BeginMaintenanceAsync(
+        string jobId, string page, IEnumerable<string> allowed, string? jobNamespace, CancellationToken cancellation) =>
+        Put($"/v1/ingress/maintenance/{jobId}").In(jobNamespace)
+            .Members(json => json.Add("Page", page).Add("Allow", allowed))
+            .ReadAsync<ApiMaintenance>(cancellation);
+
+    public Task EndMaintenanceAsync(string jobId, string? jobNamespace, CancellationToken cancellation) =>
+        Delete($"/v1/ingress/maintenance/{jobId}").In(jobNamespace).SendAsync(cancellation);
 }

@@ -14,12 +14,16 @@ internal sealed class RecordedAgent : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly Dictionary<string, (int Status, byte[] Body)> _answers = [];
     private readonly Dictionary<string, int> _rejections = [];
+    private readonly HashSet<string> _broken = [];
 
     private RecordedAgent(WebApplication app) => _app = app;
 
     public List<string> Asked { get; } = [];
 
     public List<string> Bodies { get; } = [];
+
+    /// <summary>Sent with every answer.</summary>
+    public Dictionary<string, string> Headers { get; } = new() { ["X-Nomad-Index"] = "7" };
 
     public string Address => _app.Services.GetRequiredService<IServer>().Features.Get<IServerAddressesFeature>()!.Addresses.First();
 
@@ -50,6 +54,13 @@ internal sealed class RecordedAgent : IAsyncDisposable
         return this;
     }
 
+    /// <summary>Ends the connection before the answer of a path is complete.</summary>
+    public RecordedAgent BreaksOff(string path)
+    {
+        _broken.Add(path);
+        return this;
+    }
+
     public Task<PbmRun> PbmAsync(params string[] args) => PbmRun.InProcessAsync(args, environment: new Dictionary<string, string> { ["NOMAD_ADDR"] = Address });
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
@@ -76,7 +87,10 @@ internal sealed class RecordedAgent : IAsyncDisposable
 
         var (status, recorded) = _answers.GetValueOrDefault(context.Request.Path.Value!, (404, "not recorded"u8.ToArray()));
         context.Response.StatusCode = status;
-        context.Response.Headers["X-Nomad-Index"] = "7";
+        foreach (var (name, value) in Headers)
+            context.Response.Headers[name] = value;
+        if (_broken.Contains(context.Request.Path.Value!))
+            context.Response.ContentLength = recorded.Length + 1;
         await context.Response.Body.WriteAsync(recorded);
     }
 }

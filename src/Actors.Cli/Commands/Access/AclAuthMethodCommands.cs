@@ -36,9 +36,10 @@ internal static class AclAuthMethodCommands
         [Flag.Text("name", "text", "Unique name."), .. Contents],
         0,
         0,
-        invocation => ApplyAsync(invocation, "/v1/acl/auth-method", new()));
+        ApplyAsync);
 
-    public static Command MakeUpdate() => new("acl auth-method update", "<name>", "Update an auth method. Settings that are not given stay unchanged.", Contents, 1, 1, UpdateAsync);
+    public static Command MakeUpdate() =>
+        new("acl auth-method update", "<name>", "Update an auth method. Settings that are not given stay unchanged.", Contents, 1, 1, ApplyAsync);
 
     public static Command MakeInfo() => new("acl auth-method info", "<name>", "Show an auth method.", [Output.Json, Output.Template], 1, 1, ShowAsync);
 
@@ -46,19 +47,12 @@ internal static class AclAuthMethodCommands
 
     public static Command MakeList() => new("acl auth-method list", "", "List auth methods.", [Output.Json, Output.Template], 0, 0, ListAsync);
 
-    private static string PathOf(Invocation invocation) => $"/v1/acl/auth-method/{Uri.EscapeDataString(invocation.Arguments[0])}";
-
-    private static async Task<int> UpdateAsync(Invocation invocation)
-    {
-        using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
-        return await ApplyAsync(invocation, PathOf(invocation), answer.As<ApiAuthMethod>()).ConfigureAwait(false);
-    }
-
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiAuthMethod known)
+    private static async Task<int> ApplyAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
         var flags = invocation.Flags;
+        var name = invocation.Arguments.FirstOrDefault();
+        var known = name is null ? new() : await api.Access.AuthMethods.GetAsync(name, invocation.Cancellation).ConfigureAwait(false);
         var config = flags.Text("config") switch
         {
             null => known.Config?.GetRawText() ?? "{}",
@@ -66,23 +60,15 @@ internal static class AclAuthMethodCommands
             ['@', .. var file] => await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false),
             var json => json,
         };
-        var parsed = Parse(config, isOfUser: flags.Has("config"));
-        var method = (await api.PutAsync(
-            path,
-            writer =>
-            {
-                writer.WriteStartObject();
-                writer.WriteString("Name", invocation.Arguments.Count > 0 ? invocation.Arguments[0] : flags.Text("name") ?? "");
-                writer.WriteString("Type", flags.Text("type") ?? known.Type);
-                writer.WriteString("MaxTokenTTL", flags.Text("max-token-ttl") ?? known.MaxTokenTtl);
-                writer.WriteString("TokenLocality", flags.Text("token-locality") ?? (known.TokenLocality is { Length: > 0 } locality ? locality : "local"));
-                writer.WriteString("TokenNameFormat", flags.Text("token-name-format") ?? known.TokenNameFormat);
-                writer.WriteBoolean("Default", flags.IsOn("default") || known.Default);
-                writer.WritePropertyName("Config");
-                parsed.WriteTo(writer);
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiAuthMethod>();
+        var request = new AuthMethodRequest(
+            name ?? flags.Text("name") ?? "",
+            flags.Text("type") ?? known.Type,
+            flags.Text("max-token-ttl") ?? known.MaxTokenTtl,
+            flags.Text("token-locality") ?? (known.TokenLocality.Length > 0 ? known.TokenLocality : "local"),
+            flags.Text("token-name-format") ?? known.TokenNameFormat,
+            flags.IsOn("default") || known.Default,
+            Parse(config, isOfUser: flags.Has("config")));
+        var method = await api.Access.AuthMethods.WriteAsync(name, request, invocation.Cancellation).ConfigureAwait(false);
         await WriteAsync(invocation, method).ConfigureAwait(false);
         return 0;
     }
@@ -104,8 +90,8 @@ internal static class AclAuthMethodCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
-        await WriteAsync(invocation, answer.As<ApiAuthMethod>()).ConfigureAwait(false);
+        var method = await api.Access.AuthMethods.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        await WriteAsync(invocation, method).ConfigureAwait(false);
         return 0;
     }
 
@@ -132,7 +118,7 @@ internal static class AclAuthMethodCommands
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await api.Access.AuthMethods.DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"ACL auth method {invocation.Arguments[0]} successfully deleted").ConfigureAwait(false);
         return 0;
     }
@@ -140,7 +126,7 @@ internal static class AclAuthMethodCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var methods = (await api.GetAsync("/v1/acl/auth-methods", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiAuthMethod>();
+        var methods = await api.Access.AuthMethods.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, methods)) return 0;
         var rows = methods.Select(method => Output.Row(method.Name, method.Type, method.Default ? "true" : "false")).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No ACL auth methods found" : Columns.Table([["Name", "Type", "Default"], .. rows])).ConfigureAwait(false);

@@ -7,9 +7,6 @@ namespace Actors.Cli.Commands.Access;
 /// <summary><c>pbm acl binding-rule …</c>.</summary>
 internal static class AclBindingRuleCommands
 {
-    private static readonly (string Flag, string Field)[] Fields =
-        [("description", "Description"), ("auth-method", "AuthMethod"), ("selector", "Selector"), ("bind-type", "BindType"), ("bind-name", "BindName")];
-
     private static readonly Flag[] Contents =
     [
         Flag.Text("description", "text", "Description."),
@@ -28,9 +25,10 @@ internal static class AclBindingRuleCommands
         Contents,
         0,
         0,
-        invocation => ApplyAsync(invocation, "/v1/acl/binding-rule", new()));
+        ApplyAsync);
 
-    public static Command MakeUpdate() => new("acl binding-rule update", "<id>", "Update a binding rule. Settings that are not given stay unchanged.", Contents, 1, 1, UpdateAsync);
+    public static Command MakeUpdate() =>
+        new("acl binding-rule update", "<id>", "Update a binding rule. Settings that are not given stay unchanged.", Contents, 1, 1, ApplyAsync);
 
     public static Command MakeInfo() => new("acl binding-rule info", "<id>", "Show a binding rule.", [Output.Json, Output.Template], 1, 1, ShowAsync);
 
@@ -38,27 +36,19 @@ internal static class AclBindingRuleCommands
 
     public static Command MakeList() => new("acl binding-rule list", "", "List binding rules.", [Output.Json, Output.Template], 0, 0, ListAsync);
 
-    private static string PathOf(Invocation invocation) => $"/v1/acl/binding-rule/{Uri.EscapeDataString(invocation.Arguments[0])}";
-
-    private static async Task<int> UpdateAsync(Invocation invocation)
+    private static async Task<int> ApplyAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
-        return await ApplyAsync(invocation, PathOf(invocation), answer.As<ApiBindingRule>()).ConfigureAwait(false);
-    }
-
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiBindingRule known)
-    {
-        using var api = new ApiClient(invocation);
-        var rule = (await api.PutAsync(
-            path,
-            writer =>
-            {
-                writer.WriteStartObject();
-                foreach (var (flag, field) in Fields) writer.WriteString(field, invocation.Flags.Text(flag) ?? known.Json.Text(field));
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiBindingRule>();
+        var flags = invocation.Flags;
+        var id = invocation.Arguments.FirstOrDefault();
+        var known = id is null ? new() : await api.Access.BindingRules.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
+        var request = new BindingRuleRequest(
+            flags.Text("description") ?? known.Description,
+            flags.Text("auth-method") ?? known.AuthMethod,
+            flags.Text("selector") ?? known.Selector,
+            flags.Text("bind-type") ?? known.BindType,
+            flags.Text("bind-name") ?? known.BindName);
+        var rule = await api.Access.BindingRules.WriteAsync(id, request, invocation.Cancellation).ConfigureAwait(false);
         await WriteAsync(invocation, rule).ConfigureAwait(false);
         return 0;
     }
@@ -66,8 +56,8 @@ internal static class AclBindingRuleCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
-        await WriteAsync(invocation, answer.As<ApiBindingRule>()).ConfigureAwait(false);
+        var rule = await api.Access.BindingRules.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        await WriteAsync(invocation, rule).ConfigureAwait(false);
         return 0;
     }
 
@@ -90,7 +80,7 @@ internal static class AclBindingRuleCommands
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await api.Access.BindingRules.DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"ACL binding rule {invocation.Arguments[0]} successfully deleted").ConfigureAwait(false);
         return 0;
     }
@@ -98,7 +88,7 @@ internal static class AclBindingRuleCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var rules = (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiBindingRule>();
+        var rules = await api.Access.BindingRules.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, rules)) return 0;
         var rows = rules.Select(rule => Output.Row(rule.Id, rule.Description, rule.AuthMethod)).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No ACL binding rules found" : Columns.Table([["ID", "Description", "Auth Method"], .. rows])).ConfigureAwait(false);

@@ -19,15 +19,7 @@ internal static class AclBootstrapCommand
     {
         using var api = new ApiClient(invocation);
         var secret = invocation.Arguments.Count == 0 ? null : (await AclFiles.ReadAsync(invocation, invocation.Arguments[0]).ConfigureAwait(false)).Trim();
-        var token = (await api.PutAsync(
-            "/v1/acl/bootstrap",
-            writer =>
-            {
-                writer.WriteStartObject();
-                Output.TextMember(writer, "BootstrapSecret", secret);
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
+        var token = await api.Access.BootstrapAsync(secret, invocation.Cancellation).ConfigureAwait(false);
         await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);
         return 0;
     }

@@ -20,8 +20,7 @@ internal static class AclExplainCommand
     {
         using var api = new ApiClient(invocation);
         var (token, method, path) = (invocation.Arguments[0], invocation.Arguments[1], invocation.Arguments[2]);
-        var answer = (await api.GetAsync("/v1/acl/explain", invocation.Cancellation, ("token", token == "self" ? null : token), ("method", method),
-            ("path", path)).ConfigureAwait(false)).As<ApiAccessExplanation>();
+        var answer = await api.Access.ExplainAsync(token == "self" ? null : token, method, path, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer)) return 0;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs(
         [

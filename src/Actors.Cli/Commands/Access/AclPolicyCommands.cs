@@ -25,11 +25,12 @@ internal static class AclPolicyCommands
 
     public static Command MakeDelete() => new("acl policy delete", "<name>", "Delete a policy. Tokens with this policy lose its permissions.", [], 1, 1, DeleteAsync);
 
-    public static Command MakeList() => new("acl policy list", "", "List policies.", [Output.Json, Output.Template], 0, 0, invocation => ListAsync(invocation, "/v1/acl/policies"));
+    public static Command MakeList() =>
+        new("acl policy list", "", "List policies.", [Output.Json, Output.Template], 0, 0, invocation => ListAsync(invocation, onlyOwn: false));
 
-    public static Command MakeSelf() => new("acl policy self", "", "List the policies of the current token.", [Output.Json, Output.Template], 0, 0, invocation => ListAsync(invocation, "/v1/acl/policy/self"));
-
-    private static string PathOf(Invocation invocation) => $"/v1/acl/policy/{Uri.EscapeDataString(invocation.Arguments[0])}";
+    public static Command MakeSelf() => new(
+        "acl policy self", "", "List the policies of the current token.", [Output.Json, Output.Template], 0, 0,
+        invocation => ListAsync(invocation, onlyOwn: true));
 
     private static async Task<int> ApplyAsync(Invocation invocation)
     {
@@ -38,27 +39,11 @@ internal static class AclPolicyCommands
             throw new UsageException("-group needs -job, and -task needs -group");
         var rules = await AclFiles.ReadAsync(invocation, invocation.Arguments[1], hasComments: true).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
-        await api.PutAsync(
-            PathOf(invocation),
-            writer =>
-            {
-                writer.WriteStartObject();
-                writer.WriteString("Name", invocation.Arguments[0]);
-                writer.WriteString("Description", flags.Text("description") ?? "");
-                writer.WriteString("Rules", rules);
-                if (flags.Text("job") is { } job)
-                {
-                    writer.WriteStartObject("JobACL");
-                    writer.WriteString("Namespace", invocation.Setting("namespace") ?? "default");
-                    writer.WriteString("JobID", job);
-                    writer.WriteString("Group", flags.Text("group") ?? "");
-                    writer.WriteString("Task", flags.Text("task") ?? "");
-                    writer.WriteEndObject();
-                }
-
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation).ConfigureAwait(false);
+        var workload = flags.Text("job") is { } job
+            ? new PolicyWorkload(invocation.Setting("namespace") ?? "default", job, flags.Text("group") ?? "", flags.Text("task") ?? "")
+            : null;
+        var request = new PolicyRequest(invocation.Arguments[0], flags.Text("description") ?? "", rules, workload);
+        await api.Access.Policies.WriteAsync(request.Name, request, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully wrote \"{invocation.Arguments[0]}\" ACL policy!").ConfigureAwait(false);
         return 0;
     }
@@ -66,7 +51,7 @@ internal static class AclPolicyCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var policy = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiPolicy>();
+        var policy = await api.Access.Policies.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, policy)) return 0;
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(Columns.Pairs(
@@ -90,15 +75,17 @@ internal static class AclPolicyCommands
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await api.Access.Policies.DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully deleted {invocation.Arguments[0]} policy!").ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task<int> ListAsync(Invocation invocation, string path)
+    private static async Task<int> ListAsync(Invocation invocation, bool onlyOwn)
     {
         using var api = new ApiClient(invocation);
-        var policies = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).AsList<ApiPolicy>();
+        var policies = onlyOwn
+            ? await api.Access.ListOwnPoliciesAsync(invocation.Cancellation).ConfigureAwait(false)
+            : await api.Access.Policies.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, policies)) return 0;
         var rows = policies.Select(policy => Output.Row(policy.Name, policy.Description)).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No policies found" : Columns.Table([["Name", "Description"], .. rows])).ConfigureAwait(false);

@@ -12,9 +12,8 @@ internal static class AclPolicyNames
         var named = names.ToList();
         if (named.Count == 0)
             return;
-        var existing = (await api.GetAsync("/v1/acl/policies", invocation.Cancellation).ConfigureAwait(false))
-            .AsList<ApiPolicy>()
-            .Select(policy => policy.Name).ToList();
+        var policies = await api.Access.Policies.ListAsync(invocation.Cancellation).ConfigureAwait(false);
+        var existing = policies.Select(policy => policy.Name).ToList();
         foreach (var missing in named.Except(existing, StringComparer.Ordinal))
         {
             var advice = NearestName.Find(missing, existing) is { } nearest ? $"Did you mean \"{nearest}\"?" : "Create it with \"pbm acl policy apply\".";

@@ -16,8 +16,7 @@ internal static class AclRoleCommands
         Output.Template,
     ];
 
-    public static Command MakeCreate() => new("acl role create", "", "Create a role. A role is a set of policies for tokens.", Contents, 0, 0,
-        invocation => ApplyAsync(invocation, "/v1/acl/role", new()));
+    public static Command MakeCreate() => new("acl role create", "", "Create a role. A role is a set of policies for tokens.", Contents, 0, 0, ApplyAsync);
 
     public static Command MakeUpdate() => new(
         "acl role update",
@@ -26,7 +25,7 @@ internal static class AclRoleCommands
         [.. Contents, Flag.Switch("no-merge", "Replace the name, description and policies. Settings that are not given are cleared.")],
         1,
         1,
-        UpdateAsync);
+        ApplyAsync);
 
     public static Command MakeInfo() => new("acl role info", "<id>", "Show a role.", [Flag.Switch("by-name", "The argument is the name of the role, not its ID."), Output.Json, Output.Template], 1, 1, ShowAsync);
 
@@ -34,41 +33,15 @@ internal static class AclRoleCommands
 
     public static Command MakeList() => new("acl role list", "", "List roles.", [Output.Json, Output.Template], 0, 0, ListAsync);
 
-    private static string PathOf(Invocation invocation) => $"/v1/acl/role/{(invocation.Flags.IsOn("by-name") ? "name/" : "")}{Uri.EscapeDataString(invocation.Arguments[0])}";
-
-    private static async Task<int> UpdateAsync(Invocation invocation)
-    {
-        using var api = new ApiClient(invocation);
-        var known = invocation.Flags.IsOn("no-merge")
-            ? new()
-            : (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiRole>();
-        return await ApplyAsync(invocation, PathOf(invocation), known).ConfigureAwait(false);
-    }
-
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiRole known)
+    private static async Task<int> ApplyAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
         var flags = invocation.Flags;
-        var role = (await api.PutAsync(
-            path,
-            writer =>
-            {
-                writer.WriteStartObject();
-                if (invocation.Arguments.Count > 0) writer.WriteString("ID", invocation.Arguments[0]);
-                writer.WriteString("Name", flags.Text("name") ?? known.Name);
-                writer.WriteString("Description", flags.Text("description") ?? known.Description);
-                writer.WriteStartArray("Policies");
-                foreach (var policy in known.Policies.Select(policy => policy.Name).Union(flags.List("policy")))
-                {
-                    writer.WriteStartObject();
-                    writer.WriteString("Name", policy);
-                    writer.WriteEndObject();
-                }
-
-                writer.WriteEndArray();
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiRole>();
+        var id = invocation.Arguments.FirstOrDefault();
+        var known = id is null || flags.IsOn("no-merge") ? new() : await api.Access.Roles.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
+        var policies = known.Policies.Select(policy => policy.Name).Union(flags.List("policy"));
+        var request = new RoleRequest(id, flags.Text("name") ?? known.Name, flags.Text("description") ?? known.Description, policies);
+        var role = await api.Access.Roles.WriteAsync(id, request, invocation.Cancellation).ConfigureAwait(false);
         await WriteAsync(invocation, role).ConfigureAwait(false);
         await AclPolicyNames.WarnOfMissingAsync(invocation, api, role.Policies.Select(policy => policy.Name)).ConfigureAwait(false);
         return 0;
@@ -77,8 +50,10 @@ internal static class AclRoleCommands
     private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
-        await WriteAsync(invocation, answer.As<ApiRole>()).ConfigureAwait(false);
+        var role = invocation.Flags.IsOn("by-name")
+            ? await api.Access.GetRoleByNameAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false)
+            : await api.Access.Roles.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        await WriteAsync(invocation, role).ConfigureAwait(false);
         return 0;
     }
 
@@ -101,7 +76,7 @@ internal static class AclRoleCommands
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await api.Access.Roles.DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"ACL role {invocation.Arguments[0]} successfully deleted").ConfigureAwait(false);
         return 0;
     }
@@ -109,7 +84,7 @@ internal static class AclRoleCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var roles = (await api.GetAsync("/v1/acl/roles", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRole>();
+        var roles = await api.Access.Roles.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, roles)) return 0;
         var rows = roles.Select(role => Output.Row(role.Id, role.Name, role.Description, PoliciesOf(role))).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No ACL roles found" : Columns.Table([["ID", "Name", "Description", "Policies"], .. rows])).ConfigureAwait(false);

@@ -1,7 +1,6 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
-using Actors.Contracts.Jobs;
 
 namespace Actors.Cli.Commands.Access;
 
@@ -25,7 +24,7 @@ internal static class AclTokenCommands
         [.. Contents, Flag.Duration("ttl", "Lifetime of the token. Default: unlimited."), Output.Json, Output.Template],
         0,
         0,
-        invocation => ApplyAsync(invocation, "/v1/acl/token", new()));
+        ApplyAsync);
 
     public static Command MakeUpdate() => new(
         "acl token update",
@@ -34,75 +33,55 @@ internal static class AclTokenCommands
         [.. Contents, Output.Json, Output.Template],
         1,
         1,
-        UpdateAsync);
+        ApplyAsync);
 
-    public static Command MakeInfo() => new("acl token info", "<accessor id>", "Show a token.", [Output.Json, Output.Template], 1, 1, invocation => ShowAsync(invocation, PathOf(invocation)));
+    public static Command MakeInfo() => new("acl token info", "<accessor id>", "Show a token.", [Output.Json, Output.Template], 1, 1, ShowAsync);
 
-    public static Command MakeSelf() => new("acl token self", "", "Show the current token.", [Output.Json, Output.Template], 0, 0, invocation => ShowAsync(invocation, "/v1/acl/token/self"));
+    public static Command MakeSelf() => new("acl token self", "", "Show the current token.", [Output.Json, Output.Template], 0, 0, ShowAsync);
 
     public static Command MakeDelete() => new("acl token delete", "<accessor id>", "Delete a token. Requests with this token are rejected from then on.", [], 1, 1, DeleteAsync);
 
     public static Command MakeList() => new("acl token list", "", "List tokens, without their secret IDs.", [Output.Json, Output.Template], 0, 0, ListAsync);
 
-    private static string PathOf(Invocation invocation) => $"/v1/acl/token/{Uri.EscapeDataString(invocation.Arguments[0])}";
-
-    private static async Task<int> ShowAsync(Invocation invocation, string path)
+    private static async Task<int> ShowAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false);
-        await AclTokenView.WriteAsync(invocation, answer.As<ApiToken>()).ConfigureAwait(false);
+        var token = invocation.Arguments is [var id]
+            ? await api.Access.Tokens.GetAsync(id, invocation.Cancellation).ConfigureAwait(false)
+            : await api.Access.GetOwnTokenAsync(invocation.Cancellation).ConfigureAwait(false);
+        await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);
         return 0;
     }
 
-    private static async Task<int> UpdateAsync(Invocation invocation)
+    private static async Task<int> ApplyAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var known = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
-        return await ApplyAsync(invocation, PathOf(invocation), known).ConfigureAwait(false);
-    }
-
-    private static async Task<int> ApplyAsync(Invocation invocation, string path, ApiToken known)
-    {
-        using var api = new ApiClient(invocation);
-        var (flags, isNew) = (invocation.Flags, !known.Exists);
-        var token = (await api.PutAsync(
-            path,
-            writer =>
-            {
-                writer.WriteStartObject();
-                if (!isNew) writer.WriteString("AccessorID", known.AccessorId);
-                writer.WriteString("Name", flags.Text("name") ?? known.Name);
-                writer.WriteString("Type", flags.Text("type") ?? (isNew ? "client" : known.Type));
-                writer.WriteBoolean("Global", flags.Choice("global") ?? known.Global);
-                if (flags.Duration("ttl") is { } life) writer.WriteString("ExpirationTTL", GoDuration.Format(life));
-                writer.WriteStartArray("Policies");
-                foreach (var policy in flags.Has("policy") ? flags.List("policy") : known.Policies) writer.WriteStringValue(policy);
-                writer.WriteEndArray();
-                writer.WriteStartArray("Roles");
-                foreach (var (name, value) in RolesOf(flags, known))
-                {
-                    writer.WriteStartObject();
-                    writer.WriteString(name, value);
-                    writer.WriteEndObject();
-                }
-
-                writer.WriteEndArray();
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
+        var id = invocation.Arguments.FirstOrDefault();
+        var known = id is null ? null : await api.Access.Tokens.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
+        var token = await api.Access.Tokens.WriteAsync(id, ReadFlags(invocation.Flags, known), invocation.Cancellation).ConfigureAwait(false);
         await AclTokenView.WriteAsync(invocation, token).ConfigureAwait(false);
         await AclPolicyNames.WarnOfMissingAsync(invocation, api, token.Policies).ConfigureAwait(false);
         return 0;
     }
 
-    private static IEnumerable<(string, string)> RolesOf(ParsedFlags flags, ApiToken known) => flags.Has("role-id") || flags.Has("role-name")
-        ? [.. flags.List("role-id").Select(id => ("ID", id)), .. flags.List("role-name").Select(name => ("Name", name))]
-        : known.Roles.Select(role => ("ID", role.Id));
+    private static TokenRequest ReadFlags(ParsedFlags flags, ApiToken? known)
+    {
+        var policies = flags.Has("policy") || known is null ? flags.List("policy") : known.Policies;
+        var replacesRoles = flags.Has("role-id") || flags.Has("role-name");
+        return new TokenRequest(flags.Text("name") ?? known?.Name ?? "", flags.Text("type") ?? known?.Type ?? "client", policies)
+        {
+            AccessorId = known?.AccessorId,
+            IsGlobal = flags.Choice("global") ?? known?.Global ?? false,
+            Lifetime = flags.Duration("ttl"),
+            RoleIds = replacesRoles ? flags.List("role-id") : known?.Roles.Select(role => role.Id),
+            RoleNames = flags.List("role-name"),
+        };
+    }
 
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await api.Access.Tokens.DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Token {invocation.Arguments[0]} successfully deleted").ConfigureAwait(false);
         return 0;
     }
@@ -110,7 +89,7 @@ internal static class AclTokenCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var tokens = (await api.GetAsync("/v1/acl/tokens", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiToken>();
+        var tokens = await api.Access.Tokens.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, tokens)) return 0;
         var now = invocation.Cli.Time.GetUtcNow();
         await invocation.Cli.Out.WriteLineAsync(Columns.Table(

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Security.Cryptography;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Connection;
@@ -33,7 +32,7 @@ internal static class LoginCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var methods = (await api.GetAsync("/v1/acl/auth-methods", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiAuthMethod>().ToList();
+        var methods = await api.Access.AuthMethods.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         var (name, loginToken) = (invocation.Flags.Text("method"), invocation.Flags.Text("login-token") ?? invocation.Cli.Variable("NOMAD_LOGIN_TOKEN"));
         var candidates = methods.Where(m => name is null ? m.Default && (m.Type == "JWT") == (loginToken is not null) : m.Name == name).ToList();
         if (candidates is not [var method]) throw new CommandFailedException(name is null
@@ -43,8 +42,7 @@ internal static class LoginCommand
         ApiToken token;
         if (method.Type == "OIDC") token = await UseBrowserAsync(invocation, api, method.Name).ConfigureAwait(false);
         else if (loginToken is null) throw new UsageException($"auth method \"{method.Name}\" needs a JWT. Set -login-token or NOMAD_LOGIN_TOKEN");
-        else token = (await api.PutAsync("/v1/acl/login", json => Write(json, ("AuthMethodName", method.Name), ("LoginToken", loginToken)),
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
+        else token = await api.Access.SignInAsync(method.Name, loginToken, invocation.Cancellation).ConfigureAwait(false);
 
         if (invocation.Context is { } context)
             new ContextStore(invocation.Cli.Variable).Save(context with { Token = token.SecretId });
@@ -67,14 +65,12 @@ internal static class LoginCommand
             throw new CommandFailedException($"cannot listen on {address}: {e.Message}. Choose another address with -oidc-callback-addr", 1, e);
         }
 
-        (string, string)[] attempt = [("AuthMethodName", method), ("RedirectURI", $"http://{address}{CallbackPath}"), ("ClientNonce", Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20)))];
-        var page = (await api.PutAsync("/v1/acl/oidc/auth-url", json => Write(json, attempt), invocation.Cancellation).ConfigureAwait(false))
-            .As<ApiSignIn>().AuthUrl;
+        var attempt = new OidcAttempt(method, $"http://{address}{CallbackPath}", Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(20)));
+        var page = (await api.Access.BeginSignInAsync(attempt, invocation.Cancellation).ConfigureAwait(false)).AuthUrl;
         await invocation.Cli.Error.WriteLineAsync($"Sign in with your browser:\n\n    {page}\n").ConfigureAwait(false);
         Browser.Open(invocation, page);
         var (state, code) = await ReceiveAsync(listener, invocation.Cancellation).ConfigureAwait(false);
-        return (await api.PutAsync("/v1/acl/oidc/complete-auth", json => Write(json, [.. attempt, ("State", state), ("Code", code)]),
-            invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
+        return await api.Access.CompleteSignInAsync(attempt, state, code, invocation.Cancellation).ConfigureAwait(false);
     }
 
     private static async Task<(string State, string Code)> ReceiveAsync(HttpListener listener, CancellationToken cancellation)
@@ -108,12 +104,5 @@ internal static class LoginCommand
         {
             throw new CommandFailedException($"the sign-in was not completed within {Patience.TotalMinutes:0} minutes", 1, e);
         }
-    }
-
-    private static void Write(Utf8JsonWriter json, params (string Name, string Value)[] members)
-    {
-        json.WriteStartObject();
-        foreach (var (name, value) in members) json.WriteString(name, value);
-        json.WriteEndObject();
     }
 }

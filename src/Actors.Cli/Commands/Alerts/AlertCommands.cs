@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
@@ -9,8 +8,6 @@ namespace Actors.Cli.Commands.Alerts;
 /// <summary><c>pbm alert set|status|test|remove</c>.</summary>
 internal static class AlertCommands
 {
-    private const string Path = "/v1/alerts";
-
     public static Command MakeSet() => new(
         "alert set",
         "",
@@ -36,24 +33,15 @@ internal static class AlertCommands
         var flags = invocation.Flags;
         var url = flags.Text("url-file") is { } file ? await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false) : null;
         using var api = new ApiClient(invocation);
-        var alerts = (await api.PutAsync(Path, Write, invocation.Cancellation).ConfigureAwait(false)).As<ApiAlerts>();
+        var request = new AlertRequest(url, flags.Text("format"), flags.Text("interval"), flags.Text("certificate-warning"));
+        var alerts = await api.Alerts.SetAsync(request, invocation.Cancellation).ConfigureAwait(false);
         return await SayAsync(invocation, $"Alerts are sent to {alerts.Host} in format {alerts.Format}. To try it: pbm alert test").ConfigureAwait(false);
-
-        void Write(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            Output.TextMember(writer, "URL", url);
-            Output.TextMember(writer, "Format", flags.Text("format"));
-            Output.TextMember(writer, "Interval", flags.Text("interval"));
-            Output.TextMember(writer, "CertificateWarning", flags.Text("certificate-warning"));
-            writer.WriteEndObject();
-        }
     }
 
     private static async Task<int> StatusAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var alerts = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiAlerts>();
+        var alerts = await api.Alerts.GetAsync(invocation.Cancellation).ConfigureAwait(false);
         return Output.TryRaw(invocation, alerts) ? 0 : await SayAsync(invocation, Columns.Pairs(
         [
             ("Receiver", alerts.Host),
@@ -70,14 +58,14 @@ internal static class AlertCommands
     private static async Task<int> TestAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var alerts = (await api.PutAsync($"{Path}/test", ReadOnlyMemory<byte>.Empty, invocation.Cancellation).ConfigureAwait(false)).As<ApiAlerts>();
+        var alerts = await api.Alerts.TestAsync(invocation.Cancellation).ConfigureAwait(false);
         return await SayAsync(invocation, $"{alerts.Host} accepted the test alert.").ConfigureAwait(false);
     }
 
     private static async Task<int> RemoveAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(Path, invocation.Cancellation).ConfigureAwait(false);
+        await api.Alerts.RemoveAsync(invocation.Cancellation).ConfigureAwait(false);
         return await SayAsync(invocation, "Alerts are switched off.").ConfigureAwait(false);
     }
 

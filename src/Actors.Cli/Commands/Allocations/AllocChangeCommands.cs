@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -20,8 +19,8 @@ internal static class AllocStopCommand
     {
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        var answer = await AllocationArgument.StopAsync(invocation, api, id).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Allocation \"{id}\" is being stopped").ConfigureAwait(false);
+        var change = await AllocationArgument.StopAsync(invocation, api, id).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Allocation \"{id}\" is being stopped").ConfigureAwait(false);
     }
 }
 
@@ -46,15 +45,7 @@ internal static class AllocRestartCommand
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         var task = given is null ? null : await AllocationArgument.TaskAsync(invocation, api, id, given).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            Output.TextMember(writer, "TaskName", task);
-            writer.WriteBoolean("AllTasks", all);
-            writer.WriteEndObject();
-        }
-
-        _ = await api.PutAsync($"/v1/client/allocation/{id}/restart", Body, invocation.Cancellation).ConfigureAwait(false);
+        await api.Allocations.RestartAsync(id, task, all, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Allocation \"{Output.Id(id, invocation.Flags.IsOn("verbose"))}\"{(task is null ? "" : $", task \"{task}\",")} is restarting").ConfigureAwait(false);
         return 0;
     }
@@ -78,16 +69,7 @@ internal static class AllocSignalCommand
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         var given = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
         var task = given is null ? null : await AllocationArgument.TaskAsync(invocation, api, id, given).ConfigureAwait(false);
-        var signal = invocation.Flags.Text("s") ?? "SIGKILL";
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("Signal", signal);
-            Output.TextMember(writer, "Task", task);
-            writer.WriteEndObject();
-        }
-
-        _ = await api.PutAsync($"/v1/client/allocation/{id}/signal", Body, invocation.Cancellation).ConfigureAwait(false);
+        await api.Allocations.SignalAsync(id, task, invocation.Flags.Text("s") ?? "SIGKILL", invocation.Cancellation).ConfigureAwait(false);
         return 0;
     }
 }

@@ -20,7 +20,7 @@ internal static class AllocChecksCommand
     {
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        var checks = (await api.GetAsync($"/v1/client/allocation/{id}/checks", invocation.Cancellation).ConfigureAwait(false)).AsMap<ApiCheckResult>();
+        var checks = await api.Allocations.GetChecksAsync(id, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, checks))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(Table(checks, invocation.Cli.Time)).ConfigureAwait(false);

@@ -1,3 +1,4 @@
+using System.Net.WebSockets;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -54,16 +55,10 @@ internal static class AllocExecCommand
         using var api = new ApiClient(invocation);
         var (id, named, words) = await ExecTarget.FindAsync(invocation, api).ConfigureAwait(false);
         var task = await AllocationArgument.TaskAsync(invocation, api, id, named).ConfigureAwait(false);
-        var command = JsonText.Write(json =>
-        {
-            json.WriteStartArray();
-            foreach (var word in words)
-                json.WriteStringValue(word);
-            json.WriteEndArray();
-        });
-        (string, string?)[] query =
-            [("task", task), ("command", System.Text.Encoding.UTF8.GetString(command)), ("new", invocation.Flags.IsOn("new") ? "true" : null)];
-        return await TalkAsync(invocation, api, $"/v1/client/allocation/{id}/exec", query).ConfigureAwait(false);
+        var isNew = invocation.Flags.IsOn("new");
+        return await TalkAsync(invocation, OpenAsync).ConfigureAwait(false);
+
+        Task<WebSocket> OpenAsync(bool tty) => api.Allocations.OpenExecAsync(id, new ExecRequest(task, words, isNew, tty), invocation.Cancellation);
     }
 
     private static async Task<int> RunActionAsync(Invocation invocation)
@@ -72,20 +67,19 @@ internal static class AllocExecCommand
         using var api = new ApiClient(invocation);
         var (job, ns) = await Lookup.JobAsync(api, flags.Text("job") ?? throw new UsageException("-job is required"), invocation.Cancellation).ConfigureAwait(false);
         var allocation = flags.Text("allocation") is { } given ? await Lookup.IdAsync(api, ThingKind.Allocation, given, invocation.Cancellation).ConfigureAwait(false) : null;
-        return await TalkAsync(
-            invocation,
-            api,
-            $"/v1/job/{Uri.EscapeDataString(job)}/action",
-            ("namespace", ns),
-            ("action", invocation.Arguments[0]),
-            ("allocID", allocation),
-            ("group", flags.Text("group")),
-            ("task", flags.Text("task"))).ConfigureAwait(false);
+        return await TalkAsync(invocation, OpenAsync).ConfigureAwait(false);
+
+        Task<WebSocket> OpenAsync(bool tty)
+        {
+            var request = new ActionRequest(invocation.Arguments[0], allocation, flags.Text("group"), flags.Text("task"), tty);
+            return api.Jobs.OpenActionAsync(job, request, ns, invocation.Cancellation);
+        }
     }
 
     /// <summary>Joins this terminal with a command inside a task.</summary>
     /// <returns>The command's exit code.</returns>
-    private static async Task<int> TalkAsync(Invocation invocation, ApiClient api, string path, params (string Name, string? Value)[] query)
+    /// <param name="open">Starts the command, with or without a terminal.</param>
+    private static async Task<int> TalkAsync(Invocation invocation, Func<bool, Task<WebSocket>> open)
     {
         var flags = invocation.Flags;
         var input = flags.Choice("i") ?? true;
@@ -93,7 +87,7 @@ internal static class AllocExecCommand
         if (tty && !input)
             throw new UsageException("-t needs standard input and cannot be combined with -i=false");
         var escape = Escape(flags.Text("e"));
-        using var socket = await api.OpenSocketAsync(path, invocation.Cancellation, [("tty", tty ? "true" : "false"), .. query]).ConfigureAwait(false);
+        using var socket = await open(tty).ConfigureAwait(false);
         using var raw = tty ? RawTerminal.Open() : null;
         using var session = new ExecSession(socket, invocation.Cli, tty ? new EscapeReader(escape) : new EscapeReader(null));
         return await session.RunAsync(input, tty, invocation.Cancellation).ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal static class AllocFsCommand
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         var path = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : "/";
-        var stat = (await api.GetAsync($"/v1/client/fs/stat/{id}", invocation.Cancellation, ("path", path)).ConfigureAwait(false)).As<ApiFile>();
+        var stat = await api.Allocations.GetFileAsync(id, path, invocation.Cancellation).ConfigureAwait(false);
         if (invocation.Flags.IsOn("stat"))
         {
             await invocation.Cli.Out.WriteLineAsync(Table(invocation, [stat])).ConfigureAwait(false);
@@ -38,12 +38,12 @@ internal static class AllocFsCommand
 
         if (stat.IsDir)
         {
-            var entries = (await api.GetAsync($"/v1/client/fs/ls/{id}", invocation.Cancellation, ("path", path)).ConfigureAwait(false)).AsList<ApiFile>();
+            var entries = await api.Allocations.ListFilesAsync(id, path, invocation.Cancellation).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Table(invocation, entries)).ConfigureAwait(false);
             return 0;
         }
 
-        await TextStream.ShowAsync(invocation, api, $"/v1/client/fs/stream/{id}", ("path", path)).ConfigureAwait(false);
+        await TextStream.ShowAsync(invocation, range => api.Allocations.OpenFileAsync(id, path, range, invocation.Cancellation)).ConfigureAwait(false);
         return 0;
     }
 

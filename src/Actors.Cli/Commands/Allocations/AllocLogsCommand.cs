@@ -28,8 +28,8 @@ internal static class AllocLogsCommand
         using var api = new ApiClient(invocation);
         var given = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
         var (id, task, node) = await FindAsync(invocation, api, given).ConfigureAwait(false);
-        await TextStream.ShowAsync(
-            invocation, api, $"/v1/client/fs/logs/{id}", ("task", task), ("node_id", node), ("type", invocation.Flags.IsOn("stderr") ? "stderr" : "stdout")).ConfigureAwait(false);
+        var log = new TaskLog(id, task, invocation.Flags.IsOn("stderr") ? "stderr" : "stdout", node);
+        await TextStream.ShowAsync(invocation, range => api.Allocations.OpenLogAsync(log, range, invocation.Cancellation)).ConfigureAwait(false);
         return 0;
     }
 
@@ -45,7 +45,7 @@ internal static class AllocLogsCommand
             return (id, await AllocationArgument.TaskAsync(invocation, api, id, task).ConfigureAwait(false), null);
         }
 
-        var kept = (await api.GetAsync($"/v1/client/allocation/{written}/kept-logs", invocation.Cancellation).ConfigureAwait(false)).As<ApiKeptLogs>();
+        var kept = await api.Allocations.GetKeptLogsAsync(written, invocation.Cancellation).ConfigureAwait(false);
         var tasks = kept.Tasks.ToList();
         return (written, AllocationArgument.Choose(written, tasks, task), kept.NodeId);
     }

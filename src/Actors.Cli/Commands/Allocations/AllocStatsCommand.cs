@@ -19,7 +19,7 @@ internal static class AllocStatsCommand
     {
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        var usage = await UsageView.OfAllocationAsync(api, id, invocation.Cancellation).ConfigureAwait(false);
+        var usage = await api.Allocations.GetUsageAsync(id, invocation.Cancellation).ConfigureAwait(false);
         if (!Output.TryRaw(invocation, usage))
             await invocation.Cli.Out.WriteLineAsync(UsageView.Tasks(usage)).ConfigureAwait(false);
         return 0;

@@ -32,10 +32,13 @@ internal static class AllocStatusCommand
     {
         using var api = new ApiClient(invocation);
         if (invocation.Arguments.Count == 0)
-            return await JobStatusCommand.ShowAsync(invocation, (await api.GetAsync("/v1/allocations", invocation.Cancellation).ConfigureAwait(false))
-                .AsList<ApiAllocation>()).ConfigureAwait(false);
+        {
+            var all = await api.Allocations.ListAsync(null, invocation.Cancellation).ConfigureAwait(false);
+            return await JobStatusCommand.ShowAsync(invocation, all).ConfigureAwait(false);
+        }
+
         var id = await Lookup.IdAsync(api, ThingKind.Allocation, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var allocation = (await api.GetAsync("/v1/allocation/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiAllocation>();
+        var allocation = await api.Allocations.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, allocation))
             return 0;
         var (output, clock, verbose) = (invocation.Cli.Out, invocation.Cli.Time, invocation.Flags.IsOn("verbose"));
@@ -50,7 +53,7 @@ internal static class AllocStatusCommand
 
         if (invocation.Flags.IsOn("stats"))
         {
-            var usage = await UsageView.OfAllocationAsync(api, id, invocation.Cancellation).ConfigureAwait(false);
+            var usage = await api.Allocations.GetUsageAsync(id, invocation.Cancellation).ConfigureAwait(false);
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Resource Usage")}\n{UsageView.Tasks(usage)}").ConfigureAwait(false);
         }
 

@@ -15,8 +15,8 @@ internal static class AllocationArgument
     public static Flag NoShutdownDelay { get; } = Flag.Switch("no-shutdown-delay", "Ignore shutdown_delay and stop the tasks immediately. Requests in progress can fail.");
 
     /// <summary>Stops an allocation, as the flags say.</summary>
-    public static Task<Answer> StopAsync(Invocation invocation, ApiClient api, string id) =>
-        api.PutAsync($"/v1/allocation/{id}/stop", "{}"u8.ToArray(), invocation.Cancellation, ("no_shutdown_delay", invocation.Flags.IsOn("no-shutdown-delay") ? "true" : null));
+    public static Task<ApiChange> StopAsync(Invocation invocation, ApiClient api, string id) =>
+        api.Allocations.StopAsync(id, invocation.Flags.IsOn(NoShutdownDelay.Name), invocation.Cancellation);
 
     /// <summary>The id of the allocation named by the first argument.</summary>
     public static async Task<string> ResolveAsync(Invocation invocation, ApiClient api)
@@ -32,8 +32,7 @@ internal static class AllocationArgument
     /// <exception cref="CommandFailedException">It has none.</exception>
     public static async Task<List<ApiAllocation>> OfJobAsync(Invocation invocation, ApiClient api, (string Id, string Namespace) job)
     {
-        var path = $"/v1/job/{Uri.EscapeDataString(job.Id)}/allocations";
-        var all = (await api.GetAsync(path, invocation.Cancellation, ("namespace", job.Namespace)).ConfigureAwait(false)).AsList<ApiAllocation>()
+        var all = (await api.Jobs.ListAllocationsAsync(job.Id, job.Namespace, invocation.Cancellation).ConfigureAwait(false))
             .OrderByDescending(allocation => allocation.ClientStatus == "running")
             .ThenByDescending(allocation => allocation.CreateIndex).ToList();
         return all.Count > 0 ? all : throw new CommandFailedException($"job \"{job.Id}\" has no allocation");
@@ -49,7 +48,7 @@ internal static class AllocationArgument
     /// <exception cref="CommandFailedException">There is none of that name, or there are several and none is given.</exception>
     public static async Task<string> TaskAsync(Invocation invocation, ApiClient api, string allocationId, string? given)
     {
-        var allocation = (await api.GetAsync("/v1/allocation/" + allocationId, invocation.Cancellation).ConfigureAwait(false)).As<ApiAllocation>();
+        var allocation = await api.Allocations.GetAsync(allocationId, invocation.Cancellation).ConfigureAwait(false);
         var group = allocation.Job?.TaskGroups.FirstOrDefault(candidate => candidate.Name == allocation.TaskGroup);
         var tasks = group is { } found
             ? found.Tasks.Select(task => task.Name).ToList()

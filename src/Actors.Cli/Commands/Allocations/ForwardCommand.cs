@@ -9,7 +9,7 @@ using Actors.State.Access;
 namespace Actors.Cli.Commands.Allocations;
 
 /// <summary><c>pbm forward</c>: passes connections to a local port on to a service, through the servers.</summary>
-internal sealed class ForwardCommand(Invocation invocation, ApiClient api, string job, string place, string? group, string port)
+internal sealed class ForwardCommand(Invocation invocation, ApiClient api, string job, string jobNamespace, string? group, string port)
 {
     private readonly TextWriter _errors = TextWriter.Synchronized(invocation.Cli.Error);
 
@@ -29,9 +29,10 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         var (local, port) = ParsePorts(invocation.Arguments[1]);
         var names = invocation.Arguments[0].Split('/', 2);
         using var api = new ApiClient(invocation);
-        var (job, place) = await Lookup.JobAsync(api, names[0], invocation.Cancellation).ConfigureAwait(false);
-        await DeployRights.CheckAsync(api, [Requirement.InNamespace(place, Capabilities.AllocForward)], [], invocation.Cancellation).ConfigureAwait(false);
-        await new ForwardCommand(invocation, api, job, place, names.ElementAtOrDefault(1), port).ListenAsync(local).ConfigureAwait(false);
+        var (job, jobNamespace) = await Lookup.JobAsync(api, names[0], invocation.Cancellation).ConfigureAwait(false);
+        var right = Requirement.InNamespace(jobNamespace, Capabilities.AllocForward);
+        await DeployRights.CheckAsync(api, [right], [], invocation.Cancellation).ConfigureAwait(false);
+        await new ForwardCommand(invocation, api, job, jobNamespace, names.ElementAtOrDefault(1), port).ListenAsync(local).ConfigureAwait(false);
         return 0;
     }
 
@@ -74,8 +75,7 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         {
             caller.NoDelay = true;
             var (allocation, label) = await ChooseInstanceAsync().ConfigureAwait(false);
-            var path = $"/v1/client/allocation/{allocation}/forward";
-            using var socket = await api.OpenSocketAsync(path, invocation.Cancellation, ("port", label), ("namespace", place)).ConfigureAwait(false);
+            using var socket = await api.Allocations.OpenPortAsync(allocation, label, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
             using var session = new ExecSession(socket, invocation.Cli, new EscapeReader(null)) { Connection = caller };
             await session.RunAsync(input: true, tty: false, invocation.Cancellation).ConfigureAwait(false);
         }
@@ -90,22 +90,21 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
     /// <summary>Prefers instances that are ready. Others are used too, because people connect to find out what is wrong.</summary>
     private async Task<(string Allocation, string Label)> ChooseInstanceAsync()
     {
-        var services = await ListAsync<ApiServiceInstance>("services").ConfigureAwait(false);
+        var services = await api.Jobs.ListServicesAsync(job, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         var ready = services.Where(service => service.Ready == true).Select(service => service.AllocId).ToHashSet();
-        var instances = (await ListAsync<ApiAllocation>("allocations").ConfigureAwait(false))
+        var instances = (await api.Jobs.ListAllocationsAsync(job, jobNamespace, invocation.Cancellation).ConfigureAwait(false))
             .Where(allocation => allocation.ClientStatus == "running" && (group is null || allocation.TaskGroup == group))
             .Shuffle()
             .OrderByDescending(allocation => ready.Contains(allocation.Id))
             .DistinctBy(allocation => allocation.TaskGroup)
             .ToList();
         if (instances.Count == 0)
-            throw new CommandFailedException($"No instance of {invocation.Arguments[0]} is running. See: pbm status {Output.JobArgument(place, job)}");
+            throw new CommandFailedException($"No instance of {invocation.Arguments[0]} is running. See: pbm status {Output.JobArgument(jobNamespace, job)}");
 
         var ports = new List<(string Allocation, string Group, string Label, string Number)>();
         foreach (var id in instances.Select(instance => instance.Id))
         {
-            var allocation = (await api.GetAsync($"/v1/allocation/{id}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false))
-                .As<ApiAllocation>();
+            var allocation = await api.Allocations.GetAsync(id, invocation.Cancellation, jobNamespace).ConfigureAwait(false);
             foreach (var held in allocation.AllocatedResources?.Shared?.Ports ?? [])
                 ports.Add((id, allocation.TaskGroup, held.Label, $"{(held.To > 0 ? held.To : held.Value)}"));
         }
@@ -117,11 +116,5 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
             [] => throw new CommandFailedException($"{invocation.Arguments[0]} has no port {port}. Its ports: {known}."),
             _ => throw new CommandFailedException($"Several groups have port {port}. Name one of them: {known}."),
         };
-    }
-
-    private async Task<ApiList<T>> ListAsync<T>(string part) where T : ApiObject, new()
-    {
-        var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(job)}/{part}", invocation.Cancellation, ("namespace", place)).ConfigureAwait(false);
-        return answer.AsList<T>();
     }
 }

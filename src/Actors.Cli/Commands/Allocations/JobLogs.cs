@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Globalization;
-using System.Net;
 using System.Text;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
@@ -25,7 +23,7 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     public async Task<int> ShowAsync()
     {
         var id = await LatestRunAsync().ConfigureAwait(false);
-        var allocations = (await AllocationsAsync(id, 0).ConfigureAwait(false)).AsList<ApiAllocation>();
+        var allocations = await api.Jobs.ListAllocationsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         foreach (var node in allocations.Where(IsLost).Select(allocation => allocation.NodeName).Distinct())
             invocation.Cli.Error.WriteLine($"Node {node} went down with instances of this job. Their logs are gone, unless it returns.");
         var sources = Sources(allocations);
@@ -53,13 +51,11 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     // A periodic or parameterized job runs nothing itself.
     private async Task<string> LatestRunAsync()
     {
-        var job = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(jobId)}", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
+        var job = await api.Jobs.GetAsync(jobId, ns, invocation.Cancellation).ConfigureAwait(false);
         if (job.Periodic is null && (job.ParameterizedJob is null || job.Dispatched))
             return jobId;
-        var children = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("namespace", ns), ("prefix", jobId + "/")).ConfigureAwait(false))
-            .AsList<ApiJob>();
+        var children = await api.Jobs.ListChildrenAsync(jobId, ns, invocation.Cancellation).ConfigureAwait(false);
         var latest = children
-            .Where(child => child.ParentId == jobId)
             .OrderByDescending(child => child.SubmitTime)
             .ThenByDescending(child => child.CreateIndex)
             .FirstOrDefault();
@@ -70,16 +66,16 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     {
         var open = new ConcurrentDictionary<Source, Task>();
         var seen = new HashSet<Source>();
-        ulong index = 0;
+        BlockingQuery? after = null;
         while (true)
         {
-            var answer = await AllocationsAsync(id, index).ConfigureAwait(false);
-            var isShown = index == 0 && LogHistory.IsAskedFor(invocation.Flags);
-            index = Math.Max(answer.Index, 1);
-            foreach (var source in Sources(answer.AsList<ApiAllocation>()).Where(source => !open.ContainsKey(source)))
+            var allocations = await api.Jobs.ListAllocationsAsync(id, ns, invocation.Cancellation, after: after).ConfigureAwait(false);
+            var isShown = after is null && LogHistory.IsAskedFor(invocation.Flags);
+            after = new BlockingQuery(Math.Max(allocations.StateIndex, 1), Wait);
+            foreach (var source in Sources(allocations).Where(source => !open.ContainsKey(source)))
             {
                 var isFirst = seen.Add(source);
-                if (isFirst || IsRunning(answer.AsList<ApiAllocation>(), source.Allocation))
+                if (isFirst || IsRunning(allocations, source.Allocation))
                     open[source] = FollowAsync(source, isFirst && !isShown).ContinueWith(_ => open.TryRemove(source, out var _), TaskScheduler.Default);
             }
         }
@@ -91,8 +87,7 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
         {
             if (withTail)
                 await ShowTailAsync(source).ConfigureAwait(false);
-            using var response = await OpenAsync(source, follow: true, 0).ConfigureAwait(false);
-            using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false));
+            using var reader = new StreamReader(await OpenAsync(source, new TextRange(0, Follows: true)).ConfigureAwait(false));
             while (await reader.ReadLineAsync(invocation.Cancellation).ConfigureAwait(false) is { } line)
                 Write(source, line);
         }
@@ -107,31 +102,21 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
         var lines = invocation.Flags.Number("n") ?? DefaultLines;
         try
         {
-            using var response = await OpenAsync(source, follow: false, invocation.Flags.Number("c") ?? lines * BytesPerLine).ConfigureAwait(false);
-            var read = await response.Content.ReadAsByteArrayAsync(invocation.Cancellation).ConfigureAwait(false);
+            var range = new TextRange(invocation.Flags.Number("c") ?? lines * BytesPerLine, Follows: false);
+            await using var tail = await OpenAsync(source, range).ConfigureAwait(false);
+            var read = await tail.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
             var text = Encoding.UTF8.GetString(read.AsSpan(TextStream.LastLines(read, lines)));
             foreach (var line in text.Split('\n').SkipLast(text.EndsWith('\n') || text.Length == 0 ? 1 : 0))
                 Write(source, line.TrimEnd('\r'));
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        catch (ApiException e) when (e.IsNotFound)
         {
             // It wrote nothing yet, or the node has removed its files.
         }
     }
 
-    private Task<HttpResponseMessage> OpenAsync(Source source, bool follow, long fromEnd) => api.OpenAsync(
-        $"/v1/client/fs/logs/{source.Allocation}",
-        invocation.Cancellation,
-        ("task", source.Task),
-        ("type", source.Type),
-        ("plain", "true"),
-        ("follow", follow ? "true" : "false"),
-        ("origin", "end"),
-        ("offset", fromEnd.ToString(CultureInfo.InvariantCulture)));
-
-    private Task<Answer> AllocationsAsync(string id, ulong index) => index == 0
-        ? api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns))
-        : api.GetAfterAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", index, Wait, invocation.Cancellation, ("namespace", ns));
+    private Task<AnswerStream> OpenAsync(Source source, TextRange range) =>
+        api.Allocations.OpenLogAsync(new TaskLog(source.Allocation, source.Task, source.Type), range, invocation.Cancellation);
 
     private static bool IsLost(ApiAllocation allocation) => allocation.ClientStatus is "lost" or "unknown";
 

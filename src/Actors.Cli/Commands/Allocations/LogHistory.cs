@@ -27,7 +27,7 @@ internal static class LogHistory
         ? TimeZoneInfo.ConvertTime(time, invocation.Cli.Time.LocalTimeZone).ToString("yyyy-MM-dd'T'HH:mm:ss.fffzzz ", CultureInfo.InvariantCulture)
         : "";
 
-    public static async Task ShowAsync(Invocation invocation, ApiClient api, string job, string place)
+    public static async Task ShowAsync(Invocation invocation, ApiClient api, string job, string jobNamespace)
     {
         var (flags, cli) = (invocation.Flags, invocation.Cli);
         if (flags.Has("until") && flags.IsOn("f"))
@@ -35,18 +35,10 @@ internal static class LogHistory
         if (flags.Has("c"))
             throw new UsageException("-c cannot be combined with -since, -until, -search and -timestamps. Use -n");
         var limit = flags.Number("n", otherwise: flags.IsOn("tail") ? 10 : LogSearch.MaxLines, least: 0, most: LogSearch.MaxLines);
-        (string, string?)[] query =
-        [
-            ("job", job),
-            ("namespace", place),
-            ("task", invocation.Arguments.ElementAtOrDefault(1) ?? flags.Text("task")),
-            ("type", flags.IsOn("stderr") ? "stderr" : flags.IsOn("stdout") ? "stdout" : null),
-            ("since", ReadTime(invocation, "since")?.ToString("O")),
-            ("until", ReadTime(invocation, "until")?.ToString("O")),
-            ("search", flags.Text("search")),
-            ("limit", limit.ToString(CultureInfo.InvariantCulture)),
-        ];
-        var found = (await api.GetAsync("/v1/jobs/logs", invocation.Cancellation, query).ConfigureAwait(false)).As<ApiLogSearch>();
+        var task = invocation.Arguments.ElementAtOrDefault(1) ?? flags.Text("task");
+        var type = Array.Find(["stderr", "stdout"], flags.IsOn);
+        var query = new LogQuery(task, type, ReadTime(invocation, "since"), ReadTime(invocation, "until"), flags.Text("search"), limit);
+        var found = await api.Jobs.SearchLogsAsync(job, query, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         var lines = found.Lines.ToList();
         var names = lines.ConvertAll(line => NameOf(line.Instance, line.Allocation, line.Task));
         var width = names.Select(name => name.Length).DefaultIfEmpty().Max();

@@ -1,6 +1,4 @@
-using System.Globalization;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
 
 namespace Actors.Cli.Commands.Allocations;
 
@@ -30,29 +28,17 @@ internal static class TextStream
     }
 
     /// <summary>Shows it as the flags say.</summary>
-    /// <param name="invocation">The command.</param>
-    /// <param name="api">The agent.</param>
-    /// <param name="path">A route that streams, and knows <c>plain</c>, <c>follow</c>, <c>origin</c> and <c>offset</c>.</param>
-    /// <param name="which">What else the route needs to know.</param>
-    public static async Task ShowAsync(Invocation invocation, ApiClient api, string path, params IReadOnlyList<(string, string?)> which)
+    public static async Task ShowAsync(Invocation invocation, Func<TextRange, Task<AnswerStream>> open)
     {
         var flags = invocation.Flags;
         var (follow, bytes) = (flags.IsOn("f"), flags.Number("c"));
         var lines = flags.Number("n") ?? (flags.IsOn("tail") && bytes is null ? DefaultTailLines : null);
         var fromEnd = bytes ?? lines * BytesPerLine;
-        (string, string?)[] Query(bool goOn, long? end) =>
-        [
-            .. which,
-            ("plain", "true"),
-            ("follow", goOn ? "true" : "false"),
-            ("origin", end is null ? "start" : "end"),
-            ("offset", (end ?? 0).ToString(CultureInfo.InvariantCulture)),
-        ];
         if (lines is { } count && bytes is null)
         {
             // Only whole lines, so the end is read first and cut, and following begins where it ended.
-            using var tail = await api.OpenAsync(path, invocation.Cancellation, Query(false, fromEnd)).ConfigureAwait(false);
-            var read = await tail.Content.ReadAsByteArrayAsync(invocation.Cancellation).ConfigureAwait(false);
+            await using var tail = await open(new TextRange(fromEnd, Follows: false)).ConfigureAwait(false);
+            var read = await tail.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
             var begin = LastLines(read, count);
             using var last = new MemoryStream(read, begin, read.Length - begin);
             await PlainOutput.CopyAsync(last, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
@@ -61,8 +47,7 @@ internal static class TextStream
             fromEnd = 0;
         }
 
-        using var response = await api.OpenAsync(path, invocation.Cancellation, Query(follow, fromEnd)).ConfigureAwait(false);
-        await using var stream = await response.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false);
+        await using var stream = await open(new TextRange(fromEnd, follow)).ConfigureAwait(false);
         try
         {
             await PlainOutput.CopyAsync(stream, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);

@@ -125,8 +125,7 @@ internal static class BenchClientsCommand
         if (AgentCommand.Addresses(invocation.Flags, "servers") is { Count: > 0 } given)
             return given;
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync("/v1/agent/servers", invocation.Cancellation).ConfigureAwait(false);
-        var named = answer.Body.EnumerateArray().Select(server => server.GetString()!).ToList();
+        var named = await api.Agent.ListServersAsync(invocation.Cancellation).ConfigureAwait(false);
         return named.Count > 0 ? named : throw new CommandFailedException($"the agent at {api.Address} knows no servers. Set -servers");
     }
 

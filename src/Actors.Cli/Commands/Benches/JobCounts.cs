@@ -6,7 +6,6 @@ namespace Actors.Cli.Commands.Benches;
 /// <param name="Bad">Allocations that failed, or whose node was lost.</param>
 internal readonly record struct JobCounts(int Placed, int Started, int Bad)
 {
-    /// <summary>Reads the answer of <c>/v1/jobs</c>.</summary>
     public static JobCounts Of(ApiList<ApiJob> jobs)
     {
         var counts = default(JobCounts);

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.Http;
 using Actors.Client.Simulation;
 using Actors.Contracts.Jobs;
@@ -67,8 +66,9 @@ internal sealed class JobRun(ApiClient api, BenchJobs jobs, int count, TimeProvi
         while (untilRunning ? RunningAfter is null : PlacedAfter is null)
         {
             var looked = Elapsed;
-            var answer = await api.GetAfterAsync("/v1/jobs", index, LookWait, cancellation, ("prefix", jobs.Prefix + "-")).ConfigureAwait(false);
-            (index, Counts) = (answer.Index, JobCounts.Of(answer.AsList<ApiJob>()));
+            var listed = await api.Jobs.ListAsync(null, cancellation, jobs.Prefix + "-", new BlockingQuery(index, LookWait)).ConfigureAwait(false);
+            index = listed.StateIndex;
+            Counts = JobCounts.Of(listed);
             if (Counts.Placed >= Wanted)
                 PlacedAfter ??= Elapsed;
             if (Counts.Started >= Wanted)
@@ -84,20 +84,12 @@ internal sealed class JobRun(ApiClient api, BenchJobs jobs, int count, TimeProvi
         0,
         count,
         new ParallelOptions { MaxDegreeOfParallelism = concurrency, CancellationToken = cancellation },
-        async (number, token) => await api.DeleteAsync($"/v1/job/{Uri.EscapeDataString(jobs.Id(number))}", token, ("purge", "true")).ConfigureAwait(false));
+        async (number, token) => await api.Jobs.PurgeAsync(jobs.Id(number), null, token).ConfigureAwait(false));
 
     private async Task SubmitAsync(Job job, CancellationToken cancellation)
     {
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WritePropertyName("Job");
-            JsonSerializer.Serialize(writer, job, JobJson.Default.Job);
-            writer.WriteEndObject();
-        }
-
         var sent = time.GetTimestamp();
-        await api.PutAsync("/v1/jobs", Body, cancellation).ConfigureAwait(false);
+        await api.Jobs.RegisterAsync(new RegisterRequest(job), null, cancellation).ConfigureAwait(false);
         Submission.Add(time.GetElapsedTime(sent));
         Interlocked.Increment(ref _submitted);
     }

@@ -2,7 +2,6 @@ using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 using Actors.Connection;
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Tls;
 
@@ -96,7 +95,10 @@ internal static class ContextCommands
             throw new UsageException("-address: all servers must use https, or all http");
 
         using var api = new ApiClient(context, invocation.Cli);
-        await api.GetAsync(context.Token is null ? "/v1/status/leader" : "/v1/acl/token/self", invocation.Cancellation).ConfigureAwait(false);
+        if (context.Token is null)
+            await api.Agent.GetLeaderAsync(invocation.Cancellation).ConfigureAwait(false);
+        else
+            await api.Access.GetOwnTokenAsync(invocation.Cancellation).ConfigureAwait(false);
         var isSameRegion = known?.Authority is { } authority && authority.Trim() == context.Authority?.Trim();
         store.Save(context with { Name = name, Machines = isSameRegion ? known!.Machines : context.Machines });
         MakeCurrent(invocation.Cli, name);
@@ -166,20 +168,9 @@ internal static class ContextCommands
             throw new UsageException("either -policy or -management is required");
         using var api = new ApiClient(invocation);
         foreach (var policy in policies)
-            await api.GetAsync($"/v1/acl/policy/{Uri.EscapeDataString(policy)}", invocation.Cancellation).ConfigureAwait(false);
-        var body = JsonText.Write(json =>
-        {
-            json.WriteStartObject();
-            json.WriteString("Name", person);
-            json.WriteString("Type", policies.Count > 0 ? "client" : "management");
-            Output.TextMember(json, "ExpirationTTL", invocation.Flags.Duration("ttl") is { } ttl ? GoDuration.Format(ttl) : null);
-            json.WriteStartArray("Policies");
-            foreach (var policy in policies)
-                json.WriteStringValue(policy);
-            json.WriteEndArray();
-            json.WriteEndObject();
-        });
-        var token = (await api.PutAsync("/v1/acl/token", body, invocation.Cancellation).ConfigureAwait(false)).As<ApiToken>();
+            await api.Access.Policies.GetAsync(policy, invocation.Cancellation).ConfigureAwait(false);
+        var request = new TokenRequest(person, policies.Count > 0 ? "client" : "management", policies) { Lifetime = invocation.Flags.Duration("ttl") };
+        var token = await api.Access.Tokens.WriteAsync(null, request, invocation.Cancellation).ConfigureAwait(false);
         invocation.Cli.Out.WriteLine($"pbm context add {context.Name} {(context with { Token = token.SecretId }).ToInvitation()}");
         invocation.Cli.Error.WriteLine($"This line contains the token of {person}. To revoke it: pbm acl token delete {token.AccessorId}");
         return 0;

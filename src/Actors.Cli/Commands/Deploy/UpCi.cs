@@ -19,8 +19,6 @@ namespace Actors.Cli.Commands.Deploy;
 /// <summary><c>pbm up -ci github</c>: lets one branch of a repository deploy the application. It can be repeated, and deploys nothing itself.</summary>
 internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSettings settings)
 {
-    private const string MethodPath = $"/v1/acl/auth-method/{GitHubAccess.Method}";
-
     private static readonly string[] RepeatedFlags = ["env", "profile", "driver", "arch"];
 
     public static IReadOnlyList<Flag> Flags { get; } =
@@ -147,17 +145,17 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
     {
         var method = await ReadMethodAsync().ConfigureAwait(false);
         await WritePolicyAsync(access).ConfigureAwait(false);
-        await PutAsync(method.ContainsKey("CreateIndex") ? MethodPath : "/v1/acl/auth-method", method).ConfigureAwait(false);
+        var existing = method.ContainsKey("CreateIndex") ? GitHubAccess.Method : null;
+        await api.Access.AuthMethods.WriteAsync(existing, JsonText.Write(json => method.WriteTo(json)), invocation.Cancellation).ConfigureAwait(false);
         var rules = new List<ApiBindingRule>();
-        var stubs = (await api.GetAsync("/v1/acl/binding-rules", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiBindingRule>();
+        var stubs = await api.Access.BindingRules.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         foreach (var stub in stubs.Where(stub => stub.AuthMethod == GitHubAccess.Method))
-            rules.Add((await api.GetAsync($"/v1/acl/binding-rule/{stub.Id}", invocation.Cancellation).ConfigureAwait(false)).As<ApiBindingRule>());
+            rules.Add(await api.Access.BindingRules.GetAsync(stub.Id, invocation.Cancellation).ConfigureAwait(false));
         rules.RemoveAll(rule => rule.BindName != access.PolicyName);
         if (!rules.Exists(rule => rule.Selector == access.Selector))
         {
-            await PutAsync(
-                "/v1/acl/binding-rule",
-                new JsonObject { ["Description"] = $"{access.Branch} of {access.Repository}", ["AuthMethod"] = GitHubAccess.Method, ["Selector"] = access.Selector, ["BindType"] = "policy", ["BindName"] = access.PolicyName }).ConfigureAwait(false);
+            var request = new BindingRuleRequest($"{access.Branch} of {access.Repository}", GitHubAccess.Method, access.Selector, "policy", access.PolicyName);
+            await api.Access.BindingRules.WriteAsync(null, request, invocation.Cancellation).ConfigureAwait(false);
         }
 
         invocation.Cli.Out.WriteLine($"Access   auth method {GitHubAccess.Method}, policy {access.PolicyName}, and a binding rule");
@@ -167,21 +165,16 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
 
     private async Task WritePolicyAsync(GitHubAccess access)
     {
-        var path = $"/v1/acl/policy/{access.PolicyName}";
-        var policy = new JsonObject { ["Name"] = access.PolicyName, ["Description"] = access.PolicyDescription, ["Rules"] = access.Rules };
-        try
+        // The repository of the other job would get the rights of this one.
+        var stored = await api.Access.Policies.FindAsync(access.PolicyName, invocation.Cancellation).ConfigureAwait(false);
+        if (stored is not null && access.IsOfOtherJob(stored.Description, stored.Rules))
         {
-            // The repository of the other job would get the rights of this one.
-            var stored = (await api.GetAsync(path, invocation.Cancellation).ConfigureAwait(false)).As<ApiPolicy>();
-            if (access.IsOfOtherJob(stored.Description, stored.Rules))
-                throw new CommandFailedException($"The policy {access.PolicyName} belongs to another job. Nothing was changed. Rename this job, or delete that policy and its binding rules.");
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            // It is new.
+            throw new CommandFailedException(
+                $"The policy {access.PolicyName} belongs to another job. Nothing was changed. Rename this job, or delete that policy and its binding rules.");
         }
 
-        await PutAsync(path, policy).ConfigureAwait(false);
+        var policy = new PolicyRequest(access.PolicyName, access.PolicyDescription, access.Rules);
+        await api.Access.Policies.WriteAsync(policy.Name, policy, invocation.Cancellation).ConfigureAwait(false);
     }
 
     // All repositories share the method. What it has stays, so that their workflows keep working.
@@ -190,9 +183,9 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         JsonObject method;
         try
         {
-            method = JsonObject.Create((await api.GetAsync(MethodPath, invocation.Cancellation).ConfigureAwait(false)).Body)!;
+            method = JsonObject.Create((await api.Access.AuthMethods.GetAsync(GitHubAccess.Method, invocation.Cancellation).ConfigureAwait(false)).Json)!;
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
+        catch (ApiException e) when (e.IsNotFound)
         {
             method = new JsonObject
             {
@@ -218,8 +211,6 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
             mappings[claim] = claim;
         return method;
     }
-
-    private Task<Answer> PutAsync(string path, JsonObject body) => api.PutAsync(path, writer => body.WriteTo(writer), invocation.Cancellation);
 
     private Task<string?> GitAsync(params string[] arguments) => SourceOrigin.GitAsync(app.Folder, invocation.Cancellation, arguments);
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -14,19 +13,8 @@ internal static class DeploymentPromoteCommand
         [Output.Verbose, DeploymentChange.Detach, Flag.List("group", "name", "Group. Can be repeated. Default: all groups.")],
         1,
         1,
-        invocation => DeploymentChange.RunAsync(invocation, "promote", (writer, id) => WriteMembers(invocation, writer, id)));
-
-    /// <summary>Writes the members of the request: the groups that the flag <c>-group</c> names, or all.</summary>
-    internal static void WriteMembers(Invocation invocation, Utf8JsonWriter writer, string id)
-    {
-        writer.WriteString("DeploymentID", id);
-        var groups = invocation.Flags.List("group");
-        writer.WriteBoolean("All", groups.Count == 0);
-        writer.WriteStartArray("Groups");
-        foreach (var group in groups)
-            writer.WriteStringValue(group);
-        writer.WriteEndArray();
-    }
+        invocation => DeploymentChange.RunAsync(
+            invocation, (deployments, id) => deployments.PromoteAsync(id, invocation.Flags.List("group"), invocation.Cancellation)));
 }
 
 /// <summary><c>pbm deployment fail</c>.</summary>
@@ -39,7 +27,7 @@ internal static class DeploymentFailCommand
         [Output.Verbose, DeploymentChange.Detach],
         1,
         1,
-        invocation => DeploymentChange.RunAsync(invocation, "fail", (writer, id) => writer.WriteString("DeploymentID", id)));
+        invocation => DeploymentChange.RunAsync(invocation, (deployments, id) => deployments.FailAsync(id, invocation.Cancellation)));
 }
 
 /// <summary><c>pbm deployment pause</c>.</summary>
@@ -52,11 +40,7 @@ internal static class DeploymentPauseCommand
         [Output.Verbose],
         1,
         1,
-        invocation => DeploymentChange.RunAsync(invocation, "pause", (writer, id) =>
-        {
-            writer.WriteString("DeploymentID", id);
-            writer.WriteBoolean("Pause", true);
-        }));
+        invocation => DeploymentChange.RunAsync(invocation, (deployments, id) => deployments.PauseAsync(id, invocation.Cancellation)));
 }
 
 /// <summary><c>pbm deployment resume</c>.</summary>
@@ -69,11 +53,7 @@ internal static class DeploymentResumeCommand
         [Output.Verbose, DeploymentChange.Detach],
         1,
         1,
-        invocation => DeploymentChange.RunAsync(invocation, "pause", (writer, id) =>
-        {
-            writer.WriteString("DeploymentID", id);
-            writer.WriteBoolean("Pause", false);
-        }));
+        invocation => DeploymentChange.RunAsync(invocation, (deployments, id) => deployments.ResumeAsync(id, invocation.Cancellation)));
 }
 
 /// <summary><c>pbm deployment unblock</c>.</summary>
@@ -86,7 +66,7 @@ internal static class DeploymentUnblockCommand
         [Output.Verbose, DeploymentChange.Detach],
         1,
         1,
-        invocation => DeploymentChange.RunAsync(invocation, "unblock", (writer, id) => writer.WriteString("DeploymentID", id)));
+        invocation => DeploymentChange.RunAsync(invocation, (deployments, id) => deployments.UnblockAsync(id, invocation.Cancellation)));
 }
 
 /// <summary>What the commands that change a deployment do alike.</summary>
@@ -96,24 +76,14 @@ internal static class DeploymentChange
     public static Flag Detach { get; } = Flag.Switch("detach", "Print the evaluation ID and exit, without waiting for the result.");
 
     /// <summary>Asks for the change and follows the evaluation that comes of it.</summary>
-    /// <param name="invocation">The command's run.</param>
-    /// <param name="action">The API's word for the change.</param>
-    /// <param name="members">Writes the members of the request.</param>
-    public static async Task<int> RunAsync(Invocation invocation, string action, Action<Utf8JsonWriter, string> members)
+    public static async Task<int> RunAsync(Invocation invocation, Func<DeploymentOperations, string, Task<ApiChange>> send)
     {
         using var api = new ApiClient(invocation);
         var id = await Lookup.IdAsync(api, ThingKind.Deployment, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            members(writer, id);
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync($"/v1/deployment/{action}/{id}", Body, invocation.Cancellation).ConfigureAwait(false);
-        if (answer.As<ApiChange>().RevertedJobVersion is { } reverted)
+        var change = await send(api.Deployments, id).ConfigureAwait(false);
+        if (change.RevertedJobVersion is { } reverted)
             await invocation.Cli.Out.WriteLineAsync($"Job reverted to version {reverted}").ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(),
+        return await FollowUp.RunAsync(invocation, api, change,
             $"Deployment \"{Output.Id(id, invocation.Flags.IsOn("verbose"))}\": {invocation.Command.Name.Split(' ')[1]} accepted").ConfigureAwait(false);
     }
 }

@@ -22,12 +22,12 @@ internal static class DeploymentListCommand
     public static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync("/v1/deployments", invocation.Cancellation, ("reverse", "true"), ("filter", invocation.Flags.Text("filter"))).ConfigureAwait(false);
-        if (Output.TryRaw(invocation, answer.Body))
+        var options = new ListOptions { Filter = invocation.Flags.Text("filter"), IsNewestFirst = true };
+        var deployments = await api.Deployments.ListAsync(options, null, invocation.Cancellation).ConfigureAwait(false);
+        if (Output.TryRaw(invocation, deployments))
             return 0;
-        await invocation.Cli.Out.WriteLineAsync(answer.AsList<ApiDeployment>().Count == 0
-            ? "No deployments found"
-            : Table(answer.AsList<ApiDeployment>(), invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
+        var text = deployments.Count == 0 ? "No deployments found" : Table(deployments, invocation.Flags.IsOn("verbose"));
+        await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
         return 0;
     }
 }

@@ -24,10 +24,10 @@ internal static class DeploymentStatusCommand
         var whole = invocation.Flags.IsOn("verbose");
         if (invocation.Flags.IsOn("monitor"))
             return await new DeploymentMonitor(api, invocation.Cli, whole).FollowAsync(id, invocation.Cancellation).ConfigureAwait(false) == "failed" ? 1 : 0;
-        var answer = await api.GetAsync($"/v1/deployment/{id}", invocation.Cancellation).ConfigureAwait(false);
-        if (Output.TryRaw(invocation, answer.Body))
+        var deployment = await api.Deployments.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
+        if (Output.TryRaw(invocation, deployment))
             return 0;
-        foreach (var line in DeploymentView.Lines(answer.As<ApiDeployment>(), whole, invocation.Cli.Time))
+        foreach (var line in DeploymentView.Lines(deployment, whole, invocation.Cli.Time))
             await invocation.Cli.Out.WriteLineAsync(line).ConfigureAwait(false);
         return 0;
     }

@@ -23,7 +23,7 @@ internal static class EvalStatusCommand
         var whole = invocation.Flags.IsOn("verbose");
         if (invocation.Flags.IsOn("monitor"))
             return await new EvaluationMonitor(api, invocation.Cli, whole).FollowAsync(id, $"Evaluation \"{Output.Id(id, whole)}\" complete", invocation.Cancellation).ConfigureAwait(false);
-        var evaluation = (await api.GetAsync("/v1/evaluation/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiEvaluation>();
+        var evaluation = await api.Evaluations.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, evaluation))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(Facts(evaluation, whole, invocation.Cli.Time)).ConfigureAwait(false);
@@ -93,16 +93,9 @@ internal static class EvalListCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(
-            "/v1/evaluations",
-            invocation.Cancellation,
-            ("job", invocation.Flags.Text("job")),
-            ("status", invocation.Flags.Text("status")),
-            ("filter", invocation.Flags.Text("filter")),
-            ("per_page", invocation.Flags.Text("per-page")),
-            ("next_token", invocation.Flags.Text("page-token")),
-            ("reverse", "true")).ConfigureAwait(false);
-        var evaluations = answer.AsList<ApiEvaluation>();
+        var flags = invocation.Flags;
+        var page = Output.PageOf(flags) with { IsNewestFirst = true };
+        var evaluations = await api.Evaluations.ListAsync(page, null, invocation.Cancellation, flags.Text("job"), flags.Text("status")).ConfigureAwait(false);
         if (Output.TryRaw(invocation, evaluations))
             return 0;
         var whole = invocation.Flags.IsOn("verbose");
@@ -117,7 +110,7 @@ internal static class EvalListCommand
                 Output.Id(evaluation.NodeId, whole),
                 evaluation.Status,
                 evaluation.Status == "blocked" ? "N/A - In Progress" : evaluation.FailedGroups.Count > 0 ? "true" : "false"))])).ConfigureAwait(false);
-        Output.ShowNextPage(invocation, "pbm eval list", answer);
+        Output.ShowNextPage(invocation, "pbm eval list", evaluations.NextPage);
         return 0;
     }
 }

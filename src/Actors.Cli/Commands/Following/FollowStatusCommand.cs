@@ -18,20 +18,17 @@ internal static class FollowStatusCommand
         1,
         RunAsync);
 
-    public static string PathOf(Invocation invocation) => $"/v1/follow/{Uri.EscapeDataString(invocation.Arguments[0])}";
-
     /// <summary>Shows the progress until a request has a result.</summary>
     /// <returns>The exit code.</returns>
-    public static async Task<int> WaitAsync(Invocation invocation, ApiClient api, Answer answer)
+    public static async Task<int> WaitAsync(Invocation invocation, ApiClient api, ApiFollow follow)
     {
-        var follow = answer.As<ApiFollow>();
         var (request, shown) = (follow.Requests, "");
         while (follow.State is var state and not "paused" && (follow.Answered < request || state is "pending" or "applying"))
         {
             var progress = follow.Answered < request ? "Waiting for the leader to check the repository." : follow.Reason;
             if (progress != shown) Output.Say(invocation.Cli, shown = progress);
-            answer = await api.GetAfterAsync(PathOf(invocation), answer.Index, TimeSpan.FromSeconds(30), invocation.Cancellation).ConfigureAwait(false);
-            follow = answer.As<ApiFollow>();
+            var after = new BlockingQuery(follow.StateIndex, TimeSpan.FromSeconds(30));
+            follow = await api.Follows.GetAsync(invocation.Arguments[0], invocation.Cancellation, after).ConfigureAwait(false);
         }
 
         await invocation.Cli.Out.WriteLineAsync((shown.Length > 0 ? "\n" : "") + Describe(invocation, follow)).ConfigureAwait(false);
@@ -41,10 +38,15 @@ internal static class FollowStatusCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var isList = invocation.Arguments.Count == 0;
-        var answer = await api.GetAsync(isList ? "/v1/follows" : PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
-        if (!Output.TryRaw(invocation, answer.Body))
-            invocation.Cli.Out.WriteLine(isList ? List(answer.AsList<ApiFollow>()) : Describe(invocation, answer.As<ApiFollow>()));
+        if (invocation.Arguments is [var name])
+        {
+            var follow = await api.Follows.GetAsync(name, invocation.Cancellation).ConfigureAwait(false);
+            if (!Output.TryRaw(invocation, follow)) invocation.Cli.Out.WriteLine(Describe(invocation, follow));
+            return 0;
+        }
+
+        var all = await api.Follows.ListAsync(invocation.Cancellation).ConfigureAwait(false);
+        if (!Output.TryRaw(invocation, all)) invocation.Cli.Out.WriteLine(List(all));
         return 0;
     }
 
@@ -65,7 +67,7 @@ internal static class FollowStatusCommand
             ("Namespaces", string.Join(", ", one.Namespaces)),
             ("Host Volumes", string.Join(", ", one.HostVolumes)),
             ("Interval", one.Interval),
-            ("Webhook", one.Webhook ? $"/v1/follow/{one.Name}/webhook" : ""),
+            ("Webhook", one.Webhook ? FollowOperations.WebhookPathOf(one.Name) : ""),
             ("Enforce", one.Enforce ? "true" : "false"),
             ("Prune", one.Prune ? "true" : "false"),
             ("Commit Status", one.CommitStatus + (one.CommitStatusProblem is { Length: > 0 } problem ? $" (not delivered: {problem})" : "")),

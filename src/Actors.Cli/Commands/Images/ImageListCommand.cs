@@ -24,8 +24,7 @@ internal static class ImageListCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var images = (await api.GetAsync("/v1/images", invocation.Cancellation, ("prefix", invocation.Arguments.FirstOrDefault())).ConfigureAwait(false))
-            .AsList<ApiImage>();
+        var images = await api.Images.ListAsync(invocation.Arguments.FirstOrDefault(), invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, images))
             return 0;
         var text = images.Count == 0

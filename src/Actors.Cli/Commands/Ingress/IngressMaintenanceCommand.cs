@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
@@ -29,28 +28,17 @@ internal static class IngressMaintenanceCommand
 
         using var api = new ApiClient(invocation);
         var (job, jobNamespace) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var path = $"/v1/ingress/maintenance/{Uri.EscapeDataString(job)}";
         if (flags.IsOn("off"))
         {
-            await api.DeleteAsync(path, invocation.Cancellation, ("namespace", jobNamespace)).ConfigureAwait(false);
+            await api.Ingress.EndMaintenanceAsync(job, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
             await output.WriteLineAsync($"Maintenance of job {job} is off.").ConfigureAwait(false);
             return 0;
         }
 
         var page = flags.Text("page") is { } file ? await JobSource.ReadAsync(invocation, file, hasComments: false).ConfigureAwait(false) : "";
-        var answer = await api.PutAsync(path, json => Write(json, page, flags.List("allow")), invocation.Cancellation, ("namespace", jobNamespace)).ConfigureAwait(false);
-        await output.WriteLineAsync($"Maintenance page is shown at {string.Join(", ", answer.As<ApiMaintenance>().Urls)}").ConfigureAwait(false);
+        var maintenance = await api.Ingress.BeginMaintenanceAsync(job, page, flags.List("allow"), jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+        await output.WriteLineAsync($"Maintenance page is shown at {string.Join(", ", maintenance.Urls)}").ConfigureAwait(false);
         await output.WriteLineAsync($"To end it: pbm ingress maintenance -off {ShellWord.InNamespace(jobNamespace, job)}").ConfigureAwait(false);
         return 0;
-    }
-
-    private static void Write(Utf8JsonWriter json, string page, IReadOnlyList<string> allowed)
-    {
-        json.WriteStartObject();
-        json.WriteString("Page", page);
-        json.WriteStartArray("Allow");
-        foreach (var caller in allowed) json.WriteStringValue(caller);
-        json.WriteEndArray();
-        json.WriteEndObject();
     }
 }

@@ -17,21 +17,19 @@ internal static class IngressStatusCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var routes = (await api.GetAsync("/v1/ingress/routes", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRoute>();
+        var routes = await api.Ingress.ListRoutesAsync(null, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, routes))
             return 0;
 
         var wanted = routes.Where(route => invocation.Arguments.Count == 0 || route.Host == HostNames.Normalize(invocation.Arguments[0])).ToList();
-        var ports = invocation.Arguments.Count > 0
-            ? []
-            : (await api.GetAsync("/v1/ingress/ports", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRoute>().ToList();
+        IReadOnlyList<ApiRoute> ports = invocation.Arguments.Count > 0 ? [] : await api.Ingress.ListPortsAsync(invocation.Cancellation).ConfigureAwait(false);
         List<ApiRoute> listed = [.. routes, .. ports];
         var rows = wanted.Select(route => Output.Row(route.Url, ServiceOf(route, listed), Ready(route), Note(route)))
             .Concat(ports.Select(port => Output.Row($"localhost:{port.Port}", ServiceOf(port, listed), Ready(port), Note(port))))
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
-        await OtherNamespaces.MentionAsync(invocation, api, "/v1/ingress/routes", "public addresses").ConfigureAwait(false);
+        await OtherNamespaces.MentionAsync(invocation, api, api.Ingress.ListRoutesAsync, "public addresses").ConfigureAwait(false);
         await ShowCertificatesAsync(invocation, wanted).ConfigureAwait(false);
         if (rows.Count > 0) await ShowProxyAsync(invocation, api).ConfigureAwait(false);
         return 0;
@@ -79,8 +77,7 @@ internal static class IngressStatusCommand
         ApiProxy proxy;
         try
         {
-            proxy = (await api.GetAsync("/v1/client/ingress/stats", invocation.Cancellation, ("node_id", invocation.Flags.Text("node"))).ConfigureAwait(false))
-                .As<ApiProxy>();
+            proxy = await api.Ingress.GetStatisticsAsync(invocation.Flags.Text("node"), invocation.Cancellation).ConfigureAwait(false);
         }
         catch (ApiException e)
         {

@@ -13,8 +13,7 @@ internal static class IngressWhyCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/ingress/why", invocation.Cancellation, ("url", invocation.Arguments[0])).ConfigureAwait(false))
-            .As<ApiRouteExplanation>();
+        var answer = await api.Ingress.ExplainAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer))
             return 0;
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Http;
@@ -24,31 +23,14 @@ internal static class JobRevertCommand
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (!ulong.TryParse(invocation.Arguments[1], CultureInfo.InvariantCulture, out var version))
             version = await TaggedAsync(invocation, api, id, ns).ConfigureAwait(false);
-        var answer = await SendAsync(api, id, ns, version, invocation.Flags.Number("check-version"), invocation.Cancellation).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" reverted to version {version}").ConfigureAwait(false);
-    }
-
-    /// <summary>Asks for a job to be as an earlier version was; only if its version now is the one to check, where one is given.</summary>
-    internal static Task<Answer> SendAsync(ApiClient api, string id, string ns, ulong version, long? check, CancellationToken cancellation)
-    {
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("JobID", id);
-            writer.WriteNumber("JobVersion", version);
-            if (check is { } expected)
-                writer.WriteNumber("EnforcePriorVersion", expected);
-            writer.WriteEndObject();
-        }
-
-        return api.PutAsync($"/v1/job/{Uri.EscapeDataString(id)}/revert", Body, cancellation, ("namespace", ns));
+        var change = await api.Jobs.RevertAsync(id, version, invocation.Flags.Number("check-version"), ns, invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" reverted to version {version}").ConfigureAwait(false);
     }
 
     private static async Task<ulong> TaggedAsync(Invocation invocation, ApiClient api, string id, string ns)
     {
         var tag = invocation.Arguments[1];
-        var versions = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false))
-            .As<ApiJobVersions>().Versions.ToList();
+        var versions = (await api.Jobs.GetVersionsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false)).Versions.ToList();
         var found = versions.Find(version => version.VersionTag?.Name == tag);
         return found is not null
             ? (ulong)found.Version
@@ -73,18 +55,8 @@ internal static class JobEvalCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("JobID", id);
-            writer.WriteStartObject("EvalOptions");
-            writer.WriteBoolean("ForceReschedule", invocation.Flags.IsOn("force-reschedule"));
-            writer.WriteEndObject();
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync($"/v1/job/{Uri.EscapeDataString(id)}/evaluate", Body, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Created eval for job \"{id}\"").ConfigureAwait(false);
+        var change = await api.Jobs.EvaluateAsync(id, invocation.Flags.IsOn("force-reschedule"), ns, invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Created eval for job \"{id}\"").ConfigureAwait(false);
     }
 }
 
@@ -104,8 +76,8 @@ internal static class JobAllocsCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns), ("all", invocation.Flags.IsOn("all") ? "true" : null)).ConfigureAwait(false);
-        return await JobStatusCommand.ShowAsync(invocation, answer.AsList<ApiAllocation>()).ConfigureAwait(false);
+        var allocations = await api.Jobs.ListAllocationsAsync(id, ns, invocation.Cancellation, all: invocation.Flags.IsOn("all")).ConfigureAwait(false);
+        return await JobStatusCommand.ShowAsync(invocation, allocations).ConfigureAwait(false);
     }
 }
 
@@ -118,8 +90,8 @@ internal static class JobDeploymentsCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/deployments", invocation.Cancellation, ("namespace", ns), ("all", invocation.Flags.IsOn("all") ? "true" : null)).ConfigureAwait(false);
-        var deployments = new ApiList<ApiDeployment>(Output.NewestFirst(answer.Body));
+        var listed = await api.Jobs.ListDeploymentsAsync(id, ns, invocation.Cancellation, invocation.Flags.IsOn("all")).ConfigureAwait(false);
+        var deployments = new ApiList<ApiDeployment>(Output.NewestFirst(listed.Json));
         if (invocation.Flags.IsOn("latest") && deployments.Count > 0)
         {
             if (Output.TryRaw(invocation, deployments[0]))

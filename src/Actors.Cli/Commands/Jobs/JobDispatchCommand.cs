@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Http;
@@ -31,36 +30,22 @@ internal static class JobDispatchCommand
         var payload = invocation.Arguments.Count == 2 ? await ReadAsync(invocation, invocation.Arguments[1]).ConfigureAwait(false) : [];
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
+        var request = new DispatchRequest(payload, meta)
         {
-            writer.WriteStartObject();
-            writer.WriteString("JobID", id);
-            if (payload.Length > 0)
-                writer.WriteBase64String("Payload", payload);
-            writer.WriteStartObject("Meta");
-            foreach (var (key, value) in meta)
-                writer.WriteString(key, value);
-            writer.WriteEndObject();
-            if (invocation.Flags.Text("id-prefix-template") is { } prefix)
-                writer.WriteString("IdPrefixTemplate", prefix);
-            if (invocation.Flags.Number("priority") is { } priority)
-                writer.WriteNumber("Priority", priority);
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync(
-            $"/v1/job/{Uri.EscapeDataString(id)}/dispatch",
-            Body,
-            invocation.Cancellation,
-            ("namespace", ns),
-            ("idempotency_token", invocation.Flags.Text("idempotency-token"))).ConfigureAwait(false);
+            IdPrefixTemplate = invocation.Flags.Text("id-prefix-template"),
+            Priority = invocation.Flags.Number("priority"),
+            IdempotencyToken = invocation.Flags.Text("idempotency-token"),
+        };
+        var change = await api.Jobs.DispatchAsync(id, request, ns, invocation.Cancellation).ConfigureAwait(false);
 
         // Scripts read both lines, also where the rest is followed.
-        await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([("Dispatched Job ID", answer.As<ApiChange>().DispatchedJobId), .. answer
-            .As<ApiChange>().EvalId is { Length: > 0 } evaluation ? [("Evaluation ID", evaluation)] : Array.Empty<(string, string)>()])).ConfigureAwait(false);
+        List<(string, string)> facts = [("Dispatched Job ID", change.DispatchedJobId)];
+        if (change.EvalId.Length > 0)
+            facts.Add(("Evaluation ID", change.EvalId));
+        await invocation.Cli.Out.WriteLineAsync(Columns.Pairs(facts)).ConfigureAwait(false);
         if (invocation.Flags.IsOn("detach"))
             return 0;
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" dispatched").ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" dispatched").ConfigureAwait(false);
     }
 
     private static async Task<byte[]> ReadAsync(Invocation invocation, string path)

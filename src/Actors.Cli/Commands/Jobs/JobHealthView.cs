@@ -1,4 +1,3 @@
-using System.Net;
 using Actors.Cli.Http;
 
 namespace Actors.Cli.Commands.Jobs;
@@ -12,13 +11,12 @@ internal sealed class JobHealthView(IReadOnlyList<ApiGroupHealth> groups)
     public IReadOnlyList<ApiGroupHealth> Groups => groups;
 
     /// <summary>Reads the groups of one job.</summary>
-    public static Task<JobHealthView> OfJobAsync(ApiClient api, string id, string ns, CancellationToken cancellation) =>
-        ReadAsync(api, cancellation, ("job", id), ("namespace", ns));
+    public static async Task<JobHealthView> OfJobAsync(ApiClient api, string id, string jobNamespace, CancellationToken cancellation) =>
+        new(await api.Jobs.ListHealthAsync(id, jobNamespace, cancellation).ConfigureAwait(false));
 
     /// <summary>Reads the groups of all jobs that are degraded or down.</summary>
-    /// <param name="region">Null: that of the command.</param>
-    public static Task<JobHealthView> OfFailingAsync(ApiClient api, string? region, CancellationToken cancellation) =>
-        region is null ? ReadAsync(api, cancellation, ("failing", "true")) : ReadAsync(api, cancellation, ("failing", "true"), ("region", region));
+    public static async Task<JobHealthView> OfFailingAsync(ApiClient api, string? jobNamespace, CancellationToken cancellation) =>
+        new(await api.Jobs.ListHealthAsync(null, jobNamespace, cancellation, onlyFailing: true).ConfigureAwait(false));
 
     /// <summary>A job's status, such as <c>running (db is down)</c>.</summary>
     /// <param name="job">A job, or its entry in the list of jobs.</param>
@@ -31,17 +29,4 @@ internal sealed class JobHealthView(IReadOnlyList<ApiGroupHealth> groups)
 
     /// <summary>One line for each group that is degraded or down.</summary>
     public IEnumerable<string> Lines(bool withJob) => _failing.SelectMany(job => job).Select(group => (withJob ? $"{group.JobId}: " : "") + group.Text);
-
-    private static async Task<JobHealthView> ReadAsync(ApiClient api, CancellationToken cancellation, params (string, string?)[] query)
-    {
-        try
-        {
-            return new JobHealthView([.. (await api.GetAsync("/v1/jobs/health", cancellation, query).ConfigureAwait(false)).AsList<ApiGroupHealth>()]);
-        }
-        catch (ApiException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
-        {
-            // Nomad and earlier releases have no verdict, and a token may list jobs without reading them.
-            return new JobHealthView([]);
-        }
-    }
 }

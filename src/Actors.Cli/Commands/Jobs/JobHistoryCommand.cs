@@ -1,4 +1,3 @@
-using System.Globalization;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -35,12 +34,13 @@ internal static class JobHistoryCommand
             throw new UsageException("-diff-tag and -diff-version cannot be combined");
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/versions", invocation.Cancellation, ("namespace", ns), ("diffs", withDiff ? "true" : null), ("diff_tag", tagged), ("diff_version", reference?.ToString(CultureInfo.InvariantCulture))).ConfigureAwait(false);
+        var comparison = withDiff ? new VersionDiffs(tagged, reference) : null;
+        var history = await api.Jobs.GetVersionsAsync(id, ns, invocation.Cancellation, comparison).ConfigureAwait(false);
         // Nomad's command shows no differences as JSON: here they are as the API has them.
-        if (withDiff && Output.TryRaw(invocation, answer.Body))
+        if (withDiff && Output.TryRaw(invocation, history))
             return 0;
-        var versions = answer.As<ApiJobVersions>().Versions.ToList();
-        var diffs = answer.As<ApiJobVersions>().Diffs.ToList();
+        var versions = history.Versions;
+        var diffs = history.Diffs;
         var only = invocation.Flags.Number("version");
         var shown = versions.Select((version, i) => (Version: version, Place: i)).Where(entry => only is null || entry.Version.Version == only).ToList();
         if (shown.Count == 0)
@@ -54,13 +54,12 @@ internal static class JobHistoryCommand
             if (i > 0)
                 await invocation.Cli.Out.WriteLineAsync().ConfigureAwait(false);
             var (version, place) = shown[i];
-            var submission = await JobStatusCommand.PartAsync(
-                invocation, api, $"/v1/job/{Uri.EscapeDataString(id)}", ns, "submission", ("version", $"{version.Version}")).ConfigureAwait(false);
+            var submission = await api.Jobs.FindSubmissionAsync(id, version.Version, ns, invocation.Cancellation).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([
                 ("Version", $"{version.Version}"),
                 ("Stable", version.Stable ? "true" : "false"),
                 ("Submit Date", Times.Show(version.SubmitTime, invocation.Cli.Time)),
-                .. JobStatusCommand.Source(submission.As<ApiSubmission>()),
+                .. JobStatusCommand.Source(submission ?? new()),
                 .. version.VersionTag is { } tag ? [("Tag Name", tag.Name), ("Tag Description", tag.Description)] : Array.Empty<(string, string)>(),
             ])).ConfigureAwait(false);
             if (withDiff && place < diffs.Count)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Http;
@@ -22,8 +21,8 @@ internal static class JobPeriodicForceCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var answer = await api.PutAsync($"/v1/job/{Uri.EscapeDataString(id)}/periodic/force", default(ReadOnlyMemory<byte>), invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" launched").ConfigureAwait(false);
+        var change = await api.Jobs.LaunchAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" launched").ConfigureAwait(false);
     }
 }
 
@@ -52,18 +51,9 @@ internal static class JobTagApplyCommand
         var name = Name(invocation);
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("Name", name);
-            writer.WriteString("Description", invocation.Flags.Text("description") ?? "");
-            if (invocation.Flags.Number("version") is { } version)
-                writer.WriteNumber("Version", version);
-            writer.WriteEndObject();
-        }
-
-        await api.PutAsync($"/v1/job/{Uri.EscapeDataString(id)}/versions/{Uri.EscapeDataString(name)}/tag", Body, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        var which = invocation.Flags.Number("version") is { } asked ? $"version {asked}" : "the current version";
+        var version = invocation.Flags.Number("version");
+        await api.Jobs.TagAsync(id, name, invocation.Flags.Text("description") ?? "", version, ns, invocation.Cancellation).ConfigureAwait(false);
+        var which = version is null ? "the current version" : $"version {version}";
         await invocation.Cli.Out.WriteLineAsync($"Job \"{id}\": {which} is tagged \"{name}\"").ConfigureAwait(false);
         return 0;
     }
@@ -86,7 +76,7 @@ internal static class JobTagUnsetCommand
         var name = JobTagApplyCommand.Name(invocation);
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        await api.DeleteAsync($"/v1/job/{Uri.EscapeDataString(id)}/versions/{Uri.EscapeDataString(name)}/tag", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
+        await api.Jobs.RemoveTagAsync(id, name, ns, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Job \"{id}\": tag \"{name}\" removed").ConfigureAwait(false);
         return 0;
     }
@@ -101,11 +91,10 @@ internal static class JobScalingEventsCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var answer = await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/scale", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-        if (Output.TryRaw(invocation, answer.Body))
+        var status = await api.Jobs.GetScaleStatusAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
+        if (Output.TryRaw(invocation, status))
             return 0;
-        var events = answer
-            .As<ApiScaleStatus>().TaskGroups
+        var events = status.TaskGroups
             .SelectMany(group => group.Value.Events.Select(scaling => (Group: group.Name, Event: scaling)))
             .OrderByDescending(e => e.Event.Time).ToList();
         await invocation.Cli.Out.WriteLineAsync(events.Count == 0
@@ -153,16 +142,14 @@ internal static class JobStartCommand
     private static async Task<int> StartAsync(Invocation invocation, ApiClient api, string argument)
     {
         var (id, ns) = await Lookup.JobAsync(api, argument, invocation.Cancellation).ConfigureAwait(false);
-        var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var versions = (await api.GetAsync(path + "/versions", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false))
-            .As<ApiJobVersions>().Versions.ToList();
+        var versions = (await api.Jobs.GetVersionsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false)).Versions.ToList();
         if (versions.Count > 0 && !versions[0].Stop)
             throw new CommandFailedException($"job \"{id}\" is not stopped: it is {versions[0].Status}");
         var earlier = versions.Find(version => !version.Stop);
         if (earlier is null)
             throw new CommandFailedException($"job \"{id}\" has no version to start. Run its job file again");
-        var answer = await JobRevertCommand.SendAsync(api, id, ns, (ulong)earlier.Version, versions[0].Version, invocation.Cancellation).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" started").ConfigureAwait(false);
+        var change = await api.Jobs.RevertAsync(id, (ulong)earlier.Version, versions[0].Version, ns, invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" started").ConfigureAwait(false);
     }
 }
 
@@ -182,18 +169,9 @@ internal static class JobPromoteCommand
     {
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var deployment = (await api.GetAsync(
-            $"/v1/job/{Uri.EscapeDataString(id)}/deployment", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiDeployment>();
-        if (!deployment.Exists)
-            throw new CommandFailedException($"job \"{id}\" has no deployment to promote");
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            DeploymentPromoteCommand.WriteMembers(invocation, writer, deployment.Id);
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync($"/v1/deployment/promote/{deployment.Id}", Body, invocation.Cancellation).ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Deployment {deployment.Id} promoted").ConfigureAwait(false);
+        var deployment = await api.Jobs.FindLatestDeploymentAsync(id, ns, invocation.Cancellation).ConfigureAwait(false)
+            ?? throw new CommandFailedException($"job \"{id}\" has no deployment to promote");
+        var change = await api.Deployments.PromoteAsync(deployment.Id, invocation.Flags.List("group"), invocation.Cancellation).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, $"Deployment {deployment.Id} promoted").ConfigureAwait(false);
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -40,20 +39,11 @@ internal static class JobPlanCommand
 
     private static async Task<int> PlanAsync(Invocation invocation, LoadedJob loaded)
     {
-        using var api = new ApiClient(invocation);
+        using var api = new ApiClient(invocation, loaded.RegionOf(invocation));
         var withDiff = invocation.Flags.Choice("diff") ?? true;
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WritePropertyName("Job");
-            loaded.WriteJob(writer);
-            writer.WriteBoolean("Diff", withDiff);
-            writer.WriteBoolean("PolicyOverride", invocation.Flags.IsOn("policy-override"));
-            writer.WriteEndObject();
-        }
-
-        var plan = (await api.PutAsync($"/v1/job/{Uri.EscapeDataString(loaded.Job.Id)}/plan", Body, invocation.Cancellation,
-            loaded.Place(invocation)).ConfigureAwait(false)).As<ApiPlan>();
+        var overridesPolicies = invocation.Flags.IsOn("policy-override");
+        var jobNamespace = loaded.NamespaceOf(invocation);
+        var plan = await api.Jobs.PlanAsync(loaded.Job, jobNamespace, invocation.Cancellation, withDiff, overridesPolicies).ConfigureAwait(false);
         var changes = plan.Annotations is { } annotations && annotations.GroupUpdates.Any(HasChange) ? 1 : 0;
         if (invocation.Flags.IsOn("json-output"))
             await invocation.Cli.Out.WriteLineAsync(plan.Json.Indented()).ConfigureAwait(false);

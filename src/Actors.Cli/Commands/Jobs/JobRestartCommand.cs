@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Allocations;
 using Actors.Cli.Http;
@@ -54,8 +53,7 @@ internal static class JobRestartCommand
         };
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var all = (await api.GetAsync($"/v1/job/{Uri.EscapeDataString(id)}/allocations", invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false))
-            .AsList<ApiAllocation>();
+        var all = await api.Jobs.ListAllocationsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var groups = flags.List("group");
         var running = all
             .Where(allocation => allocation.ClientStatus == "running" && allocation.DesiredStatus == "run"
@@ -100,17 +98,7 @@ internal static class JobRestartCommand
             return;
         }
 
-        foreach (var task in invocation.Flags.List("task").DefaultIfEmpty(null!))
-        {
-            void Body(Utf8JsonWriter writer)
-            {
-                writer.WriteStartObject();
-                Output.TextMember(writer, "TaskName", task);
-                writer.WriteBoolean("AllTasks", invocation.Flags.IsOn("all-tasks"));
-                writer.WriteEndObject();
-            }
-
-            await api.PutAsync($"/v1/client/allocation/{allocation}/restart", Body, invocation.Cancellation).ConfigureAwait(false);
-        }
+        foreach (var task in invocation.Flags.List("task").DefaultIfEmpty())
+            await api.Allocations.RestartAsync(allocation, task, invocation.Flags.IsOn("all-tasks"), invocation.Cancellation).ConfigureAwait(false);
     }
 }

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Contracts.Jobs;
@@ -60,33 +59,26 @@ internal static class JobRunCommand
     /// <param name="origin">The commit of the job file and who deploys it, or null.</param>
     public static async Task<int> SubmitAsync(Invocation invocation, ApiClient api, LoadedJob loaded, SourceOrigin? origin)
     {
-        void Options(Utf8JsonWriter writer)
+        var request = loaded.ToDocument().ToRequest(origin) with
         {
-            if (invocation.Flags.Number("check-index") is { } index)
-            {
-                writer.WriteBoolean("EnforceIndex", true);
-                writer.WriteNumber("JobModifyIndex", index);
-            }
-
-            if (invocation.Flags.Number("eval-priority") is { } priority)
-                writer.WriteNumber("EvalPriority", priority);
-            writer.WriteBoolean("PreserveCounts", invocation.Flags.IsOn("preserve-counts"));
-            writer.WriteBoolean("PolicyOverride", invocation.Flags.IsOn("policy-override"));
-        }
-
-        Answer answer;
+            ExpectedIndex = (ulong?)invocation.Flags.Number("check-index"),
+            EvalPriority = invocation.Flags.Number("eval-priority"),
+            PreserveCounts = invocation.Flags.IsOn("preserve-counts"),
+            PolicyOverride = invocation.Flags.IsOn("policy-override"),
+        };
+        ApiChange change;
         try
         {
-            answer = await JobRegistration.SendAsync(api, loaded, origin, loaded.Place(invocation), Options, invocation.Cancellation).ConfigureAwait(false);
+            change = await api.Jobs.RegisterAsync(request, loaded.NamespaceOf(invocation), invocation.Cancellation).ConfigureAwait(false);
         }
-        catch (ApiException e) when (invocation.Flags.Has("check-index") && e.Body.Contains("Enforcing job modify index", StringComparison.OrdinalIgnoreCase))
+        catch (ApiException e) when (e.IsJobIndexOutdated)
         {
             throw new CommandFailedException($"the job has changed since the plan: {e.Body}\nPlan again: pbm job plan {invocation.Arguments[0]}", 1, e);
         }
 
         if (loaded.Text.Length > JobSubmission.MaxSource)
             await invocation.Cli.Error.WriteLineAsync($"The job file has {loaded.Text.Length} characters. The region keeps files of up to {JobSubmission.MaxSource}, so it cannot show this one later.").ConfigureAwait(false);
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), "Job registration successful"
+        return await FollowUp.RunAsync(invocation, api, change, "Job registration successful"
             + Next(invocation, loaded), loaded.Warnings).ConfigureAwait(false);
     }
 }

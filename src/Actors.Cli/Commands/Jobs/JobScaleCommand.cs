@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Net;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -28,28 +26,15 @@ internal static class JobScaleCommand
             throw new UsageException($"found count \"{written}\", expected a whole number, 0 or more");
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var group = invocation.Arguments.Count == 3 ? invocation.Arguments[1] : await OnlyGroupAsync(invocation, api, path, ns, id).ConfigureAwait(false);
-        var sharing = count > 1 ? await FindSharingAsync(invocation, api, path, ns, group, count).ConfigureAwait(false) : null;
+        var group = invocation.Arguments.Count == 3 ? invocation.Arguments[1] : await OnlyGroupAsync(invocation, api, id, ns).ConfigureAwait(false);
+        var sharing = count > 1 ? await FindSharingAsync(invocation, api, id, ns, group, count).ConfigureAwait(false) : null;
         if (sharing is not null)
             Warn(invocation, sharing);
 
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteNumber("Count", count);
-            writer.WriteStartObject("Target");
-            writer.WriteString("Job", id);
-            writer.WriteString("Group", group);
-            writer.WriteEndObject();
-            writer.WriteString("Message", "submitted using the pbm CLI");
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync(path + "/scale", Body, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
+        var change = await api.Jobs.ScaleAsync(id, group, count, "submitted using the pbm CLI", ns, invocation.Cancellation).ConfigureAwait(false);
         Diagnostic[] shown = sharing is null ? [] : [new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, sharing)];
         var done = $"Group \"{group}\" of job \"{id}\" has count {count}";
-        return await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), done, shown).ConfigureAwait(false);
+        return await FollowUp.RunAsync(invocation, api, change, done, shown).ConfigureAwait(false);
     }
 
     // A script cannot answer, and is only warned.
@@ -61,25 +46,24 @@ internal static class JobScaleCommand
     }
 
     /// <summary>The warning for a group whose volume gets its second writer, or null.</summary>
-    private static async Task<string?> FindSharingAsync(Invocation invocation, ApiClient api, string path, string ns, string name, int count)
+    private static async Task<string?> FindSharingAsync(Invocation invocation, ApiClient api, string id, string ns, string name, int count)
     {
         try
         {
-            var answer = await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false);
-            var job = answer.Body.Deserialize(JobJson.Default.Job)!;
+            var job = (await api.Jobs.GetAsync(id, ns, invocation.Cancellation).ConfigureAwait(false)).ToJob();
             var group = job.TaskGroups.FirstOrDefault(candidate => candidate.Name == name);
             return group is { Count: <= 1 } ? VolumeWriters.DescribeSharing(job, group with { Count = count }) : null;
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        catch (ApiException e) when (e.IsForbidden)
         {
             // A token may scale jobs without reading them. The region's answer has the warning too.
             return null;
         }
     }
 
-    private static async Task<string> OnlyGroupAsync(Invocation invocation, ApiClient api, string path, string ns, string id)
+    private static async Task<string> OnlyGroupAsync(Invocation invocation, ApiClient api, string id, string ns)
     {
-        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
+        var job = await api.Jobs.GetAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var groups = job.TaskGroups.Select(group => group.Name).ToList();
         return groups.Count == 1
             ? groups[0]

@@ -30,26 +30,6 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
         return new JobDocument(Job, submission) { Warnings = Warnings };
     }
 
-    /// <summary>Writes the job as the API takes it.</summary>
-    public void WriteJob(Utf8JsonWriter writer) => JsonSerializer.Serialize(writer, Job, JobJson.Default.Job);
-
-    /// <summary>Writes the file itself beside the job, and where it comes from, so that both can be shown later.</summary>
-    public void WriteSubmission(Utf8JsonWriter writer, SourceOrigin? origin)
-    {
-        writer.WriteStartObject("Submission");
-        writer.WriteString("Source", Text);
-        writer.WriteString("Format", IsJson ? "json" : "hcl2");
-        writer.WriteStartObject("VariableFlags");
-        foreach (var (name, value) in Variables)
-            writer.WriteString(name, value);
-        writer.WriteEndObject();
-        writer.WriteString("Variables", VariableFile);
-        Output.TextMember(writer, "Commit", origin?.Commit);
-        Output.TextMember(writer, "SubmittedBy", origin?.User);
-        Output.TextMember(writer, "StartedBy", origin is { IsForUser: true } ? origin.User : null);
-        writer.WriteEndObject();
-    }
-
     /// <summary>The job as it would be sent, as indented JSON.</summary>
     public string ToJson()
     {
@@ -57,7 +37,7 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
         {
             writer.WriteStartObject();
             writer.WritePropertyName("Job");
-            WriteJob(writer);
+            JsonSerializer.Serialize(writer, Job, JobJson.Default.Job);
             writer.WriteEndObject();
         }
 
@@ -65,12 +45,8 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
         return document.RootElement.Indented();
     }
 
-    /// <summary>The region and namespace that the file names, where the command line names none.</summary>
-    public (string Name, string? Value)[] Place(Invocation invocation) =>
-    [
-        ("region", RegionOf(invocation)),
-        ("namespace", invocation.Setting("namespace") ?? (Job.Namespace.Length > 0 ? Job.Namespace : null)),
-    ];
+    /// <summary>The namespace that the command line names, or else the file; null: the default one.</summary>
+    public string? NamespaceOf(Invocation invocation) => invocation.Setting("namespace") ?? (Job.Namespace.Length > 0 ? Job.Namespace : null);
 
     /// <summary>The region that the command line names, or else the file; null: the agent's own.</summary>
     public string? RegionOf(Invocation invocation) => invocation.Setting("region") ?? (Job.Region is { Length: > 0 } and not "global" ? Job.Region : null);

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Deployments;
@@ -56,11 +55,10 @@ internal static class JobStatusCommand
             return 0;
         }
 
-        var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var job = (await api.GetAsync(path, invocation.Cancellation, ("namespace", ns)).ConfigureAwait(false)).As<ApiJob>();
+        var job = await api.Jobs.GetAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var output = invocation.Cli.Out;
-        var summary = (await PartAsync(invocation, api, path, ns, "summary").ConfigureAwait(false)).As<ApiJobSummary>();
-        var submission = (await PartAsync(invocation, api, path, ns, "submission").ConfigureAwait(false)).As<ApiSubmission>();
+        var summary = await api.Jobs.FindSummaryAsync(id, ns, invocation.Cancellation).ConfigureAwait(false) ?? new();
+        var submission = await api.Jobs.FindSubmissionAsync(id, null, ns, invocation.Cancellation).ConfigureAwait(false) ?? new();
         var health = await JobHealthView.OfJobAsync(api, id, ns, invocation.Cancellation).ConfigureAwait(false);
         await output.WriteLineAsync(Facts(job, health.StatusOf(job, summary), ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: false)).ConfigureAwait(false);
@@ -69,7 +67,7 @@ internal static class JobStatusCommand
         if (job.Periodic is not null || IsParameterized(job))
             await ShowChildrenAsync(invocation, api, job, summary, ns).ConfigureAwait(false);
         else
-            await ShowAllAsync(invocation, api, summary, path, ns).ConfigureAwait(false);
+            await ShowAllAsync(invocation, api, summary, id, ns).ConfigureAwait(false);
         return 0;
     }
 
@@ -95,9 +93,7 @@ internal static class JobStatusCommand
 
         await output.WriteLineAsync(ChildrenSummary(invocation, summary.Children ?? new())).ConfigureAwait(false);
 
-        var children = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("namespace", ns), ("prefix", id + "/")).ConfigureAwait(false))
-            .AsList<ApiJob>();
-        var launched = children.Where(child => child.ParentId == id).ToList();
+        var launched = await api.Jobs.ListChildrenAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var heading = isParameterized ? "Dispatched Jobs" : "Previously Launched Jobs";
         var table = Columns.Table([["ID", "Status"], .. launched.Select(child => Output.Row(child.Id, JobStatusText.Of(child, child.JobSummary ?? new())))]);
         await output.WriteLineAsync(launched.Count == 0
@@ -120,7 +116,7 @@ internal static class JobStatusCommand
         {
             return await ListAsync(invocation, api).ConfigureAwait(false);
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden && api.Namespace is null && !Output.IsRaw(invocation))
+        catch (ApiException e) when (e.IsForbidden && api.Namespace is null && !Output.IsRaw(invocation))
         {
             var readable = await OtherNamespaces.ListAsync(api, invocation.Cancellation).ConfigureAwait(false);
             if (readable.Count == 0)
@@ -135,7 +131,7 @@ internal static class JobStatusCommand
 
     private static async Task<int> ListAsync(Invocation invocation, ApiClient api)
     {
-        var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiJob>();
+        var jobs = await api.Jobs.ListAsync(null, invocation.Cancellation).ConfigureAwait(false);
         if (Output.IsRaw(invocation))
         {
             var all = new List<JsonElement>();
@@ -150,8 +146,8 @@ internal static class JobStatusCommand
             ? "No running jobs"
             : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
-        VolumeDataView.WarnOfProblems(invocation.Cli, await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false));
-        await OtherNamespaces.MentionAsync(invocation, api, "/v1/jobs", "jobs").ConfigureAwait(false);
+        VolumeDataView.WarnOfProblems(invocation.Cli, await api.Volumes.ListStatusAsync(null, invocation.Cancellation).ConfigureAwait(false));
+        await OtherNamespaces.MentionAsync(invocation, api, (all, cancellation) => api.Jobs.ListAsync(all, cancellation), "jobs").ConfigureAwait(false);
         return 0;
     }
 
@@ -259,17 +255,17 @@ internal static class JobStatusCommand
     /// <summary>A job as <c>nomad job status -json</c> has it.</summary>
     private static async Task<JsonElement> DataAsync(Invocation invocation, ApiClient api, string id, string ns)
     {
-        var path = "/v1/job/" + Uri.EscapeDataString(id);
-        var all = invocation.Flags.IsOn("all-allocs") ? "true" : null;
-        async Task<JsonElement> ReadAsync(string part, params (string, string?)[] query) =>
-            (await PartAsync(invocation, api, path, ns, part, query).ConfigureAwait(false)).Body;
-
+        var cancellation = invocation.Cancellation;
+        var summary = await api.Jobs.FindSummaryAsync(id, ns, cancellation).ConfigureAwait(false);
+        var allocations = await api.Jobs.ListAllocationsAsync(id, ns, cancellation, all: invocation.Flags.IsOn("all-allocs")).ConfigureAwait(false);
+        var deployment = await api.Jobs.FindLatestDeploymentAsync(id, ns, cancellation).ConfigureAwait(false);
+        var evaluations = await api.Jobs.ListEvaluationsAsync(id, ns, cancellation).ConfigureAwait(false);
         (string Name, JsonElement Value)[] parts =
         [
-            ("Summary", await ReadAsync("summary").ConfigureAwait(false)),
-            ("Allocations", Output.NewestFirst(await ReadAsync("allocations", ("all", all)).ConfigureAwait(false))),
-            ("LatestDeployment", await ReadAsync("deployment").ConfigureAwait(false)),
-            ("Evaluations", Output.NewestFirst(await ReadAsync("evaluations").ConfigureAwait(false))),
+            ("Summary", summary?.Json ?? default),
+            ("Allocations", Output.NewestFirst(allocations.Json)),
+            ("LatestDeployment", deployment?.Json ?? default),
+            ("Evaluations", Output.NewestFirst(evaluations.Json)),
         ];
         return JsonText.Element(writer =>
         {
@@ -287,23 +283,9 @@ internal static class JobStatusCommand
         });
     }
 
-    public static async Task<Answer> PartAsync(Invocation invocation, ApiClient api, string path, string ns, string part, params (string, string?)[] query)
-    {
-        try
-        {
-            return await api.GetAsync($"{path}/{part}", invocation.Cancellation, [("namespace", ns), .. query]).ConfigureAwait(false);
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return default;
-        }
-    }
-
-    private static async Task ShowAllAsync(Invocation invocation, ApiClient api, ApiJobSummary summary, string path, string ns)
+    private static async Task ShowAllAsync(Invocation invocation, ApiClient api, ApiJobSummary summary, string id, string ns)
     {
         var (output, clock, whole) = (invocation.Cli.Out, invocation.Cli.Time, invocation.Flags.IsOn("verbose"));
-        Task<Answer> Get(string part, params (string, string?)[] query) => PartAsync(invocation, api, path, ns, part, query);
-
         if (summary.Exists)
         {
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Summary")}\n{Summary(summary)}").ConfigureAwait(false);
@@ -311,13 +293,13 @@ internal static class JobStatusCommand
                 await output.WriteLineAsync(ChildrenSummary(invocation, children)).ConfigureAwait(false);
         }
 
-        var evaluations = (await Get("evaluations").ConfigureAwait(false)).AsList<ApiEvaluation>();
+        var evaluations = await api.Jobs.ListEvaluationsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
         var list = evaluations.OrderByDescending(evaluation => evaluation.CreateIndex).ToList();
         if (invocation.Flags.IsOn("evals") || whole)
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Evaluations")}\n{Evaluations(list, whole)}").ConfigureAwait(false);
         await ShowFailuresAsync(invocation, api, list).ConfigureAwait(false);
-        var deployment = (await Get("deployment").ConfigureAwait(false)).As<ApiDeployment>();
-        if (deployment.Exists)
+        var deployment = await api.Jobs.FindLatestDeploymentAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
+        if (deployment is not null)
         {
             var facts = Columns.Pairs([
                 ("ID", Output.Id(deployment.Id, whole)), ("Status", deployment.Status), ("Description", deployment.StatusDescription),
@@ -326,8 +308,7 @@ internal static class JobStatusCommand
             await output.WriteLineAsync($"\n{Output.Heading(invocation, "Deployed")}\n{DeploymentView.Groups(deployment, clock)}").ConfigureAwait(false);
         }
 
-        var allocations = (await Get("allocations", ("all", invocation.Flags.IsOn("all-allocs") ? "true" : null)).ConfigureAwait(false))
-            .AsList<ApiAllocation>();
+        var allocations = await api.Jobs.ListAllocationsAsync(id, ns, invocation.Cancellation, all: invocation.Flags.IsOn("all-allocs")).ConfigureAwait(false);
         await output.WriteLineAsync($"\n{Output.Heading(invocation, "Allocations")}").ConfigureAwait(false);
         await output.WriteLineAsync(allocations.Count == 0
             ? "No allocations placed"

@@ -27,21 +27,21 @@ internal static class JobStopCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
+        var request = new StopRequest
+        {
+            Purge = invocation.Flags.IsOn("purge"),
+            InAllRegions = invocation.Flags.IsOn("global"),
+            NoShutdownDelay = invocation.Flags.IsOn("no-shutdown-delay"),
+            EvalPriority = invocation.Flags.Number("eval-priority"),
+        };
         var code = 0;
         foreach (var prefix in invocation.Arguments)
         {
             var (id, ns) = await Lookup.JobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false);
             if (id != prefix && !invocation.Flags.IsOn("yes") && !Asked(invocation, id))
                 return 0;
-            var answer = await api.DeleteAsync(
-                "/v1/job/" + Uri.EscapeDataString(id),
-                invocation.Cancellation,
-                ("namespace", ns),
-                ("purge", invocation.Flags.IsOn("purge") ? "true" : null),
-                ("global", invocation.Flags.IsOn("global") ? "true" : null),
-                ("no_shutdown_delay", invocation.Flags.IsOn("no-shutdown-delay") ? "true" : null),
-                ("eval_priority", invocation.Flags.Text("eval-priority"))).ConfigureAwait(false);
-            var ended = await FollowUp.RunAsync(invocation, api, answer.As<ApiChange>(), $"Job \"{id}\" stopped").ConfigureAwait(false);
+            var change = await api.Jobs.StopAsync(id, request, ns, invocation.Cancellation).ConfigureAwait(false);
+            var ended = await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" stopped").ConfigureAwait(false);
             code = code == 0 ? ended : code;
         }
 

@@ -95,7 +95,7 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
         var sources = Math.Min(MaxSources, nodes.Count);
         var text = JobText.Replace("DRIVER", nodes.TrueForAll(node => HasDriver(node, "raw_exec")) ? "raw_exec" : "exec", StringComparison.Ordinal);
         var job = await JobSource.ParseAsync(invocation, JobId, text).ConfigureAwait(false);
-        await JobRegistration.SendAsync(api, job, null, [], null, invocation.Cancellation).ConfigureAwait(false);
+        await api.Jobs.RegisterAsync(job.ToDocument().ToRequest(null), null, invocation.Cancellation).ConfigureAwait(false);
         try
         {
             await WaitAsync(() => FindBrokenConnectionsAsync(sources * targets)).ConfigureAwait(false);

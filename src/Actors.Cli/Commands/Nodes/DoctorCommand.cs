@@ -15,7 +15,7 @@ internal static class DoctorCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/nodes/doctor", invocation.Cancellation).ConfigureAwait(false)).As<ApiDiagnosis>();
+        var answer = await api.Nodes.DiagnoseAsync(invocation.Cancellation).ConfigureAwait(false);
         var findings = answer.Findings.ToList();
         var hasNodes = answer.Nodes != 0;
         var exitCode = hasNodes && !findings.Exists(IsProblem) ? 0 : 1;

@@ -31,7 +31,7 @@ internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, strin
     public async Task ShowProgressAsync()
     {
         var volumes = await ReadAsync().ConfigureAwait(false);
-        _staying = volumes.FindAll(IsHere);
+        _staying = [.. volumes.Where(IsHere)];
         foreach (var volume in volumes.Where(volume => IsHere(volume) || _shown.ContainsKey(volume.Id)))
         {
             var hasFailed = volume.Data.Ended.Any(ended => ended.Kind == "Move" && ended.Problem != "");
@@ -53,20 +53,20 @@ internal sealed class DrainedVolumes(Invocation invocation, ApiClient api, strin
 
     private bool IsHere(ApiVolumeStatus volume) => volume.NodeId == nodeId;
 
-    private Task<List<ApiVolumeStatus>> ReadAsync() => VolumeDataView.ReadAsync(api, invocation.Cancellation, ("namespace", "*"));
+    private Task<IReadOnlyList<ApiVolumeStatus>> ReadAsync() => api.Volumes.ListStatusAsync("*", invocation.Cancellation);
 
     private async Task<string?> FindObstacleAsync(ApiVolumeStatus volume)
     {
         try
         {
             if (volume.Progress == "")
-                await new VolumeSession(invocation, api, volume).RequestAsync("move", ("dry_run", "true")).ConfigureAwait(false);
+                await new VolumeSession(invocation, api, volume).RequestAsync(VolumeDataRequest.Move with { IsDryRun = true }).ConfigureAwait(false);
             return null;
         }
         catch (ApiException e)
         {
             // Whoever may drain nodes need not be allowed to move volumes.
-            return e.Status == System.Net.HttpStatusCode.Conflict ? e.Body : null;
+            return e.IsConflict ? e.Body : null;
         }
     }
 }

@@ -16,7 +16,7 @@ internal static class NodeAdviceCommands
     private static async Task<int> AdviseAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/nodes/advice", invocation.Cancellation).ConfigureAwait(false)).As<ApiNodeAdvice>();
+        var answer = await api.Nodes.GetAdviceAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer))
             return 0;
 
@@ -31,7 +31,7 @@ internal static class NodeAdviceCommands
     {
         using var api = new ApiClient(invocation);
         var pool = invocation.Arguments[0];
-        await api.PutAsync($"/v1/node/pool/{Uri.EscapeDataString(pool)}/resume", "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false);
+        await api.Nodes.ResumePoolAsync(pool, invocation.Cancellation).ConfigureAwait(false);
         invocation.Cli.Out.WriteLine($"Resumed pool {pool}. To follow it: pbm node advice");
         return 0;
     }

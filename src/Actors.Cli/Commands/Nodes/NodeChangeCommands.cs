@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 
@@ -23,15 +22,7 @@ internal static class NodeEligibilityCommand
             throw new UsageException("-enable or -disable is required");
         using var api = new ApiClient(invocation);
         var id = await NodeArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WriteString("NodeID", id);
-            writer.WriteString("Eligibility", enable ? "eligible" : "ineligible");
-            writer.WriteEndObject();
-        }
-
-        _ = await api.PutAsync($"/v1/node/{id}/eligibility", Body, invocation.Cancellation).ConfigureAwait(false);
+        await api.Nodes.SetEligibilityAsync(id, enable, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Node \"{Output.Id(id, false)}\" {(enable ? "accepts new allocations" : "gets no new allocations; those that run stay")}").ConfigureAwait(false);
         return 0;
     }
@@ -78,50 +69,34 @@ internal static class NodeDrainCommand
         using var api = new ApiClient(invocation);
         var id = await NodeArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         var volumes = new DrainedVolumes(invocation, api, id);
-        if (flags.IsOn("enable"))
+        if (flags.IsOn("disable"))
         {
-            var limit = flags.IsOn("no-deadline") ? TimeSpan.Zero : flags.Duration("deadline") ?? DefaultDeadline;
-            await volumes.AnnounceAsync(flags.IsOn("force") ? TimeSpan.Zero : limit == TimeSpan.Zero ? null : limit).ConfigureAwait(false);
+            await api.Nodes.CancelDrainAsync(id, !flags.IsOn("keep-ineligible"), flags.Text("m"), invocation.Cancellation).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync($"Node \"{Output.Id(id, false)}\" is no longer drained").ConfigureAwait(false);
+            return 0;
         }
 
-        if (!flags.IsOn("monitor"))
+        if (flags.IsOn("enable"))
         {
-            _ = await api.PutAsync($"/v1/node/{id}/drain", writer => Body(writer, flags, id), invocation.Cancellation).ConfigureAwait(false);
-            await invocation.Cli.Out.WriteLineAsync(flags.IsOn("enable") ? $"Draining node \"{Output.Id(id, false)}\"" : $"Node \"{Output.Id(id, false)}\" is no longer drained").ConfigureAwait(false);
-            if (flags.IsOn("disable") || flags.IsOn("detach"))
+            var limit = ReadLimit(flags);
+            await volumes.AnnounceAsync(limit).ConfigureAwait(false);
+            var request = new DrainRequest(limit, flags.IsOn("ignore-system"), flags.Text("m"));
+            await api.Nodes.DrainAsync(id, request, invocation.Cancellation).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync($"Draining node \"{Output.Id(id, false)}\"").ConfigureAwait(false);
+            if (flags.IsOn("detach"))
                 return 0;
         }
 
         return await FollowAsync(invocation, api, id, volumes).ConfigureAwait(false);
     }
 
-    private static void Body(Utf8JsonWriter writer, ParsedFlags flags, string id)
+    /// <returns>Null: the drain has no limit.</returns>
+    private static TimeSpan? ReadLimit(ParsedFlags flags)
     {
-        writer.WriteStartObject();
-        writer.WriteString("NodeID", id);
-        if (flags.IsOn("enable"))
-        {
-            // The API: below zero stops all at once, zero waits for ever.
-            var deadline = flags.IsOn("force") ? -1 : flags.IsOn("no-deadline") ? 0 : (flags.Duration("deadline") ?? DefaultDeadline).Ticks * 100;
-            writer.WriteStartObject("DrainSpec");
-            writer.WriteNumber("Deadline", deadline);
-            writer.WriteBoolean("IgnoreSystemJobs", flags.IsOn("ignore-system"));
-            writer.WriteEndObject();
-        }
-        else
-        {
-            writer.WriteNull("DrainSpec");
-            writer.WriteBoolean("MarkEligible", !flags.IsOn("keep-ineligible"));
-        }
-
-        if (flags.Text("m") is { } message)
-        {
-            writer.WriteStartObject("Meta");
-            writer.WriteString("message", message);
-            writer.WriteEndObject();
-        }
-
-        writer.WriteEndObject();
+        if (flags.IsOn("force"))
+            return TimeSpan.Zero;
+        var limit = flags.Duration("deadline") ?? DefaultDeadline;
+        return flags.IsOn("no-deadline") || limit == TimeSpan.Zero ? null : limit;
     }
 
     private static async Task<int> FollowAsync(Invocation invocation, ApiClient api, string id, DrainedVolumes volumes)
@@ -131,9 +106,9 @@ internal static class NodeDrainCommand
         ulong index = 0;
         while (true)
         {
-            var allocations = await api.GetAfterAsync($"/v1/node/{id}/allocations", index, Wait, invocation.Cancellation).ConfigureAwait(false);
-            index = Math.Max(1, allocations.Index);
-            foreach (var allocation in allocations.AsList<ApiAllocation>())
+            var allocations = await api.Nodes.ListAllocationsAsync(id, invocation.Cancellation, new BlockingQuery(index, Wait)).ConfigureAwait(false);
+            index = Math.Max(1, allocations.StateIndex);
+            foreach (var allocation in allocations)
             {
                 var shown = Output.Id(allocation.Id, false);
                 var ended = allocation.ClientStatus is not ("running" or "pending");
@@ -143,7 +118,7 @@ internal static class NodeDrainCommand
                 known[shown] = now;
             }
 
-            var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiNode>();
+            var node = await api.Nodes.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
             await volumes.ShowProgressAsync().ConfigureAwait(false);
             if (node.DrainStrategy is not null)
                 continue;

@@ -7,8 +7,6 @@ namespace Actors.Cli.Commands.Nodes;
 /// <summary><c>pbm node meta read</c> and <c>apply</c>.</summary>
 internal static class NodeMetaCommands
 {
-    private const string Path = "/v1/client/metadata";
-
     private static readonly Flag Node = Flag.Text("node-id", "node", "Node. Default: the node of the agent.");
 
     public static Command MakeRead() => new(
@@ -32,12 +30,16 @@ internal static class NodeMetaCommands
     private static async Task<int> ReadAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var meta = (await api.GetAsync(Path, invocation.Cancellation, ("node_id", await NodeAsync(invocation, api).ConfigureAwait(false))).ConfigureAwait(false)).Body;
+        var node = await NodeAsync(invocation, api).ConfigureAwait(false);
+        var meta = await api.Nodes.GetMetaAsync(node, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, meta))
             return 0;
-        await invocation.Cli.Out.WriteLineAsync(string.Join("\n\n", new[] { ("All Meta", "Meta"), ("Dynamic Meta", "Dynamic"), ("Static Meta", "Static") }.Select(part =>
-            Output.Heading(invocation, part.Item1) + "\n" + Columns.Pairs([.. meta.Members(part.Item2).Select(m => (m.Name, m.Value.GetString() ?? "<unset>"))])))).ConfigureAwait(false);
+        string[] sections = [Section("All Meta", meta.All), Section("Dynamic Meta", meta.Dynamic), Section("Static Meta", meta.Static)];
+        await invocation.Cli.Out.WriteLineAsync(string.Join("\n\n", sections)).ConfigureAwait(false);
         return 0;
+
+        string Section(string heading, ApiMap<string?> values) =>
+            $"{Output.Heading(invocation, heading)}\n{Columns.Pairs([.. values.Select(entry => (entry.Name, entry.Value ?? "<unset>"))])}";
     }
 
     private static async Task<int> ApplyAsync(Invocation invocation)
@@ -47,18 +49,9 @@ internal static class NodeMetaCommands
             throw new UsageException("nothing to change. Give key=value or -unset");
         using var api = new ApiClient(invocation);
         var node = await NodeAsync(invocation, api).ConfigureAwait(false);
-        await api.PostAsync(Path, writer =>
-        {
-            writer.WriteStartObject();
-            writer.WriteString("NodeID", node);
-            writer.WriteStartObject("Meta");
-            foreach (var pair in invocation.Arguments.Select(a => a.Split('=', 2)))
-                writer.WriteString(pair[0], pair.ElementAtOrDefault(1) ?? "");
-            foreach (var key in unset)
-                writer.WriteNull(key);
-            writer.WriteEndObject();
-            writer.WriteEndObject();
-        }, invocation.Cancellation).ConfigureAwait(false);
+        var set = invocation.Arguments.Select(argument => argument.Split('=', 2)).Select(pair => (pair[0], (string?)(pair.ElementAtOrDefault(1) ?? "")));
+        var removed = unset.Select(key => (key, (string?)null));
+        await api.Nodes.ChangeMetaAsync(node, set.Concat(removed), invocation.Cancellation).ConfigureAwait(false);
         return 0;
     }
 

@@ -15,8 +15,7 @@ internal static class NodePoolNodesCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var nodes = (await api.GetAsync(
-                $"/v1/node/pool/{Uri.EscapeDataString(invocation.Arguments[0])}/nodes", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiNode>();
+            var nodes = await api.Nodes.ListInPoolAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
             if (!Output.TryRaw(invocation, nodes))
                 await invocation.Cli.Out.WriteLineAsync(nodes.Count == 0
                     ? "No nodes"

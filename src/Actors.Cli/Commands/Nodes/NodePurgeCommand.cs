@@ -21,17 +21,17 @@ internal static class NodePurgeCommand
         var (cli, cancellation) = (invocation.Cli, invocation.Cancellation);
         using var api = new ApiClient(invocation);
         var id = await Lookup.IdAsync(api, ThingKind.Node, invocation.Arguments[0], cancellation).ConfigureAwait(false);
-        var node = (await api.GetAsync($"/v1/node/{id}", cancellation).ConfigureAwait(false)).As<ApiNode>();
+        var node = await api.Nodes.GetAsync(id, cancellation).ConfigureAwait(false);
         var name = node.Name;
         if (node.Status == "ready")
             throw new CommandFailedException($"Node {name} is ready, and would register again. Drain it and stop its agent first.");
 
-        var volumes = await VolumeDataView.ReadAsync(api, cancellation, ("namespace", "*")).ConfigureAwait(false);
+        var volumes = await api.Volumes.ListStatusAsync("*", cancellation).ConfigureAwait(false);
         foreach (var volume in volumes.Where(volume => volume.NodeId == id))
             cli.Out.WriteLine(
                 $"It has volume {volume.Name}. Jobs: {VolumeDataView.Jobs(volume)}. Last backup: {VolumeDataView.LastBackup(volume, cli.Time)}.");
         Confirmation.Demand(invocation, $"Remove node {name}?");
-        await api.PutAsync($"/v1/node/{id}/purge", "{}"u8.ToArray(), cancellation).ConfigureAwait(false);
+        await api.Nodes.PurgeAsync(id, cancellation).ConfigureAwait(false);
         cli.Out.WriteLine($"Removed node {name}");
         return 0;
     }

@@ -39,14 +39,7 @@ internal static class NodeStatusCommand
             return await OneAsync(invocation, api, await SelfAsync(api, invocation.Cancellation).ConfigureAwait(false)).ConfigureAwait(false);
         if (invocation.Arguments.Count == 1)
             return await OneAsync(invocation, api, await Lookup.IdAsync(api, ThingKind.Node, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false)).ConfigureAwait(false);
-        var answer = await api.GetAsync(
-            "/v1/nodes",
-            invocation.Cancellation,
-            ("os", invocation.Flags.IsOn("os") ? "true" : null),
-            ("filter", invocation.Flags.Text("filter")),
-            ("per_page", invocation.Flags.Text("per-page")),
-            ("next_token", invocation.Flags.Text("page-token"))).ConfigureAwait(false);
-        var nodes = answer.AsList<ApiNode>();
+        var nodes = await api.Nodes.ListAsync(invocation.Cancellation, Output.PageOf(invocation.Flags), invocation.Flags.IsOn("os")).ConfigureAwait(false);
         if (Output.TryRaw(invocation, nodes))
             return 0;
         if (invocation.Flags.IsOn("quiet"))
@@ -64,7 +57,7 @@ internal static class NodeStatusCommand
 
         var counts = invocation.Flags.IsOn("allocs") ? await RunningAsync(api, invocation.Cancellation).ConfigureAwait(false) : null;
         await invocation.Cli.Out.WriteLineAsync(List(nodes, invocation.Flags.IsOn("verbose"), counts, invocation.Flags.IsOn("os"))).ConfigureAwait(false);
-        Output.ShowNextPage(invocation, "pbm node status", answer);
+        Output.ShowNextPage(invocation, "pbm node status", nodes.NextPage);
         foreach (var node in nodes)
         {
             await RegionWarnings.WriteClockAsync(invocation.Cli, node.Name, node.ClockOffset, "the servers").ConfigureAwait(false);
@@ -79,8 +72,8 @@ internal static class NodeStatusCommand
     /// <exception cref="CommandFailedException">The agent is no client.</exception>
     public static async Task<string> SelfAsync(ApiClient api, CancellationToken cancellation)
     {
-        var self = (await api.GetAsync("/v1/agent/self", cancellation).ConfigureAwait(false)).As<ApiAgent>();
-        var id = self.Stats?.Client["node_id"] ?? "";
+        var self = await api.Agent.GetSelfAsync(cancellation).ConfigureAwait(false);
+        var id = self.Stats.Find("client")?["node_id"] ?? "";
         return id.Length > 0 ? id : throw new CommandFailedException($"the agent at {api.Address} is not a client, so it has no node");
     }
 
@@ -113,7 +106,7 @@ internal static class NodeStatusCommand
 
     private static async Task<IReadOnlyDictionary<string, int>> RunningAsync(ApiClient api, CancellationToken cancellation)
     {
-        var allocations = (await api.GetAsync("/v1/allocations", cancellation, ("namespace", "*")).ConfigureAwait(false)).AsList<ApiAllocation>();
+        var allocations = await api.Allocations.ListAsync("*", cancellation).ConfigureAwait(false);
         return allocations
             .Where(allocation => allocation.ClientStatus == "running")
             .GroupBy(allocation => allocation.NodeId)
@@ -122,10 +115,10 @@ internal static class NodeStatusCommand
 
     private static async Task<int> OneAsync(Invocation invocation, ApiClient api, string id)
     {
-        var node = (await api.GetAsync("/v1/node/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiNode>();
+        var node = await api.Nodes.GetAsync(id, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, node))
             return 0;
-        var allocations = (await api.GetAsync($"/v1/node/{id}/allocations", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiAllocation>();
+        var allocations = await api.Nodes.ListAllocationsAsync(id, invocation.Cancellation).ConfigureAwait(false);
         var list = allocations.ToList();
         var (output, whole) = (invocation.Cli.Out, invocation.Flags.IsOn("verbose"));
         await output.WriteLineAsync(NodeView.Facts(node)).ConfigureAwait(false);
@@ -139,7 +132,7 @@ internal static class NodeStatusCommand
 
         if (invocation.Flags.IsOn("stats"))
         {
-            var usage = (await api.GetAsync("/v1/client/stats", invocation.Cancellation, ("node_id", id)).ConfigureAwait(false)).As<ApiHostUsage>();
+            var usage = await api.Nodes.GetUsageAsync(id, invocation.Cancellation).ConfigureAwait(false);
             foreach (var (heading, text) in UsageView.Host(usage))
                 await output.WriteLineAsync($"\n{Output.Heading(invocation, heading)}\n{text}").ConfigureAwait(false);
         }

@@ -15,14 +15,14 @@ internal static class AgentInfoCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var self = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).Body;
+            var self = await api.Agent.GetSelfAsync(invocation.Cancellation).ConfigureAwait(false);
             if (Output.TryRaw(invocation, self))
                 return 0;
-            foreach (var part in self.Members("stats").OrderBy(part => part.Name, StringComparer.Ordinal))
+            foreach (var part in self.Stats)
             {
                 await invocation.Cli.Out.WriteLineAsync(part.Name).ConfigureAwait(false);
-                foreach (var value in part.Value.EnumerateObject().OrderBy(value => value.Name, StringComparer.Ordinal))
-                    await invocation.Cli.Out.WriteLineAsync($"  {value.Name} = {value.Value.Show()}").ConfigureAwait(false);
+                foreach (var (name, value) in part.Value)
+                    await invocation.Cli.Out.WriteLineAsync($"  {name} = {value}").ConfigureAwait(false);
             }
 
             return 0;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -10,8 +9,6 @@ namespace Actors.Cli.Commands.Operators;
 /// <summary><c>pbm operator autopilot …</c>.</summary>
 internal static class AutopilotCommands
 {
-    private const string Path = "/v1/operator/autopilot/configuration";
-
     public static Command MakeGet() => new("operator autopilot get-config", "", "Show the autopilot configuration. Autopilot adds new servers and removes failed ones.", [Output.Json, Output.Template], 0, 0, GetAsync);
 
     public static Command MakeSet() => new(
@@ -34,7 +31,7 @@ internal static class AutopilotCommands
     private static async Task<int> GetAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var config = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiAutopilot>();
+        var config = await api.Operator.GetAutopilotAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, config))
             return 0;
         invocation.Cli.Out.WriteLine($"CleanupDeadServers = {Output.Word(config.CleanupDeadServers)}");
@@ -56,41 +53,25 @@ internal static class AutopilotCommands
             var other => throw new UsageException($"flag -cleanup-dead-servers: found \"{other}\", expected true or false"),
         };
         using var api = new ApiClient(invocation);
-        var config = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiAutopilot>();
-        var answer = (await api.PutAsync(
-            Path,
-            writer =>
-            {
-                writer.WriteStartObject();
-                writer.WriteBoolean("CleanupDeadServers", cleanup ?? config.CleanupDeadServers);
-                writer.WriteNumber("MinQuorum", flags.Number("min-quorum") ?? config.MinQuorum);
-                writer.WriteNumber("MaxTrailingLogs", flags.Number("max-trailing-logs") ?? config.MaxTrailingLogs);
-                WriteDuration(writer, "ServerStabilizationTime", flags.Duration("server-stabilization-time"), config.ServerStabilizationTime);
-                WriteDuration(writer, "LastContactThreshold", flags.Duration("last-contact-threshold"), config.LastContactThreshold);
-                writer.WriteEndObject();
-            },
-            invocation.Cancellation,
-            ("cas", $"{config.ModifyIndex}")).ConfigureAwait(false)).Body;
-        if (answer.ValueKind != JsonValueKind.True)
+        var config = await api.Operator.GetAutopilotAsync(invocation.Cancellation).ConfigureAwait(false);
+        var request = new AutopilotRequest(
+            cleanup ?? config.CleanupDeadServers,
+            flags.Number("min-quorum") ?? config.MinQuorum,
+            flags.Number("max-trailing-logs") ?? config.MaxTrailingLogs,
+            DurationOf(flags, "server-stabilization-time") ?? config.ServerStabilizationTime,
+            DurationOf(flags, "last-contact-threshold") ?? config.LastContactThreshold);
+        if (!await api.Operator.TrySetAutopilotAsync(request, config.ModifyIndex, invocation.Cancellation).ConfigureAwait(false))
             throw new CommandFailedException("The configuration was changed at the same time. Try again.");
         await invocation.Cli.Out.WriteLineAsync("Configuration updated!").ConfigureAwait(false);
         return 0;
     }
 
-    private static void WriteDuration(Utf8JsonWriter writer, string name, TimeSpan? chosen, string current) =>
-        writer.WriteString(name, chosen is { } duration ? GoDuration.Format(duration) : current);
+    private static string? DurationOf(ParsedFlags flags, string name) => flags.Duration(name) is { } duration ? GoDuration.Format(duration) : null;
 
     private static async Task<int> HealthAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        using var request = new HttpRequestMessage(HttpMethod.Get, api.Url("/v1/operator/autopilot/health"));
-
-        // An unhealthy region answers with 429.
-        using var response = await api.SendRawAsync(request, invocation.Cancellation).ConfigureAwait(false);
-        if (!response.IsSuccessStatusCode && response.StatusCode != System.Net.HttpStatusCode.TooManyRequests)
-            throw new ApiException(response.StatusCode, await response.Content.ReadAsStringAsync(invocation.Cancellation).ConfigureAwait(false));
-        using var answer = await JsonDocument.ParseAsync(await response.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false), default, invocation.Cancellation).ConfigureAwait(false);
-        var health = new ApiAutopilotHealth { Json = answer.RootElement };
+        var health = await api.Operator.GetHealthAsync(invocation.Cancellation).ConfigureAwait(false);
         var isHealthy = health.Healthy;
         if (Output.TryRaw(invocation, health))
             return isHealthy ? 0 : 2;

@@ -30,7 +30,7 @@ internal static class KeyringCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var keys = (await api.GetAsync("/v1/operator/keyring/keys", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiKey>();
+        var keys = await api.Operator.ListKeysAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, keys)) return 0;
         await invocation.Cli.Out.WriteLineAsync(keys.Count == 0
             ? "No keys yet. The first one is created with the first variable or identity."
@@ -41,8 +41,7 @@ internal static class KeyringCommands
     private static async Task<int> RotateAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.PutAsync("/v1/operator/keyring/rotate", "{}"u8.ToArray(), invocation.Cancellation,
-            ("full", invocation.Flags.IsOn("full") ? "true" : null)).ConfigureAwait(false)).As<ApiKeyRotation>();
+        var answer = await api.Operator.RotateKeyAsync(invocation.Flags.IsOn("full"), invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer)) return 0;
         await invocation.Cli.Out.WriteLineAsync(TableOf(invocation, [answer.Key!])).ConfigureAwait(false);
         return 0;
@@ -51,7 +50,7 @@ internal static class KeyringCommands
     private static async Task<int> RemoveAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync($"/v1/operator/keyring/key/{Uri.EscapeDataString(invocation.Arguments[0])}", invocation.Cancellation, ("force", invocation.Flags.IsOn("force") ? "true" : null)).ConfigureAwait(false);
+        await api.Operator.RemoveKeyAsync(invocation.Arguments[0], invocation.Flags.IsOn("force"), invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Removed encryption key {invocation.Arguments[0]}").ConfigureAwait(false);
         return 0;
     }

@@ -27,15 +27,8 @@ internal static class MonitorCommand
         var node = invocation.Flags.Text("node-id") is { } named ? await Lookup.IdAsync(api, ThingKind.Node, named, invocation.Cancellation).ConfigureAwait(false) : null;
         try
         {
-            using var answer = await api.OpenAsync(
-                "/v1/agent/monitor",
-                invocation.Cancellation,
-                ("plain", "true"),
-                ("log_level", invocation.Flags.Text("log-level")),
-                ("log_json", invocation.Flags.IsOn("json") ? "true" : null),
-                ("node_id", node),
-                ("server_id", invocation.Flags.Text("server-id"))).ConfigureAwait(false);
-            await using var lines = await answer.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false);
+            var request = new MonitorRequest(invocation.Flags.Text("log-level"), invocation.Flags.Text("server-id"), node, invocation.Flags.IsOn("json"));
+            await using var lines = await api.Agent.OpenLogAsync(request, invocation.Cancellation).ConfigureAwait(false);
             await PlainOutput.CopyAsync(lines, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (invocation.Cancellation.IsCancellationRequested)

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
@@ -9,13 +8,11 @@ namespace Actors.Cli.Commands.Operators;
 /// <summary><c>pbm namespace …</c> and <c>pbm node pool …</c>: things with a name, a description and metadata.</summary>
 /// <param name="Command">The commands' first words.</param>
 /// <param name="Word">What such a thing is called.</param>
-/// <param name="List">The API's list.</param>
-/// <param name="One">The API's path of one, before its name.</param>
-internal sealed record NamedThings(string Command, string Word, string List, string One)
+internal sealed record NamedThings(string Command, string Word, Func<ApiClient, ObjectOperations<ApiNamedThing, NamedThingRequest>> In)
 {
-    public static readonly NamedThings Namespaces = new("namespace", "Namespace", "/v1/namespaces", "/v1/namespace/");
+    public static readonly NamedThings Namespaces = new("namespace", "Namespace", api => api.Namespaces);
 
-    public static readonly NamedThings NodePools = new("node pool", "Node pool", "/v1/node/pools", "/v1/node/pool/");
+    public static readonly NamedThings NodePools = new("node pool", "Node pool", api => api.NodePools);
 
     /// <summary><c>list</c>.</summary>
     public Command MakeList() => new(Command + " list", "", $"List {Command}s.", [Output.Json, Output.Template], 0, 0, ListAsync);
@@ -44,7 +41,7 @@ internal sealed record NamedThings(string Command, string Word, string List, str
     private async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var all = (await api.GetAsync(List, invocation.Cancellation).ConfigureAwait(false)).AsList<ApiNamedThing>();
+        var all = await In(api).ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (!Output.TryRaw(invocation, all))
             await invocation.Cli.Out.WriteLineAsync(
                 Columns.Table([["Name", "Description"], .. all.Select(one => Output.Row(one.Name, one.Description))])).ConfigureAwait(false);
@@ -54,7 +51,7 @@ internal sealed record NamedThings(string Command, string Word, string List, str
     private async Task<int> ShowAsync(Invocation invocation, bool whole)
     {
         using var api = new ApiClient(invocation);
-        var one = (await api.GetAsync(One + Uri.EscapeDataString(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false)).As<ApiNamedThing>();
+        var one = await In(api).GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, one))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(whole
@@ -81,38 +78,17 @@ internal sealed record NamedThings(string Command, string Word, string List, str
         var name = invocation.Arguments[0];
         if (name == "-" || File.Exists(invocation.Cli.FullPath(name)) || Path.GetExtension(name) is ".hcl" or ".json")
             return await ApplyFileAsync(invocation, api, name).ConfigureAwait(false);
-        var known = (await api.GetAsync(List, invocation.Cancellation, ("prefix", name)).ConfigureAwait(false))
-            .AsList<ApiNamedThing>()
-            .FirstOrDefault(one => one.Name == name);
-        void Body(Utf8JsonWriter writer)
+        var flags = invocation.Flags;
+        var listed = await In(api).ListAsync(invocation.Cancellation, prefix: name).ConfigureAwait(false);
+        var known = listed.FirstOrDefault(one => one.Name == name) ?? new();
+        var meta = flags.Has("meta") ? flags.Pairs("meta") : known.Meta.ToDictionary(entry => entry.Name, entry => entry.Value);
+        var quota = flags.Text("quota") ?? known.Quota;
+        var request = new NamedThingRequest(name, flags.Text("description") ?? known.Description, meta)
         {
-            writer.WriteStartObject();
-            writer.WriteString("Name", name);
-            writer.WriteString("Description", invocation.Flags.Text("description") ?? known?.Description ?? "");
-            if (known?.Capabilities is { } capabilities)
-            {
-                writer.WritePropertyName("Capabilities");
-                capabilities.WriteTo(writer);
-            }
-
-            if ((invocation.Flags.Text("quota") ?? known?.Quota) is { Length: > 0 } quota)
-                writer.WriteString("Quota", quota);
-
-            writer.WriteStartObject("Meta");
-            foreach (var (key, value) in invocation.Flags.Pairs("meta"))
-                writer.WriteString(key, value);
-
-            if (!invocation.Flags.Has("meta") && known is not null)
-            {
-                foreach (var meta in known.Meta)
-                    writer.WriteString(meta.Name, meta.Value);
-            }
-
-            writer.WriteEndObject();
-            writer.WriteEndObject();
-        }
-
-        await api.PutAsync(One + Uri.EscapeDataString(name), Body, invocation.Cancellation).ConfigureAwait(false);
+            Capabilities = known.Capabilities,
+            Quota = quota.Length > 0 ? quota : null,
+        };
+        await In(api).WriteAsync(name, request, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{name}\"!").ConfigureAwait(false);
         return 0;
     }
@@ -121,7 +97,7 @@ internal sealed record NamedThings(string Command, string Word, string List, str
     {
         var file = NamedThingFile.Read(await AclFiles.ReadAsync(invocation, path, hasComments: true).ConfigureAwait(false), path);
         await KnownKeys.WarnAsync(invocation, path, file.WithoutEffect).ConfigureAwait(false);
-        await api.PutAsync(One + Uri.EscapeDataString(file.Name), file.Body, invocation.Cancellation).ConfigureAwait(false);
+        await In(api).WriteAsync(file.Name, file.Body, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{file.Name}\"!").ConfigureAwait(false);
         return 0;
     }
@@ -129,7 +105,7 @@ internal sealed record NamedThings(string Command, string Word, string List, str
     private async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(One + Uri.EscapeDataString(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false);
+        await In(api).DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully deleted {Word.ToLowerInvariant()} \"{invocation.Arguments[0]}\"!").ConfigureAwait(false);
         return 0;
     }

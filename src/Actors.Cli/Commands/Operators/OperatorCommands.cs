@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Net.Http.Headers;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -21,14 +20,14 @@ internal static class ServerMembersCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var members = (await api.GetAsync("/v1/agent/members", invocation.Cancellation).ConfigureAwait(false)).As<ApiServers>();
+        var members = await api.Agent.GetMembersAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, () => JsonText.Array(members.Members.Select(member => member.Json))))
             return 0;
         var leader = "";
         string? trouble = null;
         try
         {
-            leader = (await api.GetAsync("/v1/status/leader", invocation.Cancellation).ConfigureAwait(false)).Body.Show();
+            leader = await api.Agent.GetLeaderAsync(invocation.Cancellation).ConfigureAwait(false);
         }
         catch (ApiException e)
         {
@@ -87,8 +86,8 @@ internal static class ServerForceLeaveCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var members = (await api.GetAsync("/v1/agent/members", invocation.Cancellation).ConfigureAwait(false)).As<ApiServers>();
-            _ = await api.PutAsync("/v1/agent/force-leave", default(ReadOnlyMemory<byte>), invocation.Cancellation, ("node", invocation.Arguments[0])).ConfigureAwait(false);
+            var members = await api.Agent.GetMembersAsync(invocation.Cancellation).ConfigureAwait(false);
+            await api.Agent.ForceLeaveAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
             var names = members.Members.Select(member => member.Name).ToList();
 
             // Nomad's API accepts any name.
@@ -101,14 +100,17 @@ internal static class ServerForceLeaveCommand
 /// <summary>Commands that only ask the servers for something.</summary>
 internal static class SystemCommands
 {
-    public static Command MakeGc() => Make("system gc", "Run garbage collection now: delete jobs, evaluations and allocations that have ended, and nodes that are down.", "/v1/system/gc");
+    public static Command MakeGc() => Make(
+        "system gc",
+        "Run garbage collection now: delete jobs, evaluations and allocations that have ended, and nodes that are down.",
+        (api, cancellation) => api.Operator.CollectGarbageAsync(cancellation));
 
     public static Command MakeReconcile() => Make(
         "system reconcile summaries",
         "No effect: allocation counts are always correct. Accepted for compatibility with Nomad.",
-        "/v1/system/reconcile/summaries");
+        (api, cancellation) => api.Operator.ReconcileSummariesAsync(cancellation));
 
-    private static Command Make(string name, string summary, string path) => new(
+    private static Command Make(string name, string summary, Func<ApiClient, CancellationToken, Task> send) => new(
         name,
         "",
         summary,
@@ -118,7 +120,7 @@ internal static class SystemCommands
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            _ = await api.PutAsync(path, "{}"u8.ToArray(), invocation.Cancellation).ConfigureAwait(false);
+            await send(api, invocation.Cancellation).ConfigureAwait(false);
             return 0;
         });
 }
@@ -135,68 +137,9 @@ internal static class OperatorMetricsCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var metrics = (await api.GetAsync("/v1/metrics", invocation.Cancellation).ConfigureAwait(false)).Body;
+            var metrics = await api.Agent.GetMetricsAsync(invocation.Cancellation).ConfigureAwait(false);
             if (!Output.TryRaw(invocation, metrics))
                 await invocation.Cli.Out.WriteLineAsync(metrics.Indented()).ConfigureAwait(false);
             return 0;
         });
-}
-
-/// <summary><c>pbm operator api</c>.</summary>
-internal static class OperatorApiCommand
-{
-    public static Command Make() => new(
-        "operator api",
-        "<path> [body]",
-        "Send a request to the HTTP API and print the response. The body is read from standard input if it is \"-\" or piped in.",
-        [
-            Flag.Text("X", "method", "HTTP method. Default: GET, or PUT with a body."),
-            Flag.List("H", "header", "Additional header, such as 'Accept: text/plain'."),
-            Flag.List("filter", "expression", "Filter expression."),
-            Flag.Switch("verbose", "Print the request line and the response headers to standard error."),
-        ],
-        1,
-        2,
-        RunAsync);
-
-    private static async Task<int> RunAsync(Invocation invocation)
-    {
-        using var api = new ApiClient(invocation);
-        var path = invocation.Arguments[0];
-        if (Uri.TryCreate(path, UriKind.Absolute, out var whole) && whole.Scheme is "http" or "https")
-            path = whole.PathAndQuery;
-        if (!path.StartsWith('/'))
-            path = path.StartsWith("v1/", StringComparison.Ordinal) ? "/" + path : "/v1/" + path;
-        var body = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : null;
-        var method = new HttpMethod(invocation.Flags.Text("X") ?? (body is null ? "GET" : "PUT"));
-        using var request = new HttpRequestMessage(method, api.Url(path, [.. invocation.Flags.List("filter").Select(filter => ("filter", (string?)filter))]));
-        if (body is not null)
-        {
-            request.Content = body == "-" ? new ByteArrayContent(await StandardInput.ReadBytesAsync(invocation, Array.MaxLength).ConfigureAwait(false)) : new StringContent(body);
-            request.Content.Headers.ContentType = new MediaTypeHeaderValue("application/json");
-        }
-
-        foreach (var header in invocation.Flags.List("H"))
-        {
-            var colon = header.IndexOf(':');
-            if (colon <= 0)
-                throw new UsageException($"found header \"{header}\", expected \"Name: value\"");
-            request.Headers.TryAddWithoutValidation(header[..colon].Trim(), header[(colon + 1)..].Trim());
-        }
-
-        using var response = await api.SendRawAsync(request, invocation.Cancellation).ConfigureAwait(false);
-        if (invocation.Flags.IsOn("verbose"))
-        {
-            await invocation.Cli.Error.WriteLineAsync($"> {method} {request.RequestUri}\n< {(int)response.StatusCode} {response.ReasonPhrase}").ConfigureAwait(false);
-            foreach (var header in response.Headers.Concat(response.Content.Headers))
-                await invocation.Cli.Error.WriteLineAsync($"< {header.Key}: {string.Join(", ", header.Value)}").ConfigureAwait(false);
-        }
-
-        await using var stream = await response.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false);
-        await Allocations.PlainOutput.CopyAsync(stream, invocation.Cli, invocation.Cancellation).ConfigureAwait(false);
-        if (response.IsSuccessStatusCode)
-            return 0;
-        await invocation.Cli.Error.WriteLineAsync($"\nUnexpected response code: {(int)response.StatusCode}").ConfigureAwait(false);
-        return 1;
-    }
 }

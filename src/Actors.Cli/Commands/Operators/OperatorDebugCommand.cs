@@ -17,28 +17,6 @@ internal sealed class OperatorDebugCommand
     private static readonly TimeSpan DefaultDuration = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan DefaultInterval = TimeSpan.FromSeconds(30);
 
-    private static readonly (string File, string Path)[] ReadOnce =
-    [
-        ("cluster/regions", "/v1/regions"),
-        ("cluster/namespaces", "/v1/namespaces"),
-        ("cluster/node-pools", "/v1/node/pools"),
-        ("cluster/scheduler-configuration", "/v1/operator/scheduler/configuration"),
-        ("cluster/autopilot-configuration", "/v1/operator/autopilot/configuration"),
-    ];
-
-    private static readonly (string File, string Path)[] ReadEachInterval =
-    [
-        ("jobs", "/v1/jobs?namespace=*"),
-        ("allocations", "/v1/allocations?namespace=*&task_states=true"),
-        ("evaluations", "/v1/evaluations?namespace=*"),
-        ("deployments", "/v1/deployments?namespace=*"),
-        ("nodes", "/v1/nodes?resources=true"),
-        ("services", "/v1/services?namespace=*"),
-        ("raft-configuration", "/v1/operator/raft/configuration"),
-        ("autopilot-health", "/v1/operator/autopilot/health"),
-        ("metrics", "/v1/metrics"),
-    ];
-
     private readonly Invocation _invocation;
     private readonly ApiClient _api;
     private readonly string _folder;
@@ -101,26 +79,27 @@ internal sealed class OperatorDebugCommand
             throw new UsageException("-interval must be longer than 0s");
 
         // An agent that does not answer at all has nothing to collect.
-        var self = (await _api.GetAsync("/v1/agent/self", _invocation.Cancellation).ConfigureAwait(false)).As<ApiAgent>();
+        var self = await _api.Agent.GetSelfAsync(_invocation.Cancellation).ConfigureAwait(false);
         await File.WriteAllTextAsync(NewFile("cluster/agent-self.json"), self.Json.Indented()).ConfigureAwait(false);
-        foreach (var (file, path) in ReadOnce)
-            await SaveAsync(file, path).ConfigureAwait(false);
+        foreach (var part in DebugPart.Settings)
+            await SaveAsync("cluster", part).ConfigureAwait(false);
         var servers = await ServersAsync(self).ConfigureAwait(false);
         var nodes = await NodesAsync().ConfigureAwait(false);
         await _invocation.Cli.Out.WriteLineAsync($"Collecting logs for {GoDuration.Format(duration)} (servers: {servers.Count}, nodes: {nodes.Count}). Press Ctrl+C to stop earlier and keep what was collected.").ConfigureAwait(false);
 
         using var end = CancellationTokenSource.CreateLinkedTokenSource(_invocation.Cancellation);
+        var monitor = new MonitorRequest(flags.Text("log-level") ?? "debug");
         var logs = Task.WhenAll(
         [
-            .. servers.Select(server => FollowAsync($"server/{server}", end.Token, ("server_id", server))),
-            .. nodes.Select(node => FollowAsync($"client/{node}", end.Token, ("node_id", node))),
-            .. servers.Count + nodes.Count == 0 ? [FollowAsync("agent", end.Token)] : (Task[])[],
+            .. servers.Select(server => FollowAsync($"server/{server}", monitor with { ServerId = server }, end.Token)),
+            .. nodes.Select(node => FollowAsync($"client/{node}", monitor with { NodeId = node }, end.Token)),
+            .. servers.Count + nodes.Count == 0 ? [FollowAsync("agent", monitor, end.Token)] : (Task[])[],
         ]);
         var started = time.GetTimestamp();
         for (var number = 0; !end.IsCancellationRequested; number++)
         {
-            foreach (var (file, path) in ReadEachInterval)
-                await SaveAsync($"state/{number:0000}/{file}", path).ConfigureAwait(false);
+            foreach (var part in DebugPart.State)
+                await SaveAsync($"state/{number:0000}", part).ConfigureAwait(false);
             var left = duration - time.GetElapsedTime(started);
             if (left <= TimeSpan.Zero)
                 break;
@@ -138,7 +117,7 @@ internal sealed class OperatorDebugCommand
         var named = Names("server-id");
         if (named is not ["all"])
             return named;
-        var members = await SaveAsync("cluster/members", "/v1/agent/members").ConfigureAwait(false);
+        var members = await SaveAsync("cluster", DebugPart.Members).ConfigureAwait(false);
         var region = self.Config?.Region;
         return [.. new ApiServers { Json = members ?? default }.Members.Where(member => member.Tags["region"] == region).Select(member => member.Name)];
     }
@@ -148,19 +127,20 @@ internal sealed class OperatorDebugCommand
         var (named, most) = (Names("node-id"), _invocation.Flags.Number("max-nodes") ?? DefaultNodes);
         if (named is not ["all"])
             return [.. await Task.WhenAll(named.Select(node => Lookup.IdAsync(_api, ThingKind.Node, node, _invocation.Cancellation))).ConfigureAwait(false)];
-        var nodes = await SaveAsync("cluster/nodes", "/v1/nodes").ConfigureAwait(false);
+        var nodes = await SaveAsync("cluster", DebugPart.Nodes).ConfigureAwait(false);
         var ready = new ApiList<ApiNode>(nodes ?? default).Where(node => node.Status == "ready").Select(node => node.Id);
         return [.. most == 0 ? ready : ready.Take((int)most)];
     }
 
     private string[] Names(string flag) => (_invocation.Flags.Text(flag) ?? "all").Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
 
-    /// <summary>Saves an answer of the API, or why there is none. Stale reads also work without a leader.</summary>
-    private async Task<JsonElement?> SaveAsync(string file, string path)
+    /// <summary>Saves an answer of the API, or why there is none.</summary>
+    private async Task<JsonElement?> SaveAsync(string folder, DebugPart part)
     {
+        var file = $"{folder}/{part.Name}";
         try
         {
-            var answer = (await _api.GetAsync(path, CancellationToken.None, ("stale", "true")).ConfigureAwait(false)).Body;
+            var answer = await _api.Debug.ReadAsync(part, CancellationToken.None).ConfigureAwait(false);
             await File.WriteAllTextAsync(NewFile(file + ".json"), answer.Indented()).ConfigureAwait(false);
             return answer;
         }
@@ -171,20 +151,19 @@ internal sealed class OperatorDebugCommand
         }
     }
 
-    /// <param name="agent">Names a server or a node; without it, the agent that is asked.</param>
-    private async Task FollowAsync(string file, CancellationToken end, params (string Name, string? Value)[] agent)
+    private async Task FollowAsync(string file, MonitorRequest request, CancellationToken end)
     {
         try
         {
-            using var answer = await _api.OpenAsync("/v1/agent/monitor", end, [("plain", "true"), ("log_level", _invocation.Flags.Text("log-level") ?? "debug"), .. agent]).ConfigureAwait(false);
+            await using var lines = await _api.Agent.OpenLogAsync(request, end).ConfigureAwait(false);
             await using var log = new FileStream(NewFile(file + ".log"), FileMode.Create);
-            await answer.Content.CopyToAsync(log, end).ConfigureAwait(false);
+            await lines.CopyToAsync(log, end).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (end.IsCancellationRequested)
         {
             // The time is over: that is how following ends.
         }
-        catch (Exception e) when (e is ApiException or CommandFailedException or IOException or HttpRequestException)
+        catch (Exception e) when (e is ApiException or CommandFailedException or IOException)
         {
             await NoteAsync(file, e).ConfigureAwait(false);
         }

@@ -67,8 +67,6 @@ internal static class QuotaCommands
 
     public static Command MakeDelete() => new("quota delete", "<name>", "Delete a quota that is not in use.", [], 1, 1, DeleteAsync);
 
-    private static string PathOf(Invocation invocation, string between = "") => $"/v1/quota/{between}{Uri.EscapeDataString(invocation.Arguments[0])}";
-
     private static async Task<int> ApplyAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
@@ -76,7 +74,7 @@ internal static class QuotaCommands
         var text = await AclFiles.ReadAsync(invocation, file, hasComments: true).ConfigureAwait(false);
         var (name, ignored, body) = text.AsSpan().TrimStart().StartsWith("{") ? OfJson(text) : OfHcl(text, file);
         await KnownKeys.WarnAsync(invocation, file, ignored).ConfigureAwait(false);
-        await api.PutAsync("/v1/quota", body, invocation.Cancellation).ConfigureAwait(false);
+        await api.Quotas.WriteAsync(null, body, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied quota specification \"{name}\"!").ConfigureAwait(false);
         return 0;
     }
@@ -139,7 +137,7 @@ internal static class QuotaCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var quotas = (await api.GetAsync("/v1/quotas", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiQuota>();
+        var quotas = await api.Quotas.ListAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, quotas)) return 0;
         var rows = quotas.Select(quota => Output.Row(quota.Name, quota.Description)).ToList();
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? "No quotas found" : Columns.Table([["Name", "Description"], .. rows])).ConfigureAwait(false);
@@ -149,11 +147,11 @@ internal static class QuotaCommands
     private static async Task<int> StatusAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var quota = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiQuota>();
+        var quota = await api.Quotas.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, quota)) return 0;
         var limit = quota.Limits.First().RegionLimit!.Value;
-        var used = (await api.GetAsync(PathOf(invocation, "usage/"), invocation.Cancellation).ConfigureAwait(false))
-            .As<ApiQuota>().Used.First().Value.RegionLimit!.Value;
+        var usage = await api.Quotas.GetUsageAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+        var used = usage.Used.First().Value.RegionLimit!.Value;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([("Name", quota.Name), ("Description", quota.Description)])).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync("\n" + Columns.Table(
         [
@@ -166,7 +164,7 @@ internal static class QuotaCommands
     private static async Task<int> InspectAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var quota = (await api.GetAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false)).As<ApiQuota>();
+        var quota = await api.Quotas.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (!Output.TryRaw(invocation, quota)) await invocation.Cli.Out.WriteLineAsync(quota.Json.Indented()).ConfigureAwait(false);
         return 0;
     }
@@ -174,7 +172,7 @@ internal static class QuotaCommands
     private static async Task<int> DeleteAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync(PathOf(invocation), invocation.Cancellation).ConfigureAwait(false);
+        await api.Quotas.DeleteAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully deleted quota \"{invocation.Arguments[0]}\"!").ConfigureAwait(false);
         return 0;
     }

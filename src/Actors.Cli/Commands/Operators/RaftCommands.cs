@@ -26,10 +26,10 @@ internal static class RaftCommands
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var answer = (await api.GetAsync("/v1/operator/raft/configuration", invocation.Cancellation).ConfigureAwait(false)).As<ApiPeers>();
+            var peers = await api.Operator.ListPeersAsync(invocation.Cancellation).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Columns.Table([
                 ["Node", "ID", "Address", "State", "Voter", "RaftProtocol"],
-                .. answer.Servers.Select(server => Output.Row(
+                .. peers.Select(server => Output.Row(
                     server.Node, server.Id, server.Address, server.Leader ? "leader" : "follower", server.Voter ? "true" : "false", server.RaftProtocol)),
             ])).ConfigureAwait(false);
             return 0;
@@ -45,9 +45,9 @@ internal static class RaftCommands
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var (name, peer) = Peer(invocation) ?? throw new UsageException("-peer-id or -peer-address is required");
-            _ = await api.DeleteAsync("/v1/operator/raft/peer", invocation.Cancellation, (name, peer)).ConfigureAwait(false);
-            await invocation.Cli.Out.WriteLineAsync($"Removed peer {peer}").ConfigureAwait(false);
+            var peer = Peer(invocation) ?? throw new UsageException("-peer-id or -peer-address is required");
+            await api.Operator.RemovePeerAsync(peer, invocation.Cancellation).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync($"Removed peer {peer.Id ?? peer.Address}").ConfigureAwait(false);
             return 0;
         });
 
@@ -61,15 +61,15 @@ internal static class RaftCommands
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var peer = Peer(invocation);
-            var answer = (await api.PutAsync(
-                "/v1/operator/raft/transfer-leadership", default(ReadOnlyMemory<byte>), invocation.Cancellation, peer is { } named
-                    ? [(named.Name, named.Value)]
-                    : []).ConfigureAwait(false)).As<ApiLeaderTransfer>();
+            var answer = await api.Operator.TransferLeadershipAsync(Peer(invocation), invocation.Cancellation).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync($"Server {answer.To?.Id} is the new leader").ConfigureAwait(false);
             return 0;
         });
 
-    private static (string Name, string? Value)? Peer(Invocation invocation) =>
-        invocation.Flags.Text("peer-id") is { } id ? ("id", id) : invocation.Flags.Text("peer-address") is { } address ? ("address", address) : null;
+    private static RaftPeer? Peer(Invocation invocation)
+    {
+        if (invocation.Flags.Text("peer-id") is { } id)
+            return new RaftPeer(id);
+        return invocation.Flags.Text("peer-address") is { } address ? new RaftPeer(null, address) : null;
+    }
 }

@@ -19,8 +19,8 @@ internal static class ScalingPolicyListCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var policies = (await api.GetAsync("/v1/scaling/policies", invocation.Cancellation, ("job", invocation.Flags.Text("job")),
-            ("type", invocation.Flags.Text("type"))).ConfigureAwait(false)).AsList<ApiScalingPolicy>();
+        var flags = invocation.Flags;
+        var policies = await api.Jobs.ListScalingPoliciesAsync(null, invocation.Cancellation, flags.Text("job"), flags.Text("type")).ConfigureAwait(false);
         if (Output.TryRaw(invocation, policies))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(policies.Count == 0
@@ -45,16 +45,15 @@ internal static class ScalingPolicyInfoCommand
     {
         using var api = new ApiClient(invocation);
         var asked = invocation.Arguments[0];
-        var ids = (await api.GetAsync("/v1/scaling/policies", invocation.Cancellation, ("prefix", asked), ("namespace", "*")).ConfigureAwait(false))
-            .AsList<ApiScalingPolicy>()
-            .Select(policy => policy.Id).ToList();
+        var matches = await api.Jobs.ListScalingPoliciesAsync("*", invocation.Cancellation, policyPrefix: asked).ConfigureAwait(false);
+        var ids = matches.Select(policy => policy.Id).ToList();
         var id = ids.Count switch
         {
             1 => ids[0],
             0 => throw new CommandFailedException($"No scaling policies with prefix or ID \"{asked}\" found"),
             _ => throw new CommandFailedException($"Prefix \"{asked}\" matched multiple scaling policies: {string.Join(", ", ids)}"),
         };
-        var policy = (await api.GetAsync("/v1/scaling/policy/" + id, invocation.Cancellation).ConfigureAwait(false)).As<ApiScalingPolicy>();
+        var policy = await api.Jobs.GetScalingPolicyAsync(id, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, policy))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(Columns.Pairs([

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -8,15 +7,12 @@ namespace Actors.Cli.Commands.Operators;
 /// <summary><c>pbm operator scheduler get-config</c>.</summary>
 internal static class SchedulerGetCommand
 {
-    /// <summary>Where the configuration is.</summary>
-    public const string Path = "/v1/operator/scheduler/configuration";
-
     public static Command Make() => new("operator scheduler get-config", "", "Show the scheduler configuration.", [Output.Json, Output.Template], 0, 0, RunAsync);
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync(Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiSchedulerState>();
+        var answer = await api.Operator.GetSchedulerAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer))
             return 0;
         var config = answer.SchedulerConfig ?? new();
@@ -39,16 +35,15 @@ internal static class SchedulerGetCommand
 /// <summary><c>pbm operator scheduler set-config</c>.</summary>
 internal static class SchedulerSetCommand
 {
-    // A flag, and the place of its field: within PreemptionConfig, or not.
-    private static readonly (string Flag, string Field, bool Preemption, string Help)[] Choices =
+    private static readonly (string Flag, string Help)[] Choices =
     [
-        ("memory-oversubscription", "MemoryOversubscriptionEnabled", false, "Allow tasks to use memory up to memory_max (true or false)."),
-        ("reject-job-registration", "RejectJobRegistration", false, "Reject new jobs and job updates (true or false)."),
-        ("pause-eval-broker", "PauseEvalBroker", false, "Pause the processing of evaluations (true or false)."),
-        ("preempt-system-scheduler", "SystemSchedulerEnabled", true, "Allow system jobs to preempt other jobs (true or false)."),
-        ("preempt-service-scheduler", "ServiceSchedulerEnabled", true, "Allow service jobs to preempt other jobs (true or false)."),
-        ("preempt-batch-scheduler", "BatchSchedulerEnabled", true, "Allow batch jobs to preempt other jobs (true or false)."),
-        ("preempt-sysbatch-scheduler", "SysBatchSchedulerEnabled", true, "Allow sysbatch jobs to preempt other jobs (true or false)."),
+        ("memory-oversubscription", "Allow tasks to use memory up to memory_max (true or false)."),
+        ("reject-job-registration", "Reject new jobs and job updates (true or false)."),
+        ("pause-eval-broker", "Pause the processing of evaluations (true or false)."),
+        ("preempt-system-scheduler", "Allow system jobs to preempt other jobs (true or false)."),
+        ("preempt-service-scheduler", "Allow service jobs to preempt other jobs (true or false)."),
+        ("preempt-batch-scheduler", "Allow batch jobs to preempt other jobs (true or false)."),
+        ("preempt-sysbatch-scheduler", "Allow sysbatch jobs to preempt other jobs (true or false)."),
     ];
 
     public static Command Make() => new(
@@ -67,31 +62,30 @@ internal static class SchedulerSetCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var config = (await api.GetAsync(SchedulerGetCommand.Path, invocation.Cancellation).ConfigureAwait(false)).As<ApiSchedulerState>().SchedulerConfig
-            ?? new();
+        var config = (await api.Operator.GetSchedulerAsync(invocation.Cancellation).ConfigureAwait(false)).SchedulerConfig ?? new();
 
         // What was read is what is changed: another operator's change in between is not lost.
-        var index = invocation.Flags.Number("check-index")?.ToString(System.Globalization.CultureInfo.InvariantCulture) ?? $"{config.ModifyIndex}";
-        var answer = (await api.PutAsync(SchedulerGetCommand.Path, writer => Write(writer, invocation, config), invocation.Cancellation,
-            ("cas", index)).ConfigureAwait(false)).As<ApiSchedulerState>();
-        if (!answer.Updated)
+        var index = invocation.Flags.Number("check-index") ?? config.ModifyIndex;
+        if (!await api.Operator.TrySetSchedulerAsync(ReadFlags(invocation, config), index, invocation.Cancellation).ConfigureAwait(false))
             throw new CommandFailedException("Scheduler configuration could not be atomically updated, please try again");
         await invocation.Cli.Out.WriteLineAsync("Scheduler configuration updated!").ConfigureAwait(false);
         return 0;
     }
 
-    private static void Write(Utf8JsonWriter writer, Invocation invocation, ApiSchedulerConfig config)
+    private static SchedulerRequest ReadFlags(Invocation invocation, ApiSchedulerConfig config)
     {
-        writer.WriteStartObject();
-        writer.WriteString("SchedulerAlgorithm", invocation.Flags.Text("scheduler-algorithm") ?? config.SchedulerAlgorithm);
-        writer.WriteNumber("NodeLimitForFeasibilityChecks", config.NodeLimitForFeasibilityChecks);
-        foreach (var choice in Choices.Where(choice => !choice.Preemption))
-            writer.WriteBoolean(choice.Field, Chosen(invocation, choice.Flag) ?? config.Json.Flag(choice.Field));
-        writer.WriteStartObject("PreemptionConfig");
-        foreach (var choice in Choices.Where(choice => choice.Preemption))
-            writer.WriteBoolean(choice.Field, Chosen(invocation, choice.Flag) ?? config.PreemptionConfig?.Json.Flag(choice.Field) ?? false);
-        writer.WriteEndObject();
-        writer.WriteEndObject();
+        var preemption = config.PreemptionConfig ?? new();
+        return new SchedulerRequest(
+            invocation.Flags.Text("scheduler-algorithm") ?? config.SchedulerAlgorithm,
+            config.NodeLimitForFeasibilityChecks,
+            Chosen(invocation, "memory-oversubscription") ?? config.MemoryOversubscriptionEnabled,
+            Chosen(invocation, "reject-job-registration") ?? config.RejectJobRegistration,
+            Chosen(invocation, "pause-eval-broker") ?? config.PauseEvalBroker,
+            new PreemptionRequest(
+                Chosen(invocation, "preempt-system-scheduler") ?? preemption.SystemSchedulerEnabled,
+                Chosen(invocation, "preempt-service-scheduler") ?? preemption.ServiceSchedulerEnabled,
+                Chosen(invocation, "preempt-batch-scheduler") ?? preemption.BatchSchedulerEnabled,
+                Chosen(invocation, "preempt-sysbatch-scheduler") ?? preemption.SysBatchSchedulerEnabled));
     }
 
     private static bool? Chosen(Invocation invocation, string flag) => invocation.Flags.Text(flag) switch

@@ -102,7 +102,8 @@ internal static class SnapshotCommands
 
         var saved = Run(() => StateBackups.Inspect(file));
         using var api = new ApiClient(invocation);
-        var answer = (await api.PutAsync("/v1/operator/snapshot", await File.ReadAllBytesAsync(file, invocation.Cancellation).ConfigureAwait(false), invocation.Cancellation).ConfigureAwait(false)).As<ApiSnapshot>();
+        var snapshot = await File.ReadAllBytesAsync(file, invocation.Cancellation).ConfigureAwait(false);
+        var answer = await api.Operator.RestoreSnapshotAsync(snapshot, invocation.Cancellation).ConfigureAwait(false);
         await cli.Out.WriteLineAsync($"Restored the state of index {saved.Index}: {saved.Jobs} jobs, {saved.Allocations} allocations. The region continues at index {answer.Index}.").ConfigureAwait(false);
         return 0;
     }
@@ -110,7 +111,7 @@ internal static class SnapshotCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = (await api.GetAsync("/v1/operator/snapshot/scheduled", invocation.Cancellation).ConfigureAwait(false)).As<ApiSnapshotSchedule>();
+        var answer = await api.Operator.GetSnapshotScheduleAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, answer))
             return 0;
         var cli = invocation.Cli;
@@ -141,10 +142,9 @@ internal static class SnapshotCommands
         if (invocation.Arguments is [var wanted] && Path.Exists(invocation.Cli.FullPath(wanted)) && !PlainFiles.IsPlain(invocation.Cli.FullPath(wanted)))
             throw new CommandFailedException($"{wanted} exists and is not a file");
         var file = invocation.Cli.FullPath(invocation.Arguments is [var given] ? given : string.Create(CultureInfo.InvariantCulture, $"actors-state-{invocation.Cli.Time.GetUtcNow():yyyyMMdd-HHmmss}.snap"));
-        using var answer = await api.OpenAsync("/v1/operator/snapshot", invocation.Cancellation).ConfigureAwait(false);
+        await using var content = await api.Operator.OpenSnapshotAsync(invocation.Cancellation).ConfigureAwait(false);
         var part = file + ".part";
         string digest;
-        await using (var content = await answer.Content.ReadAsStreamAsync(invocation.Cancellation).ConfigureAwait(false))
         await using (var target = PrivateFiles.Create(part))
         {
             await content.CopyToAsync(target, invocation.Cancellation).ConfigureAwait(false);
@@ -153,7 +153,7 @@ internal static class SnapshotCommands
             digest = $"sha-256={Convert.ToBase64String(await SHA256.HashDataAsync(target, invocation.Cancellation).ConfigureAwait(false))}";
         }
 
-        if (!answer.Headers.TryGetValues("Digest", out var expected) || expected.FirstOrDefault() != digest)
+        if (content.Digest != digest)
             throw new CommandFailedException($"the received snapshot is damaged: {part} is incomplete. Try again");
         File.Move(part, file, overwrite: true);
         await invocation.Cli.Out.WriteLineAsync($"State file written to {file}").ConfigureAwait(false);

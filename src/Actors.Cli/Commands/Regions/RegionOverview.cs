@@ -13,7 +13,7 @@ internal static class RegionOverview
     public static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation, region: "");
-        var regions = (await api.GetAsync("/v1/regions/health", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiRegion>();
+        var regions = await api.Agent.ListRegionsAsync(invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, regions))
             return 0;
 
@@ -34,9 +34,9 @@ internal static class RegionOverview
             var name = region.Name;
             try
             {
-                var jobs = (await api.GetAsync("/v1/jobs", invocation.Cancellation, ("region", name), ("prefix", prefix)).ConfigureAwait(false))
-                    .AsList<ApiJob>();
-                var health = await JobHealthView.OfFailingAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
+                using var other = new ApiClient(invocation, name);
+                var jobs = await other.Jobs.ListAsync(null, invocation.Cancellation, prefix).ConfigureAwait(false);
+                var health = await JobHealthView.OfFailingAsync(other, null, invocation.Cancellation).ConfigureAwait(false);
                 return (Region: name, Jobs: jobs.ToList(), Health: health, Problem: "");
             }
             catch (ApiException e)

@@ -16,7 +16,7 @@ internal static class ServerJoinCommand
         async invocation =>
         {
             using var api = new ApiClient(invocation);
-            var answer = (await api.PutAsync("/v1/agent/join", default(ReadOnlyMemory<byte>), invocation.Cancellation, [.. invocation.Arguments.Select(address => ("address", (string?)address))]).ConfigureAwait(false)).As<ApiJoin>();
+            var answer = await api.Agent.JoinAsync(invocation.Arguments, invocation.Cancellation).ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync($"Joined {answer.Joined} servers successfully").ConfigureAwait(false);
             return 0;
         });

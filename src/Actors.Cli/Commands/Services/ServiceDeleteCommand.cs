@@ -12,7 +12,7 @@ internal static class ServiceDeleteCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        await api.DeleteAsync($"/v1/service/{Uri.EscapeDataString(invocation.Arguments[0])}/{Uri.EscapeDataString(invocation.Arguments[1])}", invocation.Cancellation).ConfigureAwait(false);
+        await api.Services.DeregisterAsync(invocation.Arguments[0], invocation.Arguments[1], invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync("Successfully deleted service registration").ConfigureAwait(false);
         return 0;
     }

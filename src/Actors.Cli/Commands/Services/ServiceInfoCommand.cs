@@ -31,13 +31,8 @@ internal static class ServiceInfoCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var answer = await api.GetAsync(
-            $"/v1/service/{Uri.EscapeDataString(invocation.Arguments[0])}",
-            invocation.Cancellation,
-            ("per_page", invocation.Flags.Text("per-page")),
-            ("next_token", invocation.Flags.Text("page-token")),
-            ("filter", invocation.Flags.Text("filter"))).ConfigureAwait(false);
-        var instances = answer.AsList<ApiServiceInstance>();
+        var page = Output.PageOf(invocation.Flags);
+        var instances = await api.Services.ListInstancesAsync(invocation.Arguments[0], page, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, instances))
             return 0;
 
@@ -45,7 +40,7 @@ internal static class ServiceInfoCommand
             : invocation.Flags.IsOn("verbose") ? string.Join("\n\n", instances.Select(Details))
             : Columns.Table([Output.Row("Job ID", "Address", "Ready", "Tags", "Node ID", "Alloc ID"), .. instances.Select(Row)]);
         await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
-        Output.ShowNextPage(invocation, $"pbm service info {invocation.Arguments[0]}", answer);
+        Output.ShowNextPage(invocation, $"pbm service info {invocation.Arguments[0]}", instances.NextPage);
         return 0;
     }
 

@@ -12,7 +12,7 @@ internal static class ServiceListCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var namespaces = (await api.GetAsync("/v1/services", invocation.Cancellation).ConfigureAwait(false)).AsList<ApiNamespaceServices>();
+        var namespaces = await api.Services.ListAsync(null, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, namespaces))
             return 0;
 
@@ -24,7 +24,7 @@ internal static class ServiceListCommand
             .ToList();
         var heading = showNamespace ? Output.Row("Service Name", "Namespace", "Tags") : Output.Row("Service Name", "Tags");
         await invocation.Cli.Out.WriteLineAsync(rows.Count == 0 ? ServiceInfoCommand.Nothing : Columns.Table([heading, .. rows])).ConfigureAwait(false);
-        await OtherNamespaces.MentionAsync(invocation, api, "/v1/services", "services").ConfigureAwait(false);
+        await OtherNamespaces.MentionAsync(invocation, api, api.Services.ListAsync, "services").ConfigureAwait(false);
         return 0;
     }
 }

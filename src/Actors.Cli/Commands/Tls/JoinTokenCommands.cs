@@ -56,7 +56,7 @@ internal static class JoinTokenCommands
         using var api = new ApiClient(invocation);
         try
         {
-            var folder = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).As<ApiAgent>().Config?.DataDir ?? "";
+            var folder = (await api.Agent.GetSelfAsync(invocation.Cancellation).ConfigureAwait(false)).Config?.DataDir ?? "";
             return api.Address.IsLoopback || Directory.Exists(OwnCertificates.FolderIn(folder))
                 ? folder
                 : throw new CommandFailedException($"Join tokens are made on a server: ssh {api.Address.Host} sudo pbm {invocation.Command.Name}\n"

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Actors.Agent;
 using Actors.Agent.Configuration;
@@ -44,7 +43,7 @@ internal static class UpgradeCheckCommand
         var (settings, problems) = ReadConfiguration(invocation);
 
         using var api = new ApiClient(invocation);
-        var agent = (await api.GetAsync("/v1/agent/self", invocation.Cancellation).ConfigureAwait(false)).As<ApiAgent>().Config ?? new();
+        var agent = (await api.Agent.GetSelfAsync(invocation.Cancellation).ConfigureAwait(false)).Config ?? new();
         var revision = agent.Version?.Revision ?? "";
         var known = given ?? UpgradeRules.Releases.FirstOrDefault(release => revision.StartsWith(release, StringComparison.Ordinal));
         var from = known ?? UpgradeRules.Releases[0];
@@ -88,19 +87,13 @@ internal static class UpgradeCheckCommand
     private static async Task<List<Job>> ReadJobsAsync(ApiClient api, CancellationToken cancellation)
     {
         var jobs = new List<Job>();
-        var listed = (await api.GetAsync("/v1/jobs", cancellation, ("namespace", "*")).ConfigureAwait(false)).AsList<ApiJob>();
+        var listed = await api.Jobs.ListAsync("*", cancellation).ConfigureAwait(false);
         foreach (var entry in listed.Where(entry => entry.ParentId.Length == 0))
         {
-            try
-            {
-                var path = $"/v1/job/{Uri.EscapeDataString(entry.Id)}";
-                var answer = await api.GetAsync(path, cancellation, ("namespace", entry.Namespace)).ConfigureAwait(false);
-                jobs.Add(answer.Body.Deserialize(JobJson.Default.Job)!);
-            }
-            catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-            {
-                // It was purged meanwhile.
-            }
+            // It may have been purged meanwhile.
+            var job = await api.Jobs.FindAsync(entry.Id, entry.Namespace, cancellation).ConfigureAwait(false);
+            if (job is not null)
+                jobs.Add(job.ToJob());
         }
 
         return jobs;

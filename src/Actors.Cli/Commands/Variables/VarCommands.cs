@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -32,33 +31,18 @@ internal static class VarCommands
 
     public static Command MakePurge() => new("var purge", "<path>", "Delete a variable.", [CheckIndex], 1, 1, PurgeAsync);
 
-    /// <summary>The API's path of a variable, whose slashes stay.</summary>
-    public static string PathOf(string path) => $"/v1/var/{string.Join('/', path.Split('/').Select(Uri.EscapeDataString))}";
-
-    /// <summary>Writes a variable as JSON.</summary>
-    public static void Write(Utf8JsonWriter writer, VariableSpec spec, Action<Utf8JsonWriter>? more = null)
-    {
-        writer.WriteStartObject();
-        writer.WriteString("Path", spec.Path);
-        writer.WriteStartObject("Items");
-        foreach (var (key, value) in spec.Items) writer.WriteString(key, value);
-        writer.WriteEndObject();
-        more?.Invoke(writer);
-        writer.WriteEndObject();
-    }
-
     private static async Task<int> PutAsync(Invocation invocation)
     {
         var spec = await VariableSpec.ReadAsync(invocation).ConfigureAwait(false);
         using var api = new ApiClient(invocation);
-        var index = invocation.Flags.IsOn("force") ? null : $"{invocation.Flags.Number("check-index") ?? (long)spec.ModifyIndex}";
+        long? index = invocation.Flags.IsOn("force") ? null : invocation.Flags.Number("check-index") ?? (long)spec.ModifyIndex;
+        var jobNamespace = invocation.Setting("namespace") ?? spec.Namespace;
         ApiVariable written;
         try
         {
-            written = (await api.PutAsync(PathOf(spec.Path), writer => Write(writer, spec), invocation.Cancellation, ("cas", index),
-                ("namespace", invocation.Setting("namespace") ?? spec.Namespace)).ConfigureAwait(false)).As<ApiVariable>();
+            written = await api.Variables.WriteAsync(spec.Path, spec.Items, index, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         }
-        catch (ApiException e) when (e.Status == System.Net.HttpStatusCode.Conflict)
+        catch (ApiException e) when (e.IsConflict)
         {
             throw new CommandFailedException($"variable \"{spec.Path}\" exists or has changed, or is locked. Read it with \"pbm var get\" and give its Check Index with -check-index, or replace it with -force", 1, e);
         }
@@ -73,7 +57,7 @@ internal static class VarCommands
     private static async Task<int> GetAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var variable = (await api.GetAsync(PathOf(invocation.Arguments[0]), invocation.Cancellation).ConfigureAwait(false)).As<ApiVariable>();
+        var variable = await api.Variables.GetAsync(invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         if (invocation.Flags.Text("item") is not { } key)
         {
             await VariableView.WriteAsync(invocation, variable, "table").ConfigureAwait(false);
@@ -88,8 +72,7 @@ internal static class VarCommands
     private static async Task<int> ListAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var variables = (await api.GetAsync("/v1/vars", invocation.Cancellation, ("prefix", invocation.Arguments.FirstOrDefault())).ConfigureAwait(false))
-            .AsList<ApiVariable>();
+        var variables = await api.Variables.ListAsync(invocation.Arguments.FirstOrDefault(), invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, variables)) return 0;
         var all = variables.ToList();
         await invocation.Cli.Out.WriteLineAsync(invocation.Flags.Text("out") switch
@@ -110,9 +93,9 @@ internal static class VarCommands
         var path = invocation.Arguments[0];
         try
         {
-            await api.DeleteAsync(PathOf(path), invocation.Cancellation, ("cas", invocation.Flags.Text("check-index"))).ConfigureAwait(false);
+            await api.Variables.DeleteAsync(path, invocation.Flags.Number("check-index"), invocation.Cancellation).ConfigureAwait(false);
         }
-        catch (ApiException e) when (e.Status == System.Net.HttpStatusCode.Conflict)
+        catch (ApiException e) when (e.IsConflict)
         {
             throw new CommandFailedException($"variable \"{path}\" has changed or is locked", 1, e);
         }

@@ -1,7 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Net;
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Contracts.Jobs;
@@ -53,14 +52,10 @@ internal static class VarLockCommand
         {
             try
             {
-                var locked = (await api.PutAsync(
-                    VarCommands.PathOf(path),
-                    writer => VarCommands.Write(writer, new VariableSpec(path, null, 0, []), w => WriteLock(w, null, ttl, invocation.Flags.Duration("delay") ?? DefaultTime)),
-                    invocation.Cancellation,
-                    ("lock-acquire", "")).ConfigureAwait(false)).As<ApiVariable>();
-                return locked.Lock!.Id;
+                var delay = invocation.Flags.Duration("delay") ?? DefaultTime;
+                return (await api.Variables.AcquireLockAsync(path, ttl, delay, invocation.Cancellation).ConfigureAwait(false)).Id;
             }
-            catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
+            catch (ApiException e) when (e.IsConflict)
             {
                 if (attempt == retries) throw new CommandFailedException($"the lock of variable \"{path}\" is held by another process", 1, e);
                 await invocation.Cli.Error.WriteLineAsync($"The lock of variable \"{path}\" is held by another process. Retrying in {GoDuration.Format(ttl * 1.1)}.").ConfigureAwait(false);
@@ -113,7 +108,7 @@ internal static class VarLockCommand
             await Task.Delay(ttl * 0.7, invocation.Cli.Time, stop).ConfigureAwait(false);
             try
             {
-                await api.PutAsync(VarCommands.PathOf(path), writer => WriteOnlyLock(writer, path, id), stop, ("lock-renew", "")).ConfigureAwait(false);
+                await api.Variables.RenewLockAsync(path, id, stop).ConfigureAwait(false);
                 renewed = invocation.Cli.Time.GetTimestamp();
             }
             catch (Exception e) when (e is ApiException { Status: HttpStatusCode.Conflict or HttpStatusCode.NotFound or HttpStatusCode.Forbidden } || (e is ApiException or CommandFailedException && invocation.Cli.Time.GetElapsedTime(renewed) > ttl * 2))
@@ -131,28 +126,11 @@ internal static class VarLockCommand
     {
         try
         {
-            await api.PutAsync(VarCommands.PathOf(path), writer => WriteOnlyLock(writer, path, id), CancellationToken.None, ("lock-release", "")).ConfigureAwait(false);
+            await api.Variables.ReleaseLockAsync(path, id, CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e) when (e is ApiException or CommandFailedException)
         {
             await invocation.Cli.Error.WriteLineAsync($"The lock of variable \"{path}\" was not released: {e.Message}").ConfigureAwait(false);
         }
-    }
-
-    private static void WriteOnlyLock(Utf8JsonWriter writer, string path, string id)
-    {
-        writer.WriteStartObject();
-        writer.WriteString("Path", path);
-        WriteLock(writer, id, null, null);
-        writer.WriteEndObject();
-    }
-
-    private static void WriteLock(Utf8JsonWriter writer, string? id, TimeSpan? ttl, TimeSpan? delay)
-    {
-        writer.WriteStartObject("Lock");
-        Output.TextMember(writer, "ID", id);
-        Output.TextMember(writer, "TTL", ttl is { } time ? GoDuration.Format(time) : null);
-        Output.TextMember(writer, "LockDelay", delay is { } wait ? GoDuration.Format(wait) : null);
-        writer.WriteEndObject();
     }
 }

@@ -1,4 +1,3 @@
-using System.Net;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Commands.Deploy;
@@ -70,24 +69,25 @@ internal static class VarSetCommand
     }
 
     // Whoever changes the variable meanwhile loses nothing: the change is made again from what is there then.
-    private static async Task<int> ChangeAsync(Invocation invocation, string path, string? place, IReadOnlyDictionary<string, string> items, IReadOnlyList<string> removed)
+    private static async Task<int> ChangeAsync(
+        Invocation invocation, string path, string? jobNamespace, IReadOnlyDictionary<string, string> items, IReadOnlyList<string> removed)
     {
         using var api = new ApiClient(invocation);
         for (var attempt = 1; ; attempt++)
         {
-            var (all, index) = await ReadAsync(invocation, api, path, place).ConfigureAwait(false);
+            var (all, index) = await ReadAsync(invocation, api, path, jobNamespace).ConfigureAwait(false);
             foreach (var (key, value) in items)
                 all[key] = value;
             foreach (var key in removed.Where(key => !all.Remove(key)))
                 throw new CommandFailedException($"variable \"{path}\" has no item \"{key}\"; there are: {string.Join(", ", all.Keys)}");
             try
             {
-                await api.PutAsync(VarCommands.PathOf(path), writer => VarCommands.Write(writer, new VariableSpec(path, null, 0, all)), invocation.Cancellation, ("cas", index), ("namespace", place)).ConfigureAwait(false);
+                await api.Variables.WriteAsync(path, all, index, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
                 var changes = string.Join(", ", [.. items.Keys.Order(StringComparer.Ordinal).Select(key => "set " + key), .. removed.Select(key => "removed " + key)]);
                 await invocation.Cli.Out.WriteLineAsync($"Variable \"{path}\": {changes}. It has {all.Count} item{(all.Count == 1 ? "" : "s")}.").ConfigureAwait(false);
                 return 0;
             }
-            catch (ApiException e) when (e.Status == HttpStatusCode.Conflict)
+            catch (ApiException e) when (e.IsConflict)
             {
                 if (attempt == Attempts)
                     throw new CommandFailedException($"variable \"{path}\" is locked or changes too often", 1, e);
@@ -95,18 +95,12 @@ internal static class VarSetCommand
         }
     }
 
-    public static async Task<(SortedDictionary<string, string> Items, string Index)> ReadAsync(Invocation invocation, ApiClient api, string path, string? place)
+    /// <returns>No items and the index 0 if the variable does not exist.</returns>
+    public static async Task<(SortedDictionary<string, string> Items, long Index)> ReadAsync(
+        Invocation invocation, ApiClient api, string path, string? jobNamespace)
     {
-        try
-        {
-            var variable = (await api.GetAsync(VarCommands.PathOf(path), invocation.Cancellation, ("namespace", place)).ConfigureAwait(false))
-                .As<ApiVariable>();
-            return (new SortedDictionary<string, string>(variable.Items.ToDictionary(item => item.Name, item => item.Value), StringComparer.Ordinal),
-                $"{variable.ModifyIndex}");
-        }
-        catch (ApiException e) when (e.Status == HttpStatusCode.NotFound)
-        {
-            return (new SortedDictionary<string, string>(StringComparer.Ordinal), "0");
-        }
+        var variable = await api.Variables.FindAsync(path, jobNamespace, invocation.Cancellation).ConfigureAwait(false) ?? new();
+        var items = variable.Items.ToDictionary(item => item.Name, item => item.Value);
+        return (new SortedDictionary<string, string>(items, StringComparer.Ordinal), variable.ModifyIndex ?? 0);
     }
 }

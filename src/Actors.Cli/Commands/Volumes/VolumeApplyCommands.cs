@@ -1,20 +1,16 @@
-using System.Text.Json;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
-using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec;
 
 namespace Actors.Cli.Commands.Volumes;
 
 /// <summary><c>pbm volume create</c> and <c>pbm volume register</c>.</summary>
-/// <param name="Verb">The command's last word, and the API's.</param>
+/// <param name="Verb">The command's last word.</param>
 /// <param name="Past">What was done, for people.</param>
 internal sealed record VolumeApplyCommands(string Verb, string Past, string Help)
 {
-    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
-
     /// <summary><c>create</c>.</summary>
     public static readonly VolumeApplyCommands Create = new(
         "create",
@@ -56,28 +52,16 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
             waits &= known.State != "pending";
         }
 
-        var made = await ApplyAsync(api, volume, waits, invocation.Cancellation).ConfigureAwait(false);
+        var made = this == Register
+            ? await api.Volumes.RegisterAsync(volume, invocation.Cancellation).ConfigureAwait(false)
+            : await api.Volumes.CreateAsync(volume, invocation.Cancellation).ConfigureAwait(false);
+        if (waits)
+            made = await api.Volumes.WaitAsync(made, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, made))
             return 0;
         await invocation.Cli.Out.WriteLineAsync($"{(volume.Id.Length > 0 ? "Updated" : Past)} host volume {made.Name} with ID {made.Id}").ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, made)).ConfigureAwait(false);
         return made.State == "unavailable" ? 1 : 0;
-    }
-
-    /// <param name="waits">Return only when the volume is not pending any more.</param>
-    public async Task<ApiVolume> ApplyAsync(ApiClient api, HostVolume volume, bool waits, CancellationToken cancellation)
-    {
-        void Body(Utf8JsonWriter writer)
-        {
-            writer.WriteStartObject();
-            writer.WritePropertyName("Volume");
-            JsonSerializer.Serialize(writer, volume, ContractsJson.Default.HostVolume);
-            writer.WriteEndObject();
-        }
-
-        var answer = await api.PutAsync($"/v1/volume/host/{Verb}", Body, cancellation).ConfigureAwait(false);
-        var made = answer.As<ApiVolumeChange>().Volume ?? throw new CommandFailedException("the agent did not return the volume");
-        return waits ? await ReadyAsync(api, made, cancellation).ConfigureAwait(false) : made;
     }
 
     private async Task<HostVolume> LoadAsync(Invocation invocation)
@@ -93,17 +77,5 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
         return errors == 0 && parsed.Volume is not null
             ? parsed.Volume
             : throw new CommandFailedException($"{path} is invalid: {errors} error{(errors == 1 ? "" : "s")}");
-    }
-
-    private static async Task<ApiVolume> ReadyAsync(ApiClient api, ApiVolume volume, CancellationToken cancellation)
-    {
-        ulong index = 0;
-        while (volume.State == "pending")
-        {
-            var answer = await api.GetAfterAsync(VolumeLookup.Path(volume), index, Wait, cancellation, ("namespace", volume.Namespace)).ConfigureAwait(false);
-            (volume, index) = (answer.As<ApiVolume>(), answer.Index);
-        }
-
-        return volume;
     }
 }

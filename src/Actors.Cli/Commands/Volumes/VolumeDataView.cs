@@ -1,31 +1,12 @@
 using System.Globalization;
-using System.Net;
 using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
 using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Volumes;
 
-/// <summary>Reads and shows the backups, operations and problems of volumes.</summary>
+/// <summary>Shows the backups, operations and problems of volumes.</summary>
 internal static class VolumeDataView
 {
-    public const string Path = "/v1/volumes/data";
-
-    /// <summary>Empty for Nomad, for earlier releases, and for a token that may not read volumes.</summary>
-    public static async Task<List<ApiVolumeStatus>> ReadAsync(ApiClient api, CancellationToken cancellation, params (string, string?)[] query)
-    {
-        try
-        {
-            return [.. (await api.GetAsync(Path, cancellation, query).ConfigureAwait(false)).AsList<ApiVolumeStatus>()];
-        }
-        catch (ApiException e) when (e.Status is HttpStatusCode.NotFound or HttpStatusCode.Forbidden)
-        {
-            return [];
-        }
-    }
-
-    public static (string, string?)[] Selecting(ApiVolume volume) => [("id", volume.Id), ("namespace", volume.Namespace)];
-
     public static string Jobs(ApiVolumeStatus volume) => string.Join(", ", volume.Jobs.DefaultIfEmpty("none"));
 
     public static string LastBackup(ApiVolumeStatus volume, TimeProvider clock) =>
@@ -40,7 +21,7 @@ internal static class VolumeDataView
             cli.Error.WriteLine($"\nWarning for volume {string.Join(", ", alike)}: {alike.Key}.");
     }
 
-    public static void Warn(CliContext cli, List<ApiVolumeStatus> volumes)
+    public static void Warn(CliContext cli, IReadOnlyList<ApiVolumeStatus> volumes)
     {
         var texts = volumes.SelectMany(volume => (string[])[volume.Progress, volume.Obstacle]).Except(volumes.Select(volume => volume.DataProblem));
         foreach (var text in texts.Where(text => text != ""))

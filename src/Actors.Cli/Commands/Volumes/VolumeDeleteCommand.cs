@@ -28,11 +28,9 @@ internal static class VolumeDeleteCommand
         if (invocation.Cli.IsInteractive) await ConfirmAsync(invocation, api, volume).ConfigureAwait(false);
         try
         {
-            await api.DeleteAsync(
-                VolumeLookup.Path(volume) + "/delete", invocation.Cancellation,
-                ("namespace", volume.Namespace), ("force", invocation.Flags.IsOn("force") ? "true" : null)).ConfigureAwait(false);
+            await api.Volumes.DeleteAsync(volume, invocation.Flags.IsOn("force"), invocation.Cancellation).ConfigureAwait(false);
         }
-        catch (ApiException e) when (e.Body.StartsWith("No path to node", StringComparison.Ordinal))
+        catch (ApiException e) when (e.IsNodeUnreachable)
         {
             throw new CommandFailedException(
                 $"{e.Body}. To delete the volume without its node, use -force. Its files are then erased 7 days after the node returns.", 1, e);
@@ -44,7 +42,7 @@ internal static class VolumeDeleteCommand
 
     private static async Task ConfirmAsync(Invocation invocation, ApiClient api, ApiVolume volume)
     {
-        foreach (var data in await VolumeDataView.ReadAsync(api, invocation.Cancellation, VolumeDataView.Selecting(volume)).ConfigureAwait(false))
+        foreach (var data in await api.Volumes.ListStatusAsync(volume.Namespace, invocation.Cancellation, volume.Id).ConfigureAwait(false))
         {
             var backup = VolumeDataView.LastBackup(data, invocation.Cli.Time);
             invocation.Cli.Out.WriteLine(

@@ -6,28 +6,22 @@ namespace Actors.Cli.Commands.Volumes;
 /// <summary>Finds the host volume that someone means by the beginning of its id, or by its name.</summary>
 internal static class VolumeLookup
 {
-    /// <summary>The API's path of a volume.</summary>
-    public static string Path(ApiVolume volume) => $"/v1/volume/host/{Uri.EscapeDataString(volume.Id)}";
-
     /// <summary>The only volume whose id or name begins with what was written, or is just that.</summary>
     /// <exception cref="CommandFailedException">There is none, or there are several; the message names them.</exception>
     public static async Task<ApiVolume> OneAsync(ApiClient api, string prefix, CancellationToken cancellation) =>
-        Choose(await ListAsync(api, prefix, cancellation).ConfigureAwait(false), prefix);
+        Choose(await api.Volumes.ListAsync(null, cancellation, prefix).ConfigureAwait(false), prefix);
 
     /// <summary>For commands that destroy or replace data: the volume with that whole name, or the only one whose ID begins so.</summary>
     /// <inheritdoc cref="OneAsync"/>
     public static async Task<ApiVolume> ExactAsync(ApiClient api, string given, CancellationToken cancellation)
     {
-        var found = await ListAsync(api, given, cancellation).ConfigureAwait(false);
+        var found = await api.Volumes.ListAsync(null, cancellation, given).ConfigureAwait(false);
         var names = found.Select(volume => volume.Name).Where(name => name.StartsWith(given, StringComparison.Ordinal)).Distinct().ToList();
         if (names.Count == 0 || names.Contains(given)) return Choose(found, given);
         throw new CommandFailedException($"No volume is named \"{given}\". Nothing was changed. Did you mean {string.Join(" or ", names)}?");
     }
 
-    private static async Task<List<ApiVolume>> ListAsync(ApiClient api, string prefix, CancellationToken cancellation) =>
-        [.. (await api.GetAsync("/v1/volumes", cancellation, ("type", VolumeTypes.Host), ("prefix", prefix)).ConfigureAwait(false)).AsList<ApiVolume>()];
-
-    private static ApiVolume Choose(List<ApiVolume> found, string prefix)
+    private static ApiVolume Choose(IReadOnlyList<ApiVolume> found, string prefix)
     {
         var exact = found.Where(volume => volume.Id == prefix || volume.Name == prefix).ToList();
         return (exact.Count == 1 ? exact : found) switch

@@ -14,14 +14,14 @@ internal static class VolumeOperationCommands
         "<volume>",
         "Back up a volume now, with the volumes that are used together with it. Its tasks are frozen for a moment.",
         [VolumeSession.Detach],
-        session => session.RunAsync("backup"));
+        session => session.RunAsync(VolumeDataRequest.Backup));
 
     public static Command MakeVerify() => VolumeSession.Make(
         "verify",
         "<volume>",
         "Restore a backup to a temporary directory, on another node if there is one, and compare the hashes of its files.",
         [At, VolumeSession.Detach],
-        session => session.RunAsync("verify", ("at", session.Invocation.Flags.Text("at"))));
+        session => session.RunAsync(VolumeDataRequest.Verify with { At = session.Invocation.Flags.Text("at") }));
 
     public static Command MakeMove() => VolumeSession.Make(
         "move",
@@ -35,7 +35,7 @@ internal static class VolumeOperationCommands
         async session =>
         {
             var node = await session.FindNodeAsync().ConfigureAwait(false);
-            await session.RunAsync("move", ("node_id", node), ("max_pause", session.Invocation.Flags.Text("max-pause"))).ConfigureAwait(false);
+            await session.RunAsync(VolumeDataRequest.Move with { NodeId = node, MaxPause = session.Invocation.Flags.Text("max-pause") }).ConfigureAwait(false);
         });
 
     public static Command MakeCancel() => VolumeSession.Make(
@@ -45,7 +45,7 @@ internal static class VolumeOperationCommands
         [],
         async session =>
         {
-            await session.Api.DeleteAsync(session.PathOf("operation"), session.Invocation.Cancellation, session.Namespace).ConfigureAwait(false);
+            await session.Api.Volumes.CancelAsync(session.Volume, session.Invocation.Cancellation).ConfigureAwait(false);
             session.Invocation.Cli.Out.WriteLine($"Cancelled the operation of volume {session.Name}");
         });
 
@@ -61,7 +61,7 @@ internal static class VolumeOperationCommands
             using var api = new ApiClient(invocation);
             var id = invocation.Arguments[0];
             if (!Guid.TryParseExact(id, "D", out _)) id = (await VolumeLookup.OneAsync(api, id, invocation.Cancellation).ConfigureAwait(false)).Id;
-            var found = (await api.GetAsync($"/v1/volume/host/{id}/repository", invocation.Cancellation).ConfigureAwait(false)).As<ApiRepository>();
+            var found = await api.Volumes.GetRepositoryAsync(id, invocation.Cancellation).ConfigureAwait(false);
             invocation.Cli.Out.WriteLine($"export RESTIC_REPOSITORY={ShellWord.Quote(found.Repository)}");
             invocation.Cli.Out.WriteLine($"export RESTIC_PASSWORD={found.Password}");
             return 0;

@@ -30,9 +30,9 @@ internal static class VolumeRestoreCommands
         [Flag.Text("copy", "number", "The copy, as pbm volume status lists it. Required.")],
         async session =>
         {
-            var (invocation, path) = (session.Invocation, session.PathOf("copy"));
+            var invocation = session.Invocation;
             var copy = invocation.Flags.Text("copy") ?? throw new UsageException("-copy is required. pbm volume status lists the copies");
-            await session.Api.DeleteAsync(path, invocation.Cancellation, session.Namespace, ("generation", copy)).ConfigureAwait(false);
+            await session.Api.Volumes.DiscardCopyAsync(session.Volume, copy, invocation.Cancellation).ConfigureAwait(false);
             invocation.Cli.Out.WriteLine($"Copy {copy} of volume {session.Name} will be deleted in 7 days");
         },
         replacesData: true);
@@ -57,30 +57,30 @@ internal static class VolumeRestoreCommands
     private static async Task ReplaceAsync(VolumeSession session)
     {
         var flags = session.Invocation.Flags;
-        var (action, source) = flags.Has("copy") ? ("restore-copy", "copy") : ("restore", "backup");
-        var node = await session.FindNodeAsync().ConfigureAwait(false);
-        (string, string?)[] query = [("node_id", node), ("generation", flags.Text("copy")), ("only", flags.IsOn("only") ? "true" : null)];
-        var plan = await session.RequestAsync(action, [.. query, ("at", flags.Text("at")), ("machine_is_off", "true"), ("dry_run", "true")])
-            .ConfigureAwait(false);
+        var copy = flags.Text("copy");
+        var source = copy is null ? "backup" : "copy";
+        var request = copy is null ? VolumeDataRequest.Restore : VolumeDataRequest.RestoreCopy(copy);
+        request = request with { NodeId = await session.FindNodeAsync().ConfigureAwait(false), IsAlone = flags.IsOn("only") };
+        var plan = await session.RequestAsync(request with { At = flags.Text("at"), IsMachineOff = true, IsDryRun = true }).ConfigureAwait(false);
         session.Describe(plan);
         var isOff = plan.IsMachineOff;
         Confirmation.Demand(session.Invocation, $"{(isOff ? "Is the machine off, and do" : "Do")} you want to lose the changes since that {source}?");
 
         // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
-        query = [.. query, ("at", plan.BackupId), ("machine_is_off", isOff ? "true" : null)];
-        await session.FollowAsync(await session.RequestAsync(action, query).ConfigureAwait(false)).ConfigureAwait(false);
+        var begun = await session.RequestAsync(request with { At = plan.BackupId, IsMachineOff = isOff }).ConfigureAwait(false);
+        await session.FollowAsync(begun).ConfigureAwait(false);
     }
 
     private static async Task RestoreAsNewAsync(VolumeSession session, string name)
     {
         var (api, invocation) = (session.Api, session.Invocation);
         var node = await session.FindNodeAsync().ConfigureAwait(false);
-        var begun = await session.RequestAsync("restore-as", ("name", name), ("node_id", node), ("at", invocation.Flags.Text("at"))).ConfigureAwait(false);
+        var request = VolumeDataRequest.RestoreAs(name) with { NodeId = node, At = invocation.Flags.Text("at") };
+        var begun = await session.RequestAsync(request).ConfigureAwait(false);
         session.Describe(begun);
         invocation.Cli.Out.WriteLine($"Volume {name} is not backed up. To change that, give it a backup block: pbm volume create -id {name} <file>");
 
-        var path = $"/v1/volume/host/{begun.VolumeId}";
-        var created = (await api.GetAsync(path, invocation.Cancellation, session.Namespace).ConfigureAwait(false)).As<ApiVolume>();
+        var created = await api.Volumes.GetAsync(begun.VolumeId, session.Volume.Namespace, invocation.Cancellation).ConfigureAwait(false);
         try
         {
             await (session with { Volume = created, IsNew = true }).FollowAsync(begun).ConfigureAwait(false);
@@ -88,8 +88,7 @@ internal static class VolumeRestoreCommands
         catch (CommandFailedException)
         {
             // The name must be free for another attempt. The first error is the one to report.
-            Task deletion = api.DeleteAsync(path, invocation.Cancellation, session.Namespace);
-            await deletion.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await api.Volumes.DeregisterAsync(created, invocation.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
@@ -97,7 +96,7 @@ internal static class VolumeRestoreCommands
     private static async Task<int> ResetAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var missing = await SendAsync(("dry_run", "true")).ConfigureAwait(false);
+        var missing = (await api.Volumes.ResetBackupsAsync(isDryRun: true, invocation.Cancellation).ConfigureAwait(false)).Text;
         if (missing.Count == 0)
         {
             invocation.Cli.Out.WriteLine("The target has all backups that the region lists");
@@ -106,12 +105,8 @@ internal static class VolumeRestoreCommands
 
         invocation.Cli.Out.WriteLine($"The target lacks:\n  {string.Join("\n  ", missing)}");
         Confirmation.Demand(invocation, "Are these backups lost for good, and do you want to begin new ones?");
-        await SendAsync().ConfigureAwait(false);
+        await api.Volumes.ResetBackupsAsync(isDryRun: false, invocation.Cancellation).ConfigureAwait(false);
         invocation.Cli.Out.WriteLine("Forgot these backups. New ones begin in the present target");
         return 0;
-
-        async Task<IReadOnlyList<string>> SendAsync(params (string, string?)[] query) =>
-            (await api.PutAsync("/v1/operator/backups/reset", "{}"u8.ToArray(), invocation.Cancellation, query).ConfigureAwait(false))
-            .As<ApiForgottenBackups>().Text;
     }
 }

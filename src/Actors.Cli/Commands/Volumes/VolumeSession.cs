@@ -18,8 +18,6 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
 
     public string Name => Volume.Name;
 
-    public (string, string?) Namespace => ("namespace", Volume.Namespace);
-
     /// <summary>A command whose first argument is a volume.</summary>
     /// <param name="replacesData">The beginning of a name is not enough.</param>
     public static Command Make(string verb, string arguments, string help, IReadOnlyList<Flag> flags, Func<VolumeSession, Task> run, bool replacesData = false)
@@ -35,18 +33,15 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
         });
     }
 
-    public string PathOf(string action) => $"{VolumeLookup.Path(Volume)}/{action}";
-
     /// <summary>The ID of the node that <c>-node</c> names, or null.</summary>
     public async Task<string?> FindNodeAsync() =>
         Invocation.Flags.Text("node") is { } node ? await Lookup.IdAsync(Api, ThingKind.Node, node, Invocation.Cancellation).ConfigureAwait(false) : null;
 
-    public async Task<ApiVolumePlan> RequestAsync(string action, params (string, string?)[] query) =>
-        (await Api.PutAsync(PathOf(action), "{}"u8.ToArray(), Invocation.Cancellation, [Namespace, .. query]).ConfigureAwait(false)).As<ApiVolumePlan>();
+    public Task<ApiVolumePlan> RequestAsync(VolumeDataRequest request) => Api.Volumes.BeginAsync(Volume, request, Invocation.Cancellation);
 
-    public async Task RunAsync(string action, params (string, string?)[] query)
+    public async Task RunAsync(VolumeDataRequest request)
     {
-        var begun = await RequestAsync(action, query).ConfigureAwait(false);
+        var begun = await RequestAsync(request).ConfigureAwait(false);
         Describe(begun);
         await FollowAsync(begun).ConfigureAwait(false);
     }
@@ -62,10 +57,9 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
         var (id, shown, index) = (begun.OperationId, "", 0UL);
         while (!Invocation.Flags.IsOn("detach"))
         {
-            var answer = await Api.GetAfterAsync(VolumeDataView.Path, index, Wait, Invocation.Cancellation, VolumeDataView.Selecting(Volume))
-                .ConfigureAwait(false);
-            var volume = answer.AsList<ApiVolumeStatus>().FirstOrDefault() ?? throw new CommandFailedException($"Volume {Name} was deleted");
-            index = answer.Index;
+            var found = await Api.Volumes.WatchStatusAsync(Volume, new BlockingQuery(index, Wait), Invocation.Cancellation).ConfigureAwait(false);
+            var volume = found.FirstOrDefault() ?? throw new CommandFailedException($"Volume {Name} was deleted");
+            index = found.StateIndex;
             if (volume.Data.Operation is { } running && running.Id == id)
             {
                 if (running.NodeId != "" && running.Term > 0 && volume.Progress != shown)

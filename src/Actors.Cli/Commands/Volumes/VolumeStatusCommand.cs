@@ -30,12 +30,13 @@ internal static class VolumeStatusCommand
             return await ListAsync(invocation, api).ConfigureAwait(false);
 
         var found = await VolumeLookup.OneAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var volume = (await api.GetAsync(VolumeLookup.Path(found), invocation.Cancellation, ("namespace", found.Namespace)).ConfigureAwait(false)).As<ApiVolume>();
+        var volume = await api.Volumes.GetAsync(found.Id, found.Namespace, invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, volume))
             return 0;
         await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, volume)).ConfigureAwait(false);
-        var data = await VolumeDataView.ReadAsync(api, invocation.Cancellation, VolumeDataView.Selecting(volume)).ConfigureAwait(false);
-        data.ForEach(one => invocation.Cli.Out.WriteLine(VolumeDataView.Whole(invocation, one)));
+        var data = await api.Volumes.ListStatusAsync(volume.Namespace, invocation.Cancellation, volume.Id).ConfigureAwait(false);
+        foreach (var status in data)
+            invocation.Cli.Out.WriteLine(VolumeDataView.Whole(invocation, status));
         VolumeDataView.Warn(invocation.Cli, data);
         return 0;
     }
@@ -43,12 +44,12 @@ internal static class VolumeStatusCommand
     private static async Task<int> ListAsync(Invocation invocation, ApiClient api)
     {
         var node = invocation.Flags.Text("node") is { } prefix ? await Lookup.IdAsync(api, ThingKind.Node, prefix, invocation.Cancellation).ConfigureAwait(false) : null;
-        var answer = await api.GetAsync("/v1/volumes", invocation.Cancellation, ("type", VolumeTypes.Host), ("node_id", node), ("node_pool", invocation.Flags.Text("node-pool"))).ConfigureAwait(false);
-        if (Output.TryRaw(invocation, answer.Body))
+        var pool = invocation.Flags.Text("node-pool");
+        var volumes = await api.Volumes.ListAsync(null, invocation.Cancellation, nodeId: node, nodePool: pool).ConfigureAwait(false);
+        if (Output.TryRaw(invocation, volumes))
             return 0;
-        var volumes = answer.AsList<ApiVolume>();
         await invocation.Cli.Out.WriteLineAsync(volumes.Count == 0 ? "No dynamic host volumes" : VolumeView.Table(volumes, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
-        var data = await VolumeDataView.ReadAsync(api, invocation.Cancellation).ConfigureAwait(false);
+        var data = await api.Volumes.ListStatusAsync(null, invocation.Cancellation).ConfigureAwait(false);
         VolumeDataView.Warn(invocation.Cli, [.. data.IntersectBy(volumes.Select(volume => volume.Id), volume => volume.Id)]);
         return 0;
     }

@@ -5,7 +5,7 @@ namespace Actors.Cli.Commands.Volumes;
 /// <summary>The types of volumes that commands may be told of.</summary>
 internal static class VolumeTypes
 {
-    public const string Host = "host";
+    private const string Host = "host";
 
     public static Flag Flag { get; } = Flag.Text("type", "type", $"Volume type. Only \"{Host}\" is supported.");
 

@@ -8,7 +8,7 @@ internal sealed record PathVolume(string Name, string Origin)
 {
     public string Subpath { get; init; } = "";
 
-    /// <summary><see cref="Once"/> or <see cref="Update"/>; null: no files are copied into it.</summary>
+    /// <summary><see cref="TaskMeta.Once"/> or <see cref="TaskMeta.Update"/>; null: no files are copied into it.</summary>
     public string? Seed { get; init; }
 
     /// <summary>The address of the files that an earlier deployment has uploaded; null: they are uploaded now.</summary>

@@ -1,0 +1,21 @@
+using Actors.Connection.Answers;
+
+namespace Actors.Connection.Operations;
+
+/// <summary>Settings that are null stay as they are.</summary>
+public sealed record AlertRequest(string? Url, string? Format, string? Interval, string? CertificateWarning);
+
+public sealed class AlertOperations(RegionClient client) : ApiArea(client)
+{
+    public Task<ApiAlerts> GetAsync(CancellationToken cancellation) => Get("/v1/alerts").ReadAsync<ApiAlerts>(cancellation);
+
+    public Task<ApiAlerts> SetAsync(AlertRequest request, CancellationToken cancellation) => Put("/v1/alerts").Members(json => json
+        .Add("URL", request.Url)
+        .Add("Format", request.Format)
+        .Add("Interval", request.Interval)
+        .Add("CertificateWarning", request.CertificateWarning)).ReadAsync<ApiAlerts>(cancellation);
+
+    public Task<ApiAlerts> TestAsync(CancellationToken cancellation) => Put("/v1/alerts/test").ReadAsync<ApiAlerts>(cancellation);
+
+    public Task RemoveAsync(CancellationToken cancellation) => Delete("/v1/alerts").SendAsync(cancellation);
+}
