@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Actors.Testing;
 
-namespace Actors.Aspire.Tests;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>Copies of <c>samples/aspire</c> that refer to the package, as a user's AppHost does.</summary>
 public sealed partial class PackedSample : IAsyncLifetime
