@@ -8,8 +8,6 @@ namespace Actors.Agent;
 /// <summary>The addresses and ports an agent listens on and tells others.</summary>
 internal static class AgentAddresses
 {
-    private static readonly string[] ContainerInterfaces = ["docker", "veth", "br-", "nomad", "podman", "cni-", "virbr"];
-
     /// <summary>The bind address as an address.</summary>
     /// <exception cref="AgentException">It isn't one.</exception>
     public static IPAddress Bind(string address) => IPAddress.TryParse(address, out var ip)
@@ -24,11 +22,13 @@ internal static class AgentAddresses
         if (!bind.Equals(IPAddress.Any) && !bind.Equals(IPAddress.IPv6Any))
             return bind.ToString();
         var own = HostInterfaces.List()
-            .Where(card => card.OperationalStatus == OperationalStatus.Up && card.NetworkInterfaceType != NetworkInterfaceType.Loopback && !IsForContainers(card.Name))
+            .Where(card => card.OperationalStatus == OperationalStatus.Up && card.NetworkInterfaceType != NetworkInterfaceType.Loopback)
+            .Where(card => !HostInterfaces.IsForContainers(card.Name))
             .SelectMany(card => card.GetIPProperties().UnicastAddresses)
             .Select(address => address.Address)
             .FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork);
-        return (own ?? Ipv6Addresses.Find().FirstOrDefault(address => !IsForContainers(address.Interface))?.Address ?? IPAddress.Loopback).ToString();
+        own ??= Ipv6Addresses.Find().FirstOrDefault(address => !HostInterfaces.IsForContainers(address.Interface))?.Address;
+        return (own ?? IPAddress.Loopback).ToString();
     }
 
     /// <summary>The address to listen on. "All addresses" include those of IPv6 when others are told one of them.</summary>
@@ -40,8 +40,6 @@ internal static class AgentAddresses
     };
 
     private static bool IsIpv6(string host) => IPAddress.TryParse(host, out var address) && address.AddressFamily == AddressFamily.InterNetworkV6;
-
-    public static bool IsForContainers(string card) => Array.Exists(ContainerInterfaces, prefix => card.StartsWith(prefix, StringComparison.Ordinal));
 
     /// <summary>The port itself, or for 0 one that is free now.</summary>
     public static int Port(int wanted, IPAddress bind)

@@ -95,15 +95,6 @@ public abstract class RegionClient : IDisposable
     public Task<Answer> GetAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
         SendAsync(HttpMethod.Get, path, null, query, cancellation);
 
-    /// <summary>Reads something once it is newer than an index, or when the wait is up.</summary>
-    public Task<Answer> GetAfterAsync(string path, ulong index, TimeSpan wait, CancellationToken cancellation, params (string Name, string? Value)[] query) => SendAsync(
-        HttpMethod.Get,
-        path,
-        null,
-        [.. query, ("index", index.ToString(CultureInfo.InvariantCulture)), ("wait", GoDuration.Format(wait))],
-        cancellation,
-        wait);
-
     /// <summary>Changes something.</summary>
     public Task<Answer> PutAsync(string path, ReadOnlyMemory<byte> json, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
         SendAsync(HttpMethod.Put, path, json, query, cancellation);
@@ -111,10 +102,6 @@ public abstract class RegionClient : IDisposable
     /// <summary>Changes something, with a body written by hand.</summary>
     public Task<Answer> PutAsync(string path, Action<Utf8JsonWriter> body, CancellationToken cancellation, params (string Name, string? Value)[] query) =>
         PutAsync(path, JsonText.Write(body), cancellation, query);
-
-    /// <summary>For the few routes that know no PUT.</summary>
-    public Task<Answer> PostAsync(string path, Action<Utf8JsonWriter> body, CancellationToken cancellation) =>
-        SendAsync(HttpMethod.Post, path, JsonText.Write(body), [], cancellation);
 
     /// <summary>Removes something.</summary>
     public Task<Answer> DeleteAsync(string path, CancellationToken cancellation, params (string Name, string? Value)[] query) =>

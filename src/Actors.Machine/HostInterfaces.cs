@@ -7,6 +7,10 @@ public static class HostInterfaces
 {
     private const int Attempts = 5;
 
+    private static readonly string[] ContainerInterfaces = ["docker", "veth", "br-", "nomad", "podman", "cni-", "virbr"];
+
+    public static bool IsForContainers(string card) => Array.Exists(ContainerInterfaces, prefix => card.StartsWith(prefix, StringComparison.Ordinal));
+
     /// <summary>.NET can throw <see cref="ArgumentException"/> if an interface comes or goes meanwhile, as when Docker starts together with the agent.</summary>
     public static NetworkInterface[] List()
     {

@@ -121,6 +121,7 @@ public sealed class ApiGroupHealth : ApiObject
     public IReadOnlyList<string> Allocations => Texts("Allocations");
     public string Group => Json.Text("Group");
     public long Healthy => Json.Number("Healthy");
+    public bool IsFailing => Status is "degraded" or "down";
     public string JobId => Json.Text("JobID");
     public string Namespace => Json.Text("Namespace");
     public string Reason => Json.Text("Reason");

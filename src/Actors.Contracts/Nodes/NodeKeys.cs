@@ -6,6 +6,9 @@ namespace Actors.Contracts.Nodes;
 /// <summary>Reads and writes the attributes through which a client informs the servers.</summary>
 public static class NodeKeys
 {
+    /// <summary>In the <c>meta</c> of a node: the address at which visitors reach it, if that is not its own.</summary>
+    public const string PublicAddress = "public-address";
+
     /// <inheritdoc cref="NodeAttributes.ClockOffset"/>
     public static TypedKey<string?> ClockOffset { get; } = TypedKey.Text(NodeAttributes.ClockOffset);
 

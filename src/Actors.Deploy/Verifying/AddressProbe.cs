@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using Actors.Connection.Answers;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Deploy.Deploying;
 using Actors.Ingress;
@@ -31,8 +32,6 @@ internal sealed record IngressNode(string Id, string Name, string Ip);
 /// <summary>Asks public addresses through the ingress of nodes. Host names are not resolved, because they may still lead to another place.</summary>
 internal sealed class AddressProbe(DeployTarget target)
 {
-    private const string PublicAddressKey = "public-address";
-
     /// <summary>Of the nodes that run the service, and again of the others.</summary>
     private const int MaxNodes = 5;
 
@@ -109,7 +108,7 @@ internal sealed class AddressProbe(DeployTarget target)
 
     // The node's own address may be in a private network.
     private static string? PublicAddressOf(ApiNode? node) =>
-        IPAddress.TryParse(node?.Meta[PublicAddressKey], out var ip) ? ip.ToString() : null;
+        IPAddress.TryParse(node?.Meta[NodeKeys.PublicAddress], out var ip) ? ip.ToString() : null;
 
     private static IPAddress? BoundAddress(ApiListener? listener) =>
         IPAddress.TryParse(listener?.Address?.Address, out var ip) && !ip.Equals(IPAddress.Any) && !ip.Equals(IPAddress.IPv6Any) ? ip : null;

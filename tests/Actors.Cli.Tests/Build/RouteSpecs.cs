@@ -13,14 +13,12 @@ public sealed class RouteSpecs
         "Actors.Cli/Commands/Access/AclExplainCommand.cs",
         "Actors.Cli/Commands/Upgrades/UpgradeRules.cs",
         "Actors.Cli/Quickstart/QuickstartCommand.cs",
-
-        // They do not use the operations of the client yet.
-        "Actors.Cli/Commands/Machines/",
     ];
 
     [Theory]
     [InlineData("Actors.Cli")]
     [InlineData("Actors.Aspire")]
+    [InlineData("Actors.Setup")]
     public void Only_the_client_spells_out_routes(string project)
     {
         var sources = Repository.At("src");

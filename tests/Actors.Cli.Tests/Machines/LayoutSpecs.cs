@@ -1,5 +1,5 @@
 using Actors.Agent.Configuration;
-using Actors.Cli.Commands.Machines;
+using Actors.Setup;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Machines;
@@ -40,7 +40,7 @@ public sealed class LayoutSpecs
 
         Assert.Equal(("m2", "10.0.0.2"), (settings.Name, settings.AdvertiseAddress));
         Assert.Equal(["10.0.0.1:4648", "10.0.0.2:4648", "10.0.0.3:4648"], settings.Server.Seeds);
-        Assert.Equal("203.0.113.2", settings.Client.Meta[RegionLayout.PublicAddressKey]);
+        Assert.Equal("203.0.113.2", settings.Client.Meta["public-address"]);
     }
 
     [Theory]

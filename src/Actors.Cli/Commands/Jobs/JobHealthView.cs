@@ -6,7 +6,7 @@ namespace Actors.Cli.Commands.Jobs;
 internal sealed class JobHealthView(IReadOnlyList<ApiGroupHealth> groups)
 {
     private readonly ILookup<(string Namespace, string Id), ApiGroupHealth> _failing =
-        groups.Where(group => group.Status is "degraded" or "down").ToLookup(group => (group.Namespace, group.JobId));
+        groups.Where(group => group.IsFailing).ToLookup(group => (group.Namespace, group.JobId));
 
     public IReadOnlyList<ApiGroupHealth> Groups => groups;
 

@@ -1,32 +1,24 @@
-using System.Net;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
 using Actors.Connection;
+using Actors.Connection.Answers;
 using Actors.Tls;
-using static Actors.Cli.Commands.Machines.RemoteShell;
+using static Actors.Setup.RemoteShell;
 
-namespace Actors.Cli.Commands.Machines;
+namespace Actors.Setup;
 
 /// <summary>Brings machines to a <see cref="RegionLayout"/> from whatever state they are in, so an interrupted command can be repeated.</summary>
-internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, SiteFiles site)
+internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
 {
+    private readonly ISetupHost _host = session.Host;
+    private readonly SiteFiles _site = session.Site;
+
     private PlannedMachine First => layout.Machines[0];
 
-    /// <summary>Names the ports of servers that a firewall closes to another machine.</summary>
-    public async Task<IEnumerable<string>> FindClosedPortsAsync()
+    /// <summary>Checks the network, shows the plan, and asks whether to carry it out.</summary>
+    public async Task<bool> ConfirmAsync()
     {
-        var problems = await Task.WhenAll(layout.Machines.Select(async machine =>
-        {
-            var probes =
-                from server in layout.Servers.Except([machine])
-                where machine.NeedsToken || server.NeedsToken
-                from port in machine.IsServer ? (string[])["4646", "4647", "4648", "4649"] : ["4646", "4647"]
-                select Step("reaches", server.Link.Address.ToString(), port) + " &";
-            var closed = await ShellOf(machine).RunAsync([.. probes, "wait"]).ConfigureAwait(false);
-            return closed.Length == 0 ? null : $"{machine.Facts.Destination} cannot reach {string.Join(", ", closed.Split('\n').Order())}. "
-                + $"Open the firewall there (ufw allow from {machine.Link.Address}), or choose another network with -interface.";
-        })).ConfigureAwait(false);
-        return problems.OfType<string>();
+        SetupException.ThrowIfAny(await FindClosedPortsAsync().ConfigureAwait(false));
+        ShowPlan();
+        return _host.Confirm();
     }
 
     /// <param name="recoveryKey">The master key of a lost region that the machines continue, or null.</param>
@@ -67,7 +59,7 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
     {
         var machines = layout.Machines.ToDictionary(machine => machine.Facts.Name, machine => machine.Facts.Destination);
         var saved = context with { Servers = layout.ServerUrls, Machines = machines };
-        new ContextStore(invocation.Cli.Variable).Save(saved);
+        _host.Contexts.Save(saved);
         return saved;
     }
 
@@ -77,30 +69,86 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
     {
         var authority = await ShellOf(First).RunAsync("cat $data/tls/ca.pem").ConfigureAwait(false);
         if (known is not null && !MachineChecks.IsSameAuthority(known.Authority, authority))
-            throw new CommandFailedException($"The region runs, but context \"{name}\" leads to another one. Repeat the command with another -context.");
+            throw new SetupException($"The region runs, but context \"{name}\" leads to another one. Repeat the command with another -context.");
         if (known is not null && await IsAcceptedAsync(known with { Servers = layout.ServerUrls }).ConfigureAwait(false))
             return known;
         var person = $"{Environment.UserName}@{Environment.MachineName}";
         return new RegionContext(name, layout.ServerUrls)
         {
             Authority = authority,
-            ServerName = CertificateNames.Of("server", site.Settings.Region),
+            ServerName = CertificateNames.Of("server", _site.Settings.Region),
             Token = await ShellOf(First).RunAsync(Step("pbm acl token create -type management -t '{{.SecretID}}' -name", person)).ConfigureAwait(false),
         };
     }
 
     public async Task<string> ReadMasterKeyAsync() =>
-        await ShellOf(First).RunAsync(Step("cat", site.Settings.Server.Keyring.MasterKeyFile ?? "/var/lib/actors.master-key")).ConfigureAwait(false) + "\n";
+        await ShellOf(First).RunAsync(Step("cat", _site.Settings.MasterKeyFile ?? "/var/lib/actors.master-key")).ConfigureAwait(false) + "\n";
+
+    /// <summary>Waits until the region has the layout, and proves that services reach each other.</summary>
+    public async Task ProveAsync(RegionContext context)
+    {
+        using var region = _host.Connect(context);
+        var proof = new RegionProof(session, region);
+        await proof.WaitForLayoutAsync(layout).ConfigureAwait(false);
+        var connections = await proof.ConnectServicesAsync().ConfigureAwait(false);
+        _host.ReportSuccess(layout.Machines.Count == 1
+            ? "1 node ready, and a service on it answers"
+            : $"{layout.Machines.Count} nodes ready, {connections} of {connections} connections between services work");
+    }
+
+    /// <summary>Names the ports of servers that a firewall closes to another machine.</summary>
+    private async Task<IEnumerable<string>> FindClosedPortsAsync()
+    {
+        var problems = await Task.WhenAll(layout.Machines.Select(async machine =>
+        {
+            var probes =
+                from server in layout.Servers.Except([machine])
+                where machine.NeedsToken || server.NeedsToken
+                from port in machine.IsServer ? (string[])["4646", "4647", "4648", "4649"] : ["4646", "4647"]
+                select Step("reaches", server.Link.Address.ToString(), port) + " &";
+            var closed = await ShellOf(machine).RunAsync([.. probes, "wait"]).ConfigureAwait(false);
+            return closed.Length == 0 ? null : $"{machine.Facts.Destination} cannot reach {string.Join(", ", closed.Split('\n').Order())}. "
+                + $"Open the firewall there (ufw allow from {machine.Link.Address}), or choose another network with -interface.";
+        })).ConfigureAwait(false);
+        return problems.OfType<string>();
+    }
+
+    private void ShowPlan()
+    {
+        foreach (var (index, machine) in layout.Machines.Index())
+        {
+            var facts = machine.Facts;
+            var role = machine.IsServer ? "server that also runs services" : "runs services";
+            _host.Report(index == 0 ? "Plan" : "", $"{facts.Name} ({facts.SystemTitle}, {machine.Link.Address}): {role}; {DescribeChange(machine)}");
+        }
+
+        if (layout.Machines.Count > 1 && !layout.IsPrivate)
+            _host.Note("The machines share no private network, and connections between services are not encrypted. Use a VPN, and -interface.");
+        foreach (var machine in layout.Machines.Select(machine => machine.Facts).Where(facts => !facts.HasData))
+        {
+            foreach (var port in machine.ListeningPorts.Intersect(["80", "443"]))
+                _host.Note($"Another program has port {port} on {machine.Name}, so the ingress cannot use it there.");
+        }
+    }
+
+    private static string DescribeChange(PlannedMachine machine)
+    {
+        if (!machine.NeedsToken)
+            return "stays";
+        if (machine.Facts.HasData)
+            return "is a client so far";
+        return machine.Facts.HasEngine ? "install Actors" : "install Docker and Actors";
+    }
 
     private async Task<bool> IsAcceptedAsync(RegionContext context)
     {
-        using var api = new ApiClient(context, invocation.Cli);
+        using var region = _host.Connect(context);
         try
         {
-            await api.GetAsync("/v1/acl/tokens", invocation.Cancellation).ConfigureAwait(false);
+            await region.Access.Tokens.ListAsync(session.Cancellation).ConfigureAwait(false);
             return true;
         }
-        catch (ApiException e) when (e.Status == HttpStatusCode.Forbidden)
+        catch (ApiException e) when (e.IsForbidden)
         {
             return false;
         }
@@ -113,7 +161,7 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
             await IsAcceptedAsync(context).ConfigureAwait(false);
             return true;
         }
-        catch (Exception e) when (e is ApiException or CommandFailedException)
+        catch (Exception e) when (e is ApiException || _host.IsUnanswered(e))
         {
             return e is ApiException;
         }
@@ -121,23 +169,23 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
 
     private async Task RecoverAsync(string key)
     {
-        invocation.Cli.Out.WriteLine($"Recover  jobs, secrets, images and the CA from {site.Settings.Server.Backups.Target}");
+        _host.Report("Recover", $"jobs, secrets, images and the CA from {_site.Settings.BackupTarget}");
 
         // Only the machine can read the target, so this question comes after the installation.
-        var plan = await ShellOf(First).RunAsync([SetupStepOf(First), .. site.StepsFor(isServer: true), Step("plan_recovery", Encode(key))])
+        var plan = await ShellOf(First).RunAsync([SetupStepOf(First), .. _site.StepsFor(isServer: true), Step("plan_recovery", Encode(key))])
             .ConfigureAwait(false);
-        invocation.Cli.Out.WriteLine($"\n{plan}\n");
-        if (!Confirmation.Ask(invocation))
-            throw new CommandFailedException("The region was not recovered. Actors is installed on the machines, but was not started.");
+        _host.ShowRecoveryPlan(plan);
+        if (!_host.Confirm())
+            throw new SetupException("The region was not recovered. Actors is installed on the machines, but was not started.");
         await ShellOf(First).RunAsync(Step("recover", Encode(key))).ConfigureAwait(false);
     }
 
     private async Task InstallAsync()
     {
         var fresh = layout.Machines.Where(machine => !machine.Facts.HasData || !machine.Facts.IsInstalled).ToList();
-        var packages = await DebianPackage.ProvideAsync(invocation, fresh.Select(machine => machine.Facts)).ConfigureAwait(false);
+        var packages = await DebianPackage.ProvideAsync(session, fresh.Select(machine => machine.Facts)).ConfigureAwait(false);
         if (fresh.Count > 0)
-            invocation.Cli.Out.WriteLine($"Install  {string.Join(", ", fresh.Select(machine => machine.Facts.Name))}");
+            _host.Report("Install", string.Join(", ", fresh.Select(machine => machine.Facts.Name)));
         await Task.WhenAll(fresh.Select(async machine =>
         {
             var package = packages[machine.Facts.Architecture];
@@ -153,8 +201,8 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
         List<string> steps = [SetupStepOf(machine)];
         if (machine.NeedsToken || !machine.Facts.IsRunning)
         {
-            invocation.Cli.Out.WriteLine($"Start    {machine.Facts.Name} as a {(machine.IsServer ? "server" : "client")}");
-            steps.AddRange(site.Or(machine.Facts).Or(First.Facts).StepsFor(machine.IsServer));
+            _host.Report("Start", $"{machine.Facts.Name} as a {(machine.IsServer ? "server" : "client")}");
+            steps.AddRange(_site.Or(machine.Facts).Or(First.Facts).StepsFor(machine.IsServer));
         }
 
         if (machine.IsServer && layout.Servers.Count > 1)
@@ -167,8 +215,8 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
     private async Task WaitAsync(IEnumerable<PlannedMachine> machines)
     {
         // The first failure is the cause, and the other servers would wait for it in vain.
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(invocation.Cancellation);
-        var shells = machines.Select(machine => new RemoteShell(invocation with { Cancellation = stop.Token }, machine.Facts.Destination));
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(session.Cancellation);
+        var shells = machines.Select(machine => new RemoteShell(session with { Cancellation = stop.Token }, machine.Facts.Destination));
         try
         {
             await foreach (var wait in Task.WhenEach(shells.Select(shell => shell.RunAsync("wait_ready", "forget_token"))).ConfigureAwait(false))
@@ -182,5 +230,5 @@ internal sealed class RegionSetup(Invocation invocation, RegionLayout layout, Si
 
     private string SetupStepOf(PlannedMachine machine) => Step("configure", RegionLayout.SetupFile, Encode(layout.SetupOf(machine)));
 
-    private RemoteShell ShellOf(PlannedMachine machine) => new(invocation, machine.Facts.Destination);
+    private RemoteShell ShellOf(PlannedMachine machine) => new(session, machine.Facts.Destination);
 }

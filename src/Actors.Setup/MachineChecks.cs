@@ -1,7 +1,7 @@
 using System.Net;
 using Actors.Ingress;
 
-namespace Actors.Cli.Commands.Machines;
+namespace Actors.Setup;
 
 /// <summary>Finds what would prevent machines from forming a region, before any of them is changed.</summary>
 internal static class MachineChecks

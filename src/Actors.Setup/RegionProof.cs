@@ -1,12 +1,13 @@
-using System.Net;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Jobs;
-using Actors.Cli.Http;
+using Actors.Connection;
+using Actors.Connection.Answers;
+using Actors.Connection.Operations;
+using Actors.Contracts.Jobs;
+using Actors.JobSpec;
 
-namespace Actors.Cli.Commands.Machines;
+namespace Actors.Setup;
 
 /// <summary>Finds out from the user's side whether a region works.</summary>
-internal sealed class RegionProof(Invocation invocation, ApiClient api)
+internal sealed class RegionProof(SetupSession session, RegionClient region)
 {
     private const string JobId = "pbm-machine-check";
 
@@ -52,34 +53,57 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
+    public static bool IsReady(ApiNode node) => node.Status == "ready";
+
+    public async Task<List<ApiNode>> ListReadyNodesAsync() => [.. (await region.Nodes.ListAsync(session.Cancellation).ConfigureAwait(false)).Where(IsReady)];
+
+    /// <summary>Without all servers, a layout would appoint further ones.</summary>
+    public async Task CheckServersAreKnownAsync(IEnumerable<string> names)
+    {
+        var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
+        SetupException.ThrowIfAny(peers.Select(peer => peer.Id).Except(names)
+            .Select(name => $"This context does not know how to reach server {name} over SSH. Name all machines once: pbm machine add <user@host>..."));
+    }
+
+    /// <summary>Waits until the region has the servers and nodes of a layout.</summary>
+    public async Task WaitForLayoutAsync(RegionLayout layout)
+    {
+        await WaitForServersAsync(layout.Servers.Count).ConfigureAwait(false);
+        foreach (var machine in layout.Machines)
+            await WaitForNodeAsync(machine.Facts.Name, needsEngine: true).ConfigureAwait(false);
+    }
+
     /// <summary>Waits until the servers have a leader, and each of them is alive, has caught up and counts for the majority.</summary>
     public Task WaitForServersAsync(int count) => WaitAsync(async () =>
     {
-        var servers = (await GetAsync("/v1/operator/autopilot/health").ConfigureAwait(false)).As<ApiAutopilotHealth>().Servers.Count(server => server.Voter);
-        return servers >= count ? null : $"Only {servers} of {count} servers count for the majority. See: pbm server members";
+        var health = await region.Operator.GetHealthAsync(session.Cancellation).ConfigureAwait(false);
+        if (!health.Healthy)
+            return "Not all servers are healthy. See: pbm server members";
+        var voters = health.Servers.Count(server => server.Voter);
+        return voters >= count ? null : $"Only {voters} of {count} servers count for the majority. See: pbm server members";
     });
 
     /// <summary>Removes the server of a stopped agent, if it has one. The others refuse that until they have noticed it, and have a leader.</summary>
     public Task RemoveServerAsync(string name) => WaitAsync(async () =>
     {
-        var peers = (await GetAsync("/v1/operator/raft/configuration").ConfigureAwait(false)).As<ApiPeers>().Servers.ToList();
-        if (peers.Exists(peer => peer.Leader) && !peers.Exists(peer => peer.Id == name))
+        var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
+        if (peers.Any(peer => peer.Leader) && peers.All(peer => peer.Id != name))
         {
-            await api.PutAsync("/v1/agent/force-leave", "{}"u8.ToArray(), invocation.Cancellation, ("node", name)).ConfigureAwait(false);
+            await region.Agent.ForceLeaveAsync(name, session.Cancellation).ConfigureAwait(false);
             return null;
         }
 
-        await api.DeleteAsync("/v1/operator/raft/peer", invocation.Cancellation, ("id", name)).ConfigureAwait(false);
+        await region.Operator.RemovePeerAsync(new RaftPeer(name), session.Cancellation).ConfigureAwait(false);
         return $"Server {name} still counts for the majority. See: pbm operator raft list-peers";
     });
 
     /// <summary>Waits until a node answers the servers. Its status alone may be from before its restart.</summary>
     public Task WaitForNodeAsync(string name, bool needsEngine) => WaitAsync(async () =>
     {
-        var node = (await GetAsync("/v1/nodes").ConfigureAwait(false)).AsList<ApiNode>().FirstOrDefault(node => node.Name == name && IsReady(node));
+        var node = (await ListReadyNodesAsync().ConfigureAwait(false)).Find(node => node.Name == name);
         if (node is null)
             return $"Node {name} is not ready. See: pbm node status";
-        await GetAsync($"/v1/client/stats?node_id={node.Id}").ConfigureAwait(false);
+        await region.Nodes.GetUsageAsync(node.Id, session.Cancellation).ConfigureAwait(false);
         return !needsEngine || HasDriver(node, "docker") || HasDriver(node, "podman")
             ? null
             : $"Node {name} cannot run containers. Check there: systemctl status docker";
@@ -87,15 +111,17 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
 
     /// <summary>Runs a service in a <c>bridge</c> network on each node, and lets the nodes connect to all of them.</summary>
     /// <returns>The number of connections between different nodes. All of them work.</returns>
-    /// <exception cref="CommandFailedException">One does not work. The message names its nodes and its port.</exception>
+    /// <exception cref="SetupException">One does not work. The message names its nodes and its port.</exception>
     public async Task<int> ConnectServicesAsync()
     {
-        var nodes = (await GetAsync("/v1/nodes").ConfigureAwait(false)).AsList<ApiNode>().Where(IsReady).ToList();
+        var nodes = await ListReadyNodesAsync().ConfigureAwait(false);
         var targets = Math.Min(MaxTargets, nodes.Count(node => node.SchedulingEligibility == "eligible"));
         var sources = Math.Min(MaxSources, nodes.Count);
-        var text = JobText.Replace("DRIVER", nodes.TrueForAll(node => HasDriver(node, "raw_exec")) ? "raw_exec" : "exec", StringComparison.Ordinal);
-        var job = await JobSource.ParseAsync(invocation, JobId, text).ConfigureAwait(false);
-        await api.Jobs.RegisterAsync(job.ToDocument().ToRequest(null), null, invocation.Cancellation).ConfigureAwait(false);
+        var driver = nodes.TrueForAll(node => HasDriver(node, "raw_exec")) ? "raw_exec" : "exec";
+        var text = JobText.Replace("DRIVER", driver, StringComparison.Ordinal);
+        var job = JobFile.Parse(text, new JobFileOptions { FileName = JobId }).Job!;
+        var request = new RegisterRequest(job) { Submission = new JobSubmission { Source = text } };
+        await region.Jobs.RegisterAsync(request, null, session.Cancellation).ConfigureAwait(false);
         try
         {
             await WaitAsync(() => FindBrokenConnectionsAsync(sources * targets)).ConfigureAwait(false);
@@ -103,35 +129,33 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
         }
         finally
         {
-            await api.DeleteAsync($"/v1/job/{JobId}", CancellationToken.None, ("purge", "true")).ConfigureAwait(false);
+            await region.Jobs.PurgeAsync(JobId, null, CancellationToken.None).ConfigureAwait(false);
         }
     }
-
-    private static bool IsReady(ApiNode node) => node.Status == "ready";
 
     private static bool HasDriver(ApiNode node, string driver) => node.Drivers.Find(driver)?.Healthy == true;
 
     private async Task<string?> FindBrokenConnectionsAsync(int expected)
     {
-        var results = (await GetAsync($"/v1/jobs/probe?job={JobId}").ConfigureAwait(false)).AsList<ApiProbe>().ToList();
-        if (results.Where(result => result.Result != "Open").Select(result => result.Problem).ToList() is [_, ..] problems)
+        var results = await region.Jobs.ProbeAsync(JobId, null, session.Cancellation).ConfigureAwait(false);
+        var problems = results.Where(result => result.Result != "Open").Select(result => result.Problem).ToList();
+        if (problems.Count > 0)
             return string.Join('\n', problems);
         if (results.Count >= expected)
             return null;
-        var health = await JobHealthView.OfJobAsync(api, JobId, Contracts.JobId.DefaultNamespace, invocation.Cancellation).ConfigureAwait(false);
-        return string.Join('\n', ["A small service did not start on all nodes. See: pbm doctor", .. health.Lines(withJob: false)]);
+        var groups = await region.Jobs.ListHealthAsync(JobId, Contracts.JobId.DefaultNamespace, session.Cancellation).ConfigureAwait(false);
+        var reasons = groups.Where(group => group.IsFailing).Select(group => group.Text);
+        return string.Join('\n', ["A small service did not start on all nodes. See: pbm doctor", .. reasons]);
     }
-
-    private Task<Answer> GetAsync(string path) => api.GetAsync(path, invocation.Cancellation);
 
     private async Task WaitAsync(Func<Task<string?>> findProblem)
     {
-        var begun = invocation.Cli.Time.GetTimestamp();
+        var begun = session.Host.Time.GetTimestamp();
         while (await TryAsync().ConfigureAwait(false) is { } problem)
         {
-            if (invocation.Cli.Time.GetElapsedTime(begun) > Patience)
-                throw new CommandFailedException(problem);
-            await Task.Delay(Pause, invocation.Cancellation).ConfigureAwait(false);
+            if (session.Host.Time.GetElapsedTime(begun) > Patience)
+                throw new SetupException(problem);
+            await Task.Delay(Pause, session.Cancellation).ConfigureAwait(false);
         }
 
         async Task<string?> TryAsync()
@@ -140,11 +164,11 @@ internal sealed class RegionProof(Invocation invocation, ApiClient api)
             {
                 return await findProblem().ConfigureAwait(false);
             }
-            catch (ApiException e) when (e.Status != HttpStatusCode.Forbidden)
+            catch (ApiException e) when (!e.IsForbidden)
             {
-                return e.Status == HttpStatusCode.TooManyRequests ? "Not all servers are healthy. See: pbm server members" : e.Message;
+                return e.Message;
             }
-            catch (CommandFailedException e)
+            catch (Exception e) when (session.Host.IsUnanswered(e))
             {
                 return $"{e.Message}\nA firewall must let this machine reach port 4646 of the servers (ufw allow 80,443,4646/tcp).";
             }

@@ -1,10 +1,11 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Actors.Machine;
 
-namespace Actors.Cli.Commands.Machines;
+namespace Actors.Setup;
 
-internal sealed record MachineAddress(string Interface, IPAddress Address, IPNetwork Network)
+public sealed record MachineAddress(string Interface, IPAddress Address, IPNetwork Network)
 {
     /// <summary>RFC 1918, and the range of carriers, which Tailscale uses.</summary>
     private static readonly IPNetwork[] PrivateRanges =
@@ -15,7 +16,7 @@ internal sealed record MachineAddress(string Interface, IPAddress Address, IPNet
 
 /// <summary>What the step <c>facts</c> found on a machine.</summary>
 /// <param name="readAt">The time of this machine when the text arrived.</param>
-internal sealed class MachineFacts(string destination, string text, DateTimeOffset readAt)
+public sealed class MachineFacts(string destination, string text, DateTimeOffset readAt)
 {
     private readonly ILookup<string, string> _values = text.Split('\n').Select(line => line.Split('=', 2))
         .Where(pair => pair.Length == 2).ToLookup(pair => pair[0], pair => pair[1].Trim());
@@ -68,7 +69,7 @@ internal sealed class MachineFacts(string destination, string text, DateTimeOffs
 
     /// <summary>The first IPv4 address of each interface, without the bridges of containers.</summary>
     public IEnumerable<MachineAddress> Addresses => _values["address"].Select(line => line.Split(' ', '/'))
-        .Where(words => !Agent.AgentAddresses.IsForContainers(words[0]))
+        .Where(words => !HostInterfaces.IsForContainers(words[0]))
         .Select(words => new MachineAddress(words[0], IPAddress.Parse(words[1]), IPNetwork.Parse($"{words[1]}/{words[2]}")));
 
     public string? ReadFile(string name) => _values.Contains(name) ? Encoding.UTF8.GetString(Convert.FromBase64String(Text(name))) : null;

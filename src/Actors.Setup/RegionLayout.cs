@@ -1,21 +1,19 @@
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 
-namespace Actors.Cli.Commands.Machines;
+namespace Actors.Setup;
 
 /// <param name="Link">The address at which the other machines reach it.</param>
-internal sealed record PlannedMachine(MachineFacts Facts, MachineAddress Link, bool IsServer)
+public sealed record PlannedMachine(MachineFacts Facts, MachineAddress Link, bool IsServer)
 {
     public bool NeedsToken => !Facts.HasCertificate || (IsServer && !Facts.CanSign);
 }
 
 /// <summary>Decides which machines are servers, over which network they talk, and what their configuration is.</summary>
 /// <param name="Machines">The servers come first.</param>
-internal sealed record RegionLayout(IReadOnlyList<PlannedMachine> Machines)
+public sealed record RegionLayout(IReadOnlyList<PlannedMachine> Machines)
 {
     public const string SetupFile = "setup.hocon";
-
-    /// <summary>The metadata of a node with the address at which people reach it.</summary>
-    public const string PublicAddressKey = "public-address";
 
     private const int ServerCount = 3;
     private const string ServerLine = "server.enabled = true";
@@ -77,7 +75,7 @@ internal sealed record RegionLayout(IReadOnlyList<PlannedMachine> Machines)
         if (isServer && Servers.Count > 1)
             lines.Add($"server {{ bootstrap-expect = {ServerCount}, join = {ListServers(4648)} }}");
         if (publicAddress is not null && publicAddress != address)
-            lines.Add($"client.meta.{PublicAddressKey} = \"{publicAddress}\"");
+            lines.Add($"client.meta.{NodeKeys.PublicAddress} = \"{publicAddress}\"");
         return $"# \"pbm machine\" replaces this file. Put your own settings into site.hocon.\nactors {{\n  {string.Join("\n  ", lines)}\n}}\n";
     }
 

@@ -1,14 +1,13 @@
 using System.Net;
 using System.Text;
-using Actors.Cli.CommandLine;
 using Actors.Contracts.Text;
 using Actors.Machine;
 using Actors.Tls;
 
-namespace Actors.Cli.Commands.Machines;
+namespace Actors.Setup;
 
 /// <summary>Runs the steps of <c>steps.sh</c> as root on a machine. The system's <c>ssh</c> brings the user's keys, jump hosts and known hosts.</summary>
-internal sealed class RemoteShell(Invocation invocation, string destination)
+internal sealed class RemoteShell(SetupSession session, string destination)
 {
     private const int SshFailed = 255;
     private const int MaxOutputBytes = 1024 * 1024;
@@ -17,8 +16,6 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
 
     public static string Steps { get; } = ReadSteps();
 
-    public string Destination => destination;
-
     /// <summary>A line of a script that calls a step.</summary>
     public static string Step(string name, params IEnumerable<string> arguments) => string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(name));
 
@@ -26,7 +23,7 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
 
     /// <summary>Runs a script. It travels on standard input, so that its tokens appear in no list of processes.</summary>
     /// <returns>Its standard output.</returns>
-    /// <exception cref="CommandFailedException">It failed, or the machine cannot be reached.</exception>
+    /// <exception cref="SetupException">It failed, or the machine cannot be reached.</exception>
     public async Task<string> RunAsync(params IEnumerable<string> lines)
     {
         using var script = new MemoryStream(Encoding.UTF8.GetBytes($"{Steps}\n{{\n{string.Join('\n', lines)}\n}} </dev/null\n"));
@@ -40,20 +37,20 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
         await RunAsync(Step("install_package", package.Sha256)).ConfigureAwait(false);
     }
 
-    /// <exception cref="CommandFailedException">The machine cannot be reached, or the user cannot become root.</exception>
+    /// <exception cref="SetupException">The machine cannot be reached, or the user cannot become root.</exception>
     public async Task<MachineFacts> ExamineAsync()
     {
-        var (text, now) = (await RunAsync("facts").ConfigureAwait(false), invocation.Cli.Time.GetUtcNow());
+        var (text, now) = (await RunAsync("facts").ConfigureAwait(false), session.Host.Time.GetUtcNow());
         var settings = await SshAsync(["-G", "--", destination], Stream.Null).ConfigureAwait(false);
         var host = settings.Split('\n').Select(line => line.Trim().Split(' ', 2)).First(words => words[0] == "hostname")[1];
-        var addresses = await FirstServers.AddressesOfAsync(host, invocation.Cancellation).ConfigureAwait(false);
+        var addresses = await FirstServers.AddressesOfAsync(host, session.Cancellation).ConfigureAwait(false);
         var outside = addresses.Where(address => address.AddressFamily == IPAddress.Any.AddressFamily && !IPAddress.IsLoopback(address));
         return new MachineFacts(destination, text, now) { Host = host, PublicAddress = outside.Select(address => address.ToString()).Min(StringComparer.Ordinal) };
     }
 
     private Task<string> RunAsRootAsync(string command, Stream input)
     {
-        string[] options = ["-T", "-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=15", "-o", $"BatchMode={(invocation.Cli.IsInteractive ? "no" : "yes")}"];
+        string[] options = ["-T", "-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=15", "-o", $"BatchMode={(session.Host.CanPrompt ? "no" : "yes")}"];
         return SshAsync([.. options, "--", destination, $"sh -c '$([ $(id -u) = 0 ] || echo sudo -n) {command}'"], input);
     }
 
@@ -62,7 +59,7 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
         var ssh = new HostCommand("ssh", arguments) { Within = Deadline, MaxOutputBytes = MaxOutputBytes, KeepsOnlyEnd = true };
         try
         {
-            var outcome = await ssh.RunAsync(input, invocation.Cancellation).ConfigureAwait(false);
+            var outcome = await ssh.RunAsync(input, session.Cancellation).ConfigureAwait(false);
             return outcome.ExitCode == 0 ? outcome.Output.Trim() : throw Failure(Explain(outcome), outcome.Error);
         }
         catch (HostCommandException e) when (e.Failure == CommandFailure.TimedOut)
@@ -71,7 +68,7 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
         }
         catch (HostCommandException e)
         {
-            throw new CommandFailedException("Cannot run ssh. Install the client of OpenSSH.", 1, e);
+            throw new SetupException("Cannot run ssh. Install the client of OpenSSH.", e);
         }
     }
 
@@ -83,7 +80,7 @@ internal sealed class RemoteShell(Invocation invocation, string destination)
             : $"A step on {destination} failed. Correct the cause, and repeat the command.";
     }
 
-    private static CommandFailedException Failure(string summary, string errors) => new($"{summary}\n  {LastLines(errors)}".TrimEnd());
+    private static SetupException Failure(string summary, string errors) => new($"{summary}\n  {LastLines(errors)}".TrimEnd());
 
     private static string LastLines(string text) => string.Join("\n  ", text.Trim().Split('\n', StringSplitOptions.TrimEntries).TakeLast(ShownLines));
 

@@ -1,0 +1,93 @@
+using Actors.Connection;
+using Actors.Connection.Answers;
+
+namespace Actors.Setup;
+
+/// <summary>Drains a machine, stops its agent, and removes it from the region. If it was a server, a client takes its place.</summary>
+/// <param name="name">The name of a machine of the context.</param>
+/// <param name="isGone">The machine no longer exists.</param>
+public sealed class MachineRemoval(SetupSession session, RegionClient region, RegionContext context, string name, bool isGone)
+{
+    private readonly RegionProof _proof = new(session, region);
+
+    /// <returns>False: the user declined the plan.</returns>
+    public async Task<bool> RunAsync()
+    {
+        var others = await ExamineOthersAsync().ConfigureAwait(false);
+        var nodes = await ListOwnNodesAsync().ConfigureAwait(false);
+        await CheckAsync(others, nodes).ConfigureAwait(false);
+        var layout = RegionLayout.Of(others, wantedInterface: null);
+        if (!Confirm(layout))
+            return false;
+        foreach (var node in nodes.Where(RegionProof.IsReady))
+            await session.Host.DrainAsync(node.Id).ConfigureAwait(false);
+        await RetireAsync(nodes).ConfigureAwait(false);
+        await RearrangeAsync(layout).ConfigureAwait(false);
+        return true;
+    }
+
+    /// <summary>Why a server cannot leave, or null.</summary>
+    internal static string? FindMajorityProblem(string name, int servers, int othersAlive) => othersAlive > servers / 2
+        ? null
+        : $"Without {name}, {othersAlive} of {servers} servers would run, which is no majority. Start the others, or add machines first.";
+
+    private async Task<List<MachineFacts>> ExamineOthersAsync()
+    {
+        await _proof.CheckServersAreKnownAsync(context.Machines.Keys).ConfigureAwait(false);
+        var reachable = context.Machines.Where(machine => !isGone || machine.Key != name).Select(machine => machine.Value);
+        var machines = await session.ExamineAsync(reachable).ConfigureAwait(false);
+        SetupException.ThrowIfAny(MachineChecks.OfExistingRegion(RegionLayout.Of(machines, null), context.Authority));
+        return machines.FindAll(machine => machine.Destination != context.Machines[name]);
+    }
+
+    private async Task<List<ApiNode>> ListOwnNodesAsync() =>
+        [.. (await region.Nodes.ListAsync(session.Cancellation).ConfigureAwait(false)).Where(node => node.Name == name)];
+
+    private async Task CheckAsync(List<MachineFacts> others, List<ApiNode> nodes)
+    {
+        var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
+        var servers = peers.Select(server => server.Id).ToList();
+        var othersAlive = others.Count(machine => machine.IsRunning && servers.Contains(machine.Name));
+        string?[] problems =
+        [
+            servers.Contains(name) ? FindMajorityProblem(name, servers.Count, othersAlive) : null,
+            isGone && nodes.Exists(RegionProof.IsReady) ? $"Node {name} is ready. Leave out -gone." : null,
+            await FindVolumesAsync(nodes).ConfigureAwait(false),
+        ];
+        SetupException.ThrowIfAny(problems.OfType<string>());
+    }
+
+    private async Task<string?> FindVolumesAsync(List<ApiNode> nodes)
+    {
+        var all = await region.Volumes.ListAsync("*", session.Cancellation).ConfigureAwait(false);
+        var own = all.Where(volume => nodes.Exists(node => node.Id == volume.NodeId)).Select(volume => volume.Name).ToList();
+        var remedy = isGone ? "Restore them on other nodes first: pbm volume restore <volume>" : "Move them first: pbm volume move -node <node> <volume>";
+        return own.Count == 0 ? null : $"{name} has the volumes {string.Join(", ", own)}. {remedy}";
+    }
+
+    private bool Confirm(RegionLayout layout)
+    {
+        var promotions = layout.Servers.Where(server => server.NeedsToken).Select(server => $"; {server.Facts.Name} becomes a server");
+        session.Host.Report("Plan", $"{(isGone ? "" : "drain and ")}remove {name} from context \"{context.Name}\"{string.Concat(promotions)}");
+        if (layout.Servers.Count == 2)
+            session.Host.Note("Two servers remain. Until you add a machine, the region takes no changes while either of them is away.");
+        return session.Host.Confirm();
+    }
+
+    private async Task RetireAsync(List<ApiNode> nodes)
+    {
+        if (!isGone)
+            await new RemoteShell(session, context.Machines[name]).RunAsync("retire").ConfigureAwait(false);
+        await _proof.RemoveServerAsync(name).ConfigureAwait(false);
+        foreach (var node in nodes)
+            await region.Nodes.PurgeAsync(node.Id, session.Cancellation).ConfigureAwait(false);
+    }
+
+    private async Task RearrangeAsync(RegionLayout layout)
+    {
+        var setup = new RegionSetup(session, layout);
+        await setup.ApplyAsync().ConfigureAwait(false);
+        setup.Save(context);
+        await _proof.WaitForLayoutAsync(layout).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,25 @@
+namespace Actors.Setup;
+
+/// <summary>The settings of agents that the setup depends on, as the given files or the defaults say.</summary>
+public sealed record SiteSettings(string Region, string BridgeSubnet, string? BackupTarget, string? MasterKeyFile);
+
+/// <summary>The operator's own configuration. Agents read files by name, so these win over <c>setup.hocon</c>.</summary>
+/// <param name="ForAll">Null: machines keep the file that they have.</param>
+/// <param name="ForServers">Kept from clients, because it may contain the credentials of backups.</param>
+public sealed record SiteFiles(string? ForAll, string? ForServers, SiteSettings Settings)
+{
+    public const string AllFile = "site.hocon";
+    public const string ServersFile = "site_servers.hocon";
+
+    /// <summary>With the files of a machine in the place of those that are not given.</summary>
+    internal SiteFiles Or(MachineFacts machine) =>
+        this with { ForAll = ForAll ?? machine.ReadFile(AllFile), ForServers = ForServers ?? machine.ReadFile(ServersFile) };
+
+    internal IEnumerable<string> StepsFor(bool isServer)
+    {
+        if (ForAll is not null)
+            yield return RemoteShell.Step("configure", AllFile, RemoteShell.Encode(ForAll), "restart");
+        if (isServer && ForServers is not null)
+            yield return RemoteShell.Step("configure", ServersFile, RemoteShell.Encode(ForServers), "restart");
+    }
+}
