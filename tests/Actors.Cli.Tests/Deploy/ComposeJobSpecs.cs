@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Deploy;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 using Actors.Testing;
 using CsCheck;

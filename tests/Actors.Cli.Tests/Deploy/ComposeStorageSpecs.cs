@@ -1,5 +1,6 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Model;
 
 namespace Actors.Cli.Tests.Deploy;
 

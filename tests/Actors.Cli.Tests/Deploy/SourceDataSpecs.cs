@@ -25,7 +25,7 @@ public sealed class SourceDataSpecs : TestSource
 
         Assert.Equal([$"shop--db {folder}"], MountsOf(group));
         Assert.Equal("true", group.Meta.GetValueOrDefault("single_writer"));
-        Assert.Equal(getsPassword, ImageServices.PasswordsOf(Read(Database(image))).Count > 0);
+        Assert.Equal(getsPassword, ImageServices.CreatePasswords(Read(Database(image))).Count > 0);
     }
 
     [Theory]
