@@ -1,3 +1,5 @@
+using Xunit;
+
 namespace Actors.Contracts.Tests;
 
 public sealed class BackoffTests

@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Xunit;
 
 namespace Actors.Contracts.Tests;
 

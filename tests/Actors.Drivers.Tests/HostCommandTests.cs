@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Actors.Machine;
+using Xunit;
 
 namespace Actors.Drivers.Tests;
 

@@ -8,6 +8,7 @@ using Akka.Actor;
 using Grpc.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Xunit;
 
 namespace Actors.Server.Tests.Link;
 
