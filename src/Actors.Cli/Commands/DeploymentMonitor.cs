@@ -125,7 +125,7 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         var groups = deployment.TaskGroups.Select(group => group.Value).ToList();
         var (wanted, placed, healthy) = (groups.Sum(group => group.DesiredTotal), groups.Sum(group => group.PlacedAllocs),
             groups.Sum(group => group.HealthyAllocs));
-        var promotion = deployment.StatusDescription.Contains("manual promotion", StringComparison.Ordinal)
+        var promotion = deployment.StatusDescription == DeploymentDescriptions.NeedsPromotion
             ? $"; {deployment.StatusDescription}: pbm deployment promote {Output.Id(deployment.Id, false)}"
             : "";
         return string.Create(CultureInfo.InvariantCulture, $"{healthy} of {wanted} healthy{(placed < wanted ? $", {wanted - placed} not placed yet" : "")}{promotion}");

@@ -122,8 +122,8 @@ internal static class NodeStatusCommand
         var list = allocations.ToList();
         var (output, whole) = (invocation.Cli.Out, invocation.Flags.IsOn("verbose"));
         await output.WriteLineAsync(NodeView.Facts(node)).ConfigureAwait(false);
-        await RegionWarnings.WriteClockAsync(invocation.Cli, node.Name, node.Attributes[NodeAttributes.ClockOffset], "the servers").ConfigureAwait(false);
-        await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Name, node.Attributes[NodeAttributes.CopiedTo]).ConfigureAwait(false);
+        await RegionWarnings.WriteClockAsync(invocation.Cli, node.Name, node.Attributes[NodeKeys.ClockOffset], "the servers").ConfigureAwait(false);
+        await RegionWarnings.WriteCopyAsync(invocation.Cli, node.Name, node.Attributes[NodeKeys.CopiedTo]).ConfigureAwait(false);
         if (!invocation.Flags.IsOn("short"))
         {
             foreach (var (heading, text) in NodeView.Sections(node, list, whole, invocation.Cli.Time))

@@ -143,7 +143,7 @@ internal static class SnapshotCommands
             throw new CommandFailedException($"{wanted} exists and is not a file");
         var file = invocation.Cli.FullPath(invocation.Arguments is [var given] ? given : string.Create(CultureInfo.InvariantCulture, $"actors-state-{invocation.Cli.Time.GetUtcNow():yyyyMMdd-HHmmss}.snap"));
         await using var content = await api.Operator.OpenSnapshotAsync(invocation.Cancellation).ConfigureAwait(false);
-        var part = file + ".part";
+        var part = file + AtomicFile.Unfinished;
         string digest;
         await using (var target = PrivateFiles.Create(part))
         {
@@ -155,7 +155,7 @@ internal static class SnapshotCommands
 
         if (content.Digest != digest)
             throw new CommandFailedException($"the received snapshot is damaged: {part} is incomplete. Try again");
-        File.Move(part, file, overwrite: true);
+        AtomicFile.Move(part, file);
         await invocation.Cli.Out.WriteLineAsync($"State file written to {file}").ConfigureAwait(false);
         return 0;
     }

@@ -22,25 +22,17 @@ internal static class VolumeFileCommands
         var invocation = session.Invocation;
         var file = invocation.Cli.FullPath(invocation.Arguments[1]);
         if (Path.Exists(file)) throw new CommandFailedException($"{file} exists already. Choose another name.");
-        var part = file + ".part";
         try
         {
-            await using (var target = PrivateFiles.Create(part))
-            {
-                await using var archive = await session.Api.Volumes.ExportAsync(session.Volume, invocation.Cancellation).ConfigureAwait(false);
-                await archive.CopyToAsync(target, invocation.Cancellation).ConfigureAwait(false);
-                target.Flush(flushToDisk: true);
-            }
-
-            File.Move(part, file);
+            using var target = new AtomicFile(file, AtomicFileOptions.OwnerOnly);
+            await using var archive = await session.Api.Volumes.ExportAsync(session.Volume, invocation.Cancellation).ConfigureAwait(false);
+            await archive.CopyToAsync(target.Content, invocation.Cancellation).ConfigureAwait(false);
+            if (Path.Exists(file)) throw new IOException("another program has created it meanwhile");
+            target.Commit();
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             throw new CommandFailedException($"Cannot export volume {session.Name} to {file}: {e.GetBaseException().Message}", 1, e);
-        }
-        finally
-        {
-            if (File.Exists(part)) File.Delete(part);
         }
 
         invocation.Cli.Out.WriteLine($"Exported volume {session.Name} to {file}");
