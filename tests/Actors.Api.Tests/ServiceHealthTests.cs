@@ -3,7 +3,6 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
 using Actors.Ingress;
 using Actors.Operations.Health;
-using Actors.Scheduling.Explaining;
 
 namespace Actors.Api.Tests;
 
