@@ -261,7 +261,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (IsStopping) return;
         _isToldUnhealthy = true;
         var details = new Dictionary<string, string> { [TaskEvent.CheckError] = failing.Problem };
-            Told(new AllocationTold(new TaskEvent(TaskEventTypes.AllocUnhealthy, _context.Time.GetUtcNow(), failing.Problem, details)));
+        Told(new AllocationTold(new TaskEvent(TaskEventTypes.AllocUnhealthy, _context.Time.GetUtcNow(), failing.Problem, details)));
     }
 
     private void Checked(ChecksChanged changed)

@@ -1,7 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Deploy;
 using Actors.Deploy.Building;
-using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
