@@ -95,7 +95,7 @@ public sealed class LedgerApp : IAsyncDisposable
     {
         try
         {
-            await Region.PbmAsync(command);
+            await RunInTurnAsync(command);
             return true;
         }
         catch (ProgramFailedException)
@@ -103,6 +103,11 @@ public sealed class LedgerApp : IAsyncDisposable
             return false;
         }
     }
+
+    /// <summary>Runs a command after the backup or verification that the region may have begun by itself.</summary>
+    public Task RunInTurnAsync(string command) =>
+        new Wait(e => e is ProgramFailedException && e.Message.Contains("is still running. Wait", StringComparison.Ordinal))
+            .BecomesAsync(() => Region.PbmAsync(command), _ => true, $"pbm {command} gets its turn", SettlesWithin);
 
     /// <summary>Repeats a command that a fault may interrupt.</summary>
     public Task InsistAsync(string command) => Eventually.Despite<ProgramFailedException>().BecomesAsync(

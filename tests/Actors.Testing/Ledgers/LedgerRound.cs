@@ -91,7 +91,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
             await TakeAsync(step.Name, step.Run);
         }
 
-        foreach (var backup in await app.ReadBackupsAsync()) await Region.PbmAsync($"volume verify -at {backup} data");
+        foreach (var backup in await app.ReadBackupsAsync()) await app.RunInTurnAsync($"volume verify -at {backup} data");
     }
 
     private async Task TakeAsync(string name, Func<Task> step)
@@ -236,7 +236,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     private async Task<(string File, long Content)> ExportAsync(string volume)
     {
         var file = Region.At($"export-{++_names}.tar");
-        await Region.PbmAsync($"volume export {volume} {file}");
+        await app.RunInTurnAsync($"volume export {volume} {file}");
         return (file, Ledger.ContentOf(await VolumeRegion.ShellAsync($"tar -xOf {file} --wildcards '*rows'")));
     }
 
