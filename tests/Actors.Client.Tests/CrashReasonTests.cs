@@ -24,6 +24,28 @@ public sealed class CrashReasonTests
         Aborted (core dumped)
         """;
 
+    private const string Npgsql = """
+        Unhandled exception. Npgsql.PostgresException (0x80004005): 23505: could not create unique index "ix_priority"
+
+        DETAIL: Detail redacted as it may contain sensitive data.
+           at Npgsql.NpgsqlDataReader.NextResult()
+           at Program.<Main>$(String[] args)
+          Exception data:
+            Severity: ERROR
+            SqlState: 23505
+            Routine: comparetup_index_btree
+        """;
+
+    private const string SqlClient = """
+        Microsoft.Data.SqlClient.SqlException (0x80131904): Invalid object name 'Tickets'.
+           at Microsoft.Data.SqlClient.SqlCommand.ExecuteNonQuery()
+        ClientConnectionId:0b0e5f7c-3b53-4d0e-8a52-0c1c2d3e4f50
+        Error Number:208,State:1,Class:16
+        """;
+
+    private const string MySql = "MySqlConnector.MySqlException (0x80004005): Duplicate entry '0' for key 'ix'\n   at MySqlConnector.MySqlCommand.Run()";
+    private const string Sqlite = "Microsoft.Data.Sqlite.SqliteException (0x80004005): SQLite Error 1: 'no such table: a'.\n   at Program.Main()";
+
     private const string Java = "Exception in thread \"main\" java.lang.IllegalStateException: Cannot start\n\tat A.main(A.java:1)\n"
         + "Caused by: java.net.ConnectException: Connection refused\n\tat A.f(A.java:1)\n\t... 1 more";
 
@@ -59,6 +81,10 @@ public sealed class CrashReasonTests
     [Theory]
     [InlineData(Dotnet, "System.InvalidOperationException: The connection string Shop is not set.")]
     [InlineData(DotnetInner, "System.InvalidOperationException: Cannot start. Caused by System.Net.Sockets.SocketException (111): Connection refused")]
+    [InlineData(Npgsql, "Npgsql.PostgresException (0x80004005): 23505: could not create unique index \"ix_priority\"")]
+    [InlineData(SqlClient, "Microsoft.Data.SqlClient.SqlException (0x80131904): Invalid object name 'Tickets'.")]
+    [InlineData(MySql, "MySqlConnector.MySqlException (0x80004005): Duplicate entry '0' for key 'ix'")]
+    [InlineData(Sqlite, "Microsoft.Data.Sqlite.SqliteException (0x80004005): SQLite Error 1: 'no such table: a'.")]
     [InlineData(Java, "java.lang.IllegalStateException: Cannot start. Caused by java.net.ConnectException: Connection refused")]
     [InlineData(Python, "RuntimeError: no database")]
     [InlineData(Node, "TypeError: DATABASE_URL is not set")]

@@ -27,7 +27,7 @@ internal static partial class StackTraces
         ^(?:
           (?:Unhandled[ ][Ee]xception[.:]|Exception[ ]in[ ]thread[ ]"[^"]*")[ ](?<text>.+)
           | (?<text>(?:panic:[ ]|fatal[ ]error:[ ]|Process[ ]terminated\.|Stack[ ]overflow\.|Out[ ]of[ ]memory\.).*)
-          | (?<text>[\w.$]*(?:Exception|Error)(?:[ ]\[\w+\])?(?::[ ].*)?)
+          | (?<text>[\w.$]*(?:Exception|Error)(?:[ ]\[\w+\]|[ ]\(0x\w+\))?(?::[ ].*)?)
         )$
         """, RegexOptions.IgnorePatternWhitespace)]
     private static partial Regex Header();
@@ -35,7 +35,8 @@ internal static partial class StackTraces
     [GeneratedRegex(@"^(?:Caused by:|\s*--->) (?<text>.+)$")]
     private static partial Regex Cause();
 
-    // Frames, and what runtimes, shells and launchers write after them.
-    [GeneratedRegex(@"^(?:\s+(?:at |\.\.\. |--- |\S+\.(?:go|s):\d+)|\}$|Node\.js v|exit status \d+$|npm (?:ERR!|error) )|Aborted(?: \(core dumped\))?$")]
+    // Frames, and what runtimes, shells, launchers, Npgsql and SqlClient write after them.
+    [GeneratedRegex(@"^(?:\s+(?:at |\.\.\. |--- |\S+\.(?:go|s):\d+)|\}$|Node\.js v|exit status \d+$|npm (?:ERR!|error) )|Aborted(?: \(core dumped\))?$"
+        + @"|^(?:\s+Routine: |ClientConnectionId|Error Number:|Routing Destination:)")]
     private static partial Regex Trace();
 }

@@ -44,6 +44,9 @@ public static class RootCause
                 case TaskEventTypes.Killing or TaskEventTypes.RestartSignaled:
                     stopping = true;
                     break;
+                case TaskEventTypes.Terminated when task.State == TaskRunState.Running && happened == task.Events[^1] && IsCleanExit(happened):
+                    // The next report says whether the task was meant to end.
+                    break;
                 case TaskEventTypes.Terminated when !stopping:
                     (cause, hasExited) = (Exit(happened, resources), true);
                     break;
@@ -75,6 +78,8 @@ public static class RootCause
             _ => cause,
         };
     }
+
+    private static bool IsCleanExit(TaskEvent terminated) => terminated.Details?.GetValueOrDefault("exit_code") == "0";
 
     private static string Exit(TaskEvent terminated, AllocatedTaskResources? resources)
     {
