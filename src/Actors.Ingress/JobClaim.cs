@@ -15,6 +15,9 @@ public sealed record JobClaim(string Namespace, string Job, IReadOnlyList<Claime
     /// <summary>Its services that scale to zero; null: none.</summary>
     public IReadOnlyList<OnDemandService>? OnDemand { get; init; }
 
+    /// <summary>Its services that pause when they are replaced, because they write to a volume. The ingress holds requests meanwhile. Null: none.</summary>
+    public IReadOnlyList<string>? Held { get; init; }
+
     /// <returns>Null: the job asks for nothing.</returns>
     public static JobClaim? Of(Job job, MaintenancePage? maintenance = null)
     {
@@ -24,11 +27,15 @@ public sealed record JobClaim(string Namespace, string Job, IReadOnlyList<Claime
         var isServing = job.Stop != true && job.Type is not (JobTypes.Batch or JobTypes.SysBatch);
         if (!isServing && maintenance is null) return null;
 
-        var services = JobNames.ServicesOf(job)
-            .Where(offer => RuleReader.Asks(offer.Service.Meta, offer.Service.Tags, withTags: true))
-            .Select(offer => ClaimedService.Of(job, offer))
-            .ToList();
-        return services.Count == 0 ? null : new JobClaim(job.Namespace, job.Id, services) { Maintenance = maintenance };
+        var offers = JobNames.ServicesOf(job).Where(offer => RuleReader.Asks(offer.Service.Meta, offer.Service.Tags, withTags: true)).ToList();
+        if (offers.Count == 0) return null;
+        var pausing = offers.Where(offer => isServing && offer.Group.Count != 0 && offer.Group.VolumesWrittenBy(0).Any());
+        var held = pausing.Select(offer => JobNames.Resolve(offer.Service.Name, job, offer)).ToList();
+        return new JobClaim(job.Namespace, job.Id, offers.ConvertAll(offer => ClaimedService.Of(job, offer)))
+        {
+            Maintenance = maintenance,
+            Held = held.Count > 0 ? held : null,
+        };
     }
 
     /// <summary>The form in which servers send claims, and clients store them.</summary>

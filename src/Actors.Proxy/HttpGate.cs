@@ -109,6 +109,7 @@ internal sealed partial class HttpGate
             VersionPolicy = route.Rule.Protocol == InstanceProtocol.H2C ? HttpVersionPolicy.RequestVersionExact : HttpVersionPolicy.RequestVersionOrLower,
         };
         var scheme = route.Rule.Protocol == InstanceProtocol.Https ? "https://" : "http://";
+        var begun = Stopwatch.GetTimestamp();
         Target? failed = null;
         for (var attempt = 1; ; attempt++)
         {
@@ -133,8 +134,12 @@ internal sealed partial class HttpGate
             var problem = context.Features.Get<IForwarderErrorFeature>()?.Exception;
             var isUnsent = IsUnsent(problem);
             if (isUnsent) target.Fail();
-            if (isUnsent && attempt < Backend.MaxAttempts)
+            var next = isUnsent && attempt < Backend.MaxAttempts ? backend : null;
+            if (isUnsent) next ??= await _waitingRoom.WaitAfterRefusalAsync(route.Destination, begun, context.RequestAborted).ConfigureAwait(false);
+            if (next is not null)
             {
+                backend = next;
+
                 // This attempt may have taken so long that the failure of the previous instance is forgotten.
                 failed?.Fail();
                 failed = target;

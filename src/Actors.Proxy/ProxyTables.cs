@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Net;
 using Actors.Contracts.Services;
 using Actors.Ingress;
@@ -24,6 +25,9 @@ internal sealed class ProxyView(
     public IReadOnlyDictionary<(ServiceId Service, string Job), ServiceMeter> Meters => meters;
 
     public IReadOnlyDictionary<JobService, OnDemandService> OnDemand { get; init; } = new Dictionary<JobService, OnDemandService>();
+
+    /// <summary>The services of <see cref="JobClaim.Held"/> that have been ready, with the timestamp since which they are not; null: they are.</summary>
+    public IReadOnlyDictionary<JobService, long?> Held { get; init; } = new Dictionary<JobService, long?>();
 
     /// <summary>The instances behind a destination of an earlier view; null: it is gone.</summary>
     public Backend? FindBackend(Destination earlier)
@@ -114,8 +118,22 @@ internal sealed class ProxyTables
         (Networks, Upstreams) = (update.Networks, update.Upstreams);
         var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
         var targets = _known.ToDictionary(service => service.Key, service => service.Value.Targets);
-        _current = new ProxyView(routes, targets, Meters(), update.Settings) { OnDemand = _onDemand };
+        _current = new ProxyView(routes, targets, Meters(), update.Settings) { OnDemand = _onDemand, Held = FindHeld(targets) };
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
+    }
+
+    private Dictionary<JobService, long?> FindHeld(Dictionary<ServiceId, Target[]> targets)
+    {
+        var held = new Dictionary<JobService, long?>();
+        foreach (var (claim, name) in _claims.SelectMany(claim => claim.Held ?? [], (claim, name) => (claim, name)))
+        {
+            var service = new JobService(claim.Namespace, claim.Job, name);
+            var ready = targets.GetValueOrDefault(new ServiceId(claim.Namespace, name), []);
+            if (Array.Exists(ready, target => target.Registration.JobId.Id == claim.Job)) held[service] = null;
+            else if (_current.Held.TryGetValue(service, out var since)) held[service] = since ?? Stopwatch.GetTimestamp();
+        }
+
+        return held;
     }
 
     private Dictionary<(ServiceId Service, string Job), ServiceMeter> Meters() => _known

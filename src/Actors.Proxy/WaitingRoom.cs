@@ -1,8 +1,9 @@
+using System.Diagnostics;
 using Actors.Ingress;
 
 namespace Actors.Proxy;
 
-/// <summary>Holds requests and connections for services that scale to zero, until an instance is ready.</summary>
+/// <summary>Holds requests and connections for services that scale to zero or are being replaced, until an instance is ready.</summary>
 internal sealed class WaitingRoom(ProxyTables tables)
 {
     private const int MaxPerService = 1_000;
@@ -10,25 +11,34 @@ internal sealed class WaitingRoom(ProxyTables tables)
     // The agent repeats what it is told, because a server may lose it.
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(2);
 
+    /// <summary>A service that is away for longer is down, and its visitors are told so at once.</summary>
+    private static readonly TimeSpan LongestPause = TimeSpan.FromSeconds(60);
+
+    /// <summary>How long the table may list an instance that has ended.</summary>
+    private static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(15);
+
+    private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<JobService, int> _waiting = [];
     private TaskCompletionSource _arrived = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    /// <summary>Waits for an instance. It returns at once for a service that no request starts.</summary>
+    /// <summary>Waits for an instance. It returns at once for a service that no request starts, and that does not pause.</summary>
     /// <param name="find">Looks for the instances in a newer table.</param>
     /// <returns>Null: none became ready in time, or too many callers wait.</returns>
     public async Task<Backend?> WaitAsync(JobService service, Func<ProxyView, Backend?> find, TimeSpan timeout, CancellationToken cancellationToken)
     {
-        if (!tables.Current.OnDemand.ContainsKey(service) || !TryEnter(service)) return null;
+        var patience = PatienceWith(tables.Current, service, timeout);
+        if (patience <= TimeSpan.Zero || !TryEnter(service)) return null;
         try
         {
             using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-            deadline.CancelAfter(timeout);
+            deadline.CancelAfter(patience);
             while (!deadline.IsCancellationRequested)
             {
                 var (changed, view) = (tables.Changed, tables.Current);
                 if (find(view) is { IsReady: true } backend) return backend;
-                if (view.OnDemand.GetValueOrDefault(service) is not { HasNoRoom: false }) break;
+                if (PatienceWith(view, service, timeout) <= TimeSpan.Zero) break;
                 await changed.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
 
@@ -43,6 +53,16 @@ internal sealed class WaitingRoom(ProxyTables tables)
     public Task<Backend?> WaitAsync(Destination destination, CancellationToken cancellationToken) =>
         WaitAsync(destination.JobService, view => view.FindBackend(destination), destination.Newest.Rule.IdleTimeout, cancellationToken);
 
+    /// <summary>Finds the instances for another attempt, after those of a service that pauses have refused a connection.</summary>
+    /// <param name="begun">The timestamp of the first attempt.</param>
+    /// <returns>Null: no further attempt is made.</returns>
+    public async Task<Backend?> WaitAfterRefusalAsync(Destination destination, long begun, CancellationToken cancellationToken)
+    {
+        if (!tables.Current.Held.ContainsKey(destination.JobService) || Stopwatch.GetElapsedTime(begun) > LongestLag) return null;
+        await Task.Delay(RetryAfter, CancellationToken.None).ConfigureAwait(false);
+        return await WaitAsync(destination, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <inheritdoc cref="ProxyRequest.Awaited"/>
     public async Task<IReadOnlyList<JobService>> ListAsync()
     {
@@ -50,8 +70,16 @@ internal sealed class WaitingRoom(ProxyTables tables)
         lock (_lock)
         {
             if (_arrived.Task.IsCompleted) _arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            return [.. _waiting.Keys];
+            return [.. _waiting.Keys.Where(tables.Current.OnDemand.ContainsKey)];
         }
+    }
+
+    private static TimeSpan PatienceWith(ProxyView view, JobService service, TimeSpan timeout)
+    {
+        if (view.OnDemand.TryGetValue(service, out var onDemand)) return onDemand.HasNoRoom ? TimeSpan.Zero : timeout;
+        if (!view.Held.TryGetValue(service, out var awaySince)) return TimeSpan.Zero;
+        var left = awaySince is { } since ? LongestPause - Stopwatch.GetElapsedTime(since) : LongestPause;
+        return left < timeout ? left : timeout;
     }
 
     private bool TryEnter(JobService service)

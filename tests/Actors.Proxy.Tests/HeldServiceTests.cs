@@ -1,0 +1,47 @@
+using System.Net;
+using Actors.Ingress;
+using Actors.Testing;
+using Xunit;
+
+namespace Actors.Proxy.Tests;
+
+/// <summary>Services that pause while they are replaced.</summary>
+public sealed class HeldServiceTests
+{
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_request_waits_for_the_successor_also_if_the_table_still_has_the_instance_that_ended(bool isStillListed)
+    {
+        await using var proxy = await RunningProxy.StartAsync();
+        var successor = RunningProxy.Instance("shop", await proxy.ServeAsync("new"), ("ingress", "shop.test"));
+        var ended = successor with { Service = successor.Service with { Port = FreePorts.Take(1)[0] } };
+        var claims = ClaimsOf(successor.Service.Meta);
+        await proxy.TellAsync(claims, ended);
+        await proxy.TellAsync(claims, isStillListed ? [ended] : []);
+        using var client = proxy.Client(proxy.HttpPort);
+
+        var answer = client.GetStringAsync("http://shop.test/");
+
+        // It answers after 2 s, and names only services that a request starts.
+        Assert.Empty((await proxy.AskAsync(new ProxyRequest { Awaited = true })).Awaited!);
+        Assert.False(answer.IsCompleted);
+        await proxy.TellAsync(claims, successor);
+        Assert.Equal("new", await answer);
+    }
+
+    [Fact]
+    public async Task A_service_that_was_never_ready_is_not_waited_for()
+    {
+        await using var proxy = await RunningProxy.StartAsync();
+        await proxy.TellAsync(ClaimsOf(new Dictionary<string, string> { ["ingress"] = "shop.test" }));
+        using var client = proxy.Client(proxy.HttpPort);
+
+        using var answer = await client.GetAsync("http://shop.test/").WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
+    }
+
+    private static JobClaim[] ClaimsOf(IReadOnlyDictionary<string, string> meta) =>
+        [new("default", "shop", [new ClaimedService("shop", meta, [])]) { Held = ["shop"] }];
+}
