@@ -43,6 +43,12 @@ public static class ActorsExtensions
         return builder.With(settings => settings with { Namespace = name });
     }
 
+    /// <summary>Sets whether a release that fails its users is rolled back. Default: as before, and a new job is rolled back.</summary>
+    /// <param name="builder">The environment.</param>
+    /// <param name="isOn">False: only an alert.</param>
+    public static IResourceBuilder<ActorsEnvironmentResource> WithRollback(this IResourceBuilder<ActorsEnvironmentResource> builder, bool isOn = true) =>
+        builder.With(settings => settings with { RollsBack = isOn });
+
     /// <summary>Sends the telemetry of all projects, and of containers with <c>WithOtlpExporter</c>, to an OpenTelemetry collector.</summary>
     /// <param name="builder">The environment.</param>
     /// <param name="url">The collector as the tasks reach it, such as <c>http://collector:4317</c>.</param>

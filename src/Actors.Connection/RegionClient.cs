@@ -36,6 +36,8 @@ public abstract class RegionClient : IDisposable
 
     public JobOperations Jobs => new(this);
 
+    public ReleaseOperations Releases => new(this);
+
     public EvaluationOperations Evaluations => new(this);
 
     public DeploymentOperations Deployments => new(this);

@@ -22,6 +22,8 @@ public sealed partial record RegionContext(string Name, IReadOnlyList<string> Se
     /// <summary>The SSH destinations of the region's machines, by node name.</summary>
     public IReadOnlyDictionary<string, string> Machines { get => field ?? new Dictionary<string, string>(); init; }
 
+    public bool HasServer(string address) => Servers.Select(AgentConnection.ParseAddress).Contains(AgentConnection.ParseAddress(address));
+
     /// <summary>The context as one word. Machines are left out, because SSH destinations are personal.</summary>
     public string ToInvitation()
     {

@@ -22,6 +22,9 @@ public sealed record DeploySettings
     /// <summary>The <see href="machines.md#contexts">context</see> of the region. Default: the current one.</summary>
     public string Context { get; init; } = "";
 
+    /// <summary><see href="releases.md#automatic-rollback">Roll back</see> a release that fails its users. Default: as before; true for a new job.</summary>
+    public bool? Rollback { get; init; }
+
     /// <summary>Values for the variables of a job file.</summary>
     public EquatableMap<string> Variables { get; init; } = EquatableMap<string>.Empty;
 
@@ -40,6 +43,7 @@ public sealed record DeploySettings
         Name = environment.Name.Length > 0 ? environment.Name : Name,
         Namespace = environment.Namespace.Length > 0 ? environment.Namespace : Namespace,
         Context = environment.Context.Length > 0 ? environment.Context : Context,
+        Rollback = environment.Rollback ?? Rollback,
         Build = environment.Build ?? Build,
         Variables = environment.Variables.Aggregate(Variables, (all, variable) => all.SetItem(variable.Key, variable.Value)),
         Services = environment.Services.Aggregate(Services, (all, service) => all.SetItem(service.Key, all.TryGetValue(service.Key, out var common) ? common.With(service.Value) : service.Value)),

@@ -4,12 +4,14 @@ using System.Text.Json;
 using Actors.Api.Http;
 using Actors.Api.Jobs;
 using Actors.Api.Models;
+using Actors.Api.Releases;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
+using Actors.Operations.Releases;
 using Actors.Server;
 using Actors.State.Jobs;
 using Actors.Web.Parts;
@@ -29,6 +31,7 @@ internal static class Changes
     {
         ["jobs", "run"] => RegisterAsync(visit),
         ["jobs", var job, "restart"] => RestartAsync(visit, visit.Job(job)),
+        ["jobs", var job, "undo"] => UndoAsync(visit, visit.Job(job)),
         ["jobs", var job, var change] => JobAsync(visit, visit.Job(job), change),
         ["clients", var node, var change] => NodeAsync(visit, visit.Node(node), change),
         ["allocations", var allocation, var change] => AllocationAsync(visit, visit.Allocation(allocation), change),
@@ -54,6 +57,15 @@ internal static class Changes
         };
         await visit.Api.SendAnyAsync(command);
         return change == "purge" ? "jobs" : Links.Job(job.Id);
+    }
+
+    private static async Task<string> UndoAsync(PageRequest visit, JobState job)
+    {
+        var text = await visit.FieldAsync("data");
+        if (!Enum.TryParse<DataChoice>(text, out var data) || !Enum.IsDefined(data))
+            throw ApiException.BadRequest($"Expected None, Keep or Return, found \"{text}\".");
+        await ReleaseEndpoints.OrderUndoAsync(visit.Api, job.Id, new UndoChoice(data, Secrets: false), (ulong)Number(await visit.FieldAsync("version")));
+        return Links.Job(job.Id);
     }
 
     private static async Task<string> RestartAsync(PageRequest visit, JobState job)

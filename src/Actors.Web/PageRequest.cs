@@ -3,6 +3,7 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Nodes;
+using Actors.Server.Releases;
 using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Jobs;
@@ -65,6 +66,8 @@ internal sealed class PageRequest
     ];
 
     public RegionRecords Records => Api.Http.RequestServices.GetRequiredService<RegionRecords>();
+
+    public ReleaseRecords Releases => Api.Http.RequestServices.GetRequiredService<ReleaseRecords>();
 
     /// <summary>The menu shows the problems of an earlier state.</summary>
     public bool IsMenuOutdated => !ReferenceEquals(Found.State, State);

@@ -122,6 +122,7 @@ internal static class Routes
             ["stop"] => Page.Of<ConfirmPage>($"Stop {name}", Sections.Jobs, StopOf(visit.State, job)),
             ["scale"] when ScaleOf(visit, job) is { } confirm => Page.Of<ConfirmPage>($"Scale {name}", Sections.Jobs, confirm),
             ["restart"] => Page.Of<ConfirmPage>($"Restart {name}", Sections.Jobs, RestartOf(visit.State, job)),
+            ["undo"] => Page.Of<UndoPage>($"Undo {name}", Sections.Jobs, UndoPageModel.Of(job.Id, visit.Releases.PlanUndo(visit.State, job))),
             ["purge"] => Page.Of<ConfirmPage>($"Remove {name}", Sections.Jobs, new Confirm($"Remove {name}?", "Its versions, history and logs are deleted, too.", new ActionButton($"Remove {name}", Links.Job(job.Id, "purge"), true), Links.Job(job.Id))),
 
             // Nomad's address for a group.

@@ -17,13 +17,14 @@ printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/:/bin/sh > "$root/etc/p
 printf '%s\n' root:x:0: postgres:x:999: > "$root/etc/group"
 cat > "$root/bin/start-postgres" <<START
 #!/bin/sh -e
-export PGDATA=/var/lib/postgresql/18/docker
+export PGDATA=\${PGDATA:-/var/lib/postgresql/18/docker}
 mkdir -p \$PGDATA
 chown postgres \$PGDATA
 if [ ! -e \$PGDATA/PG_VERSION ]; then
   echo "\$POSTGRES_PASSWORD" > /tmp/password
-  su postgres -c "$bin/initdb --no-sync --username \$POSTGRES_USER --pwfile /tmp/password \$POSTGRES_INITDB_ARGS"
-  echo "host all all all \$POSTGRES_HOST_AUTH_METHOD" >> \$PGDATA/pg_hba.conf
+  su postgres -c "$bin/initdb --no-sync --username \${POSTGRES_USER:-postgres} --pwfile /tmp/password \$POSTGRES_INITDB_ARGS"
+  [ -z "\$POSTGRES_DB" ] || echo "CREATE DATABASE \\"\$POSTGRES_DB\\"" | su postgres -c "$bin/postgres --single template1"
+  echo "host all all all \${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >> \$PGDATA/pg_hba.conf
 fi
 exec su postgres -c "exec $bin/postgres -c listen_addresses=0.0.0.0"
 START

@@ -18,7 +18,8 @@ public class AllocationRegistryTests
             while (!over.IsCancellationRequested)
             {
                 var ids = Enumerable.Range(0, Most).Select(_ => new AllocationId(Guid.NewGuid())).ToList();
-                foreach (var id in ids) registry.Set(id, new RegisteredAllocation("", null!, [], Akka.Actor.ActorRefs.Nobody) { Allocation = null! });
+                foreach (var id in ids)
+                    registry.Set(id, new RegisteredAllocation("", null!, [], Akka.Actor.ActorRefs.Nobody) { Allocation = null!, Scope = null! });
                 foreach (var id in ids) registry.Remove(id);
             }
         });

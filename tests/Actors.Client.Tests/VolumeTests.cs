@@ -67,7 +67,7 @@ public sealed class VolumeTests
 
         await TestClient.Until(() => EmptyVolumes() is null, "the node reports no empty volume");
 
-        string? EmptyVolumes() => client.Server.Registered.LastOrDefault()?.Attributes.GetValueOrDefault(NodeAttributes.EmptyVolumes);
+        string? EmptyVolumes() => client.Server.Registered.LastOrDefault()?.Attributes.GetValueOrDefault("unique.storage.empty_volumes");
     }
 
     [Fact]

@@ -6,11 +6,11 @@ using Actors.Testing;
 namespace Actors.Journey.Fixtures;
 
 /// <summary>An encrypted region with access control on three machines that were set up as README says, each with a container engine.</summary>
-public sealed partial class ContainerRegion : IAsyncLifetime
+public partial class ContainerRegion : IAsyncLifetime
 {
     public const int Machines = 3;
 
-    // No server fails here, so the servers need not spend processor time on noticing that early.
+    // No server stays away here, so the servers need not spend processor time on noticing that early.
     private const string Settings = """
         actors.client.cloud-metadata = ""
         akka.cluster {
@@ -24,7 +24,7 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     private readonly TemporaryFolder _folder = new("pbm-region-");
-    private readonly List<PbmProcess> _processes = [];
+    private readonly Dictionary<int, PbmProcess> _agents = [];
     private TestHosts _hosts = null!;
     private HostEngines _engines = null!;
 
@@ -33,20 +33,24 @@ public sealed partial class ContainerRegion : IAsyncLifetime
 
     public string Address(int machine) => _hosts.Address(machine);
 
+    /// <summary>The address at which the machines reach the test.</summary>
+    public string TestAddress => _hosts.TestAddress;
+
+    /// <summary>The servers have a target for backups.</summary>
+    protected virtual bool HasBackups => false;
+
     /// <summary>The address of a machine's engine.</summary>
     public string Socket(int machine) => _engines.Socket(machine);
 
     public async Task InitializeAsync()
     {
         _hosts = await TestHosts.CreateAsync(Machines);
-        await File.WriteAllTextAsync(_folder.At("agent.hocon"), Settings);
-        var servers = string.Join(',', Enumerable.Range(0, Machines).Select(machine => $"{Address(machine)}:4648"));
         _engines = new HostEngines(_hosts);
         for (var machine = 0; machine < Machines; machine++)
         {
-            Start(
-                machine, new() { ["DOCKER_HOST"] = Socket(machine), ["ACTORS_TLS"] = "" }, "dotnet", "exec", PbmProcess.Program, "agent", "-config", _folder.At("agent.hocon"),
-                "-node-name", $"node-{machine}", "-data-dir", _folder.At($"agent-{machine}"), "-bind", Address(machine), "-server", "-client", "-bootstrap-expect", "3", "-join", servers);
+            var target = HasBackups ? $"actors.server.backups.target = \"{_folder.At($"backups-{machine}")}\"" : "";
+            await File.WriteAllTextAsync(_folder.At($"agent-{machine}.hocon"), $"{Settings}\n{target}");
+            StartAgent(machine);
         }
 
         (User["NOMAD_ADDR"], User["NOMAD_CACERT"]) = ($"https://{Address(0)}:4646", _folder.At("agent-0", "tls", "ca.pem"));
@@ -60,7 +64,7 @@ public sealed partial class ContainerRegion : IAsyncLifetime
     public async Task DisposeAsync()
     {
         // Agents first, or they would start the containers again.
-        foreach (var agent in _processes)
+        foreach (var agent in _agents.Values)
             await agent.DisposeAsync();
         await _engines.DisposeAsync();
 
@@ -73,12 +77,19 @@ public sealed partial class ContainerRegion : IAsyncLifetime
         _folder.Dispose();
     }
 
+    /// <summary>Kills the agent of a machine and starts it again. Its containers and its proxy go on.</summary>
+    public async Task CrashAgentAsync(int machine)
+    {
+        await _agents[machine].DisposeAsync();
+        StartAgent(machine);
+    }
+
     /// <summary>The secret ID in what <c>pbm acl</c> wrote; "": there is none.</summary>
     public static string SecretOf(string output) => SecretId().Match(output).Groups[1].Value;
 
     private async Task<string> BootstrapAsync()
     {
-        Assert.All(_processes, agent => Assert.True(agent.Running, agent.Output));
+        Assert.All(_agents.Values, agent => Assert.True(agent.Running, agent.Output));
         return (await PbmProcess.RunAsync(["acl", "bootstrap"], User)).Output;
     }
 
@@ -88,10 +99,14 @@ public sealed partial class ContainerRegion : IAsyncLifetime
         return nodes.Count(node => (string?)node!["Status"] == "ready" && (bool?)node["Drivers"]?["docker"]?["Healthy"] == true);
     }
 
-    private void Start(int machine, Dictionary<string, string> environment, string program, params string[] arguments)
+    private void StartAgent(int machine)
     {
-        var (command, all) = _hosts.InNetworkOf(machine, program, arguments);
-        _processes.Add(PbmProcess.StartProgram(command, all, environment));
+        var servers = string.Join(',', Enumerable.Range(0, Machines).Select(other => $"{Address(other)}:4648"));
+        string[] place = ["-config", _folder.At($"agent-{machine}.hocon"), "-data-dir", _folder.At($"agent-{machine}"), "-bind", Address(machine)];
+        string[] role = ["-node-name", $"node-{machine}", "-server", "-client", "-bootstrap-expect", "3", "-join", servers];
+        var (command, arguments) = _hosts.InNetworkOf(machine, "dotnet", ["exec", PbmProcess.Program, "agent", .. place, .. role]);
+        var environment = new Dictionary<string, string> { ["DOCKER_HOST"] = Socket(machine), ["ACTORS_TLS"] = "" };
+        _agents[machine] = PbmProcess.StartProgram(command, arguments, environment);
     }
 
     [GeneratedRegex(@"Secret ID\s*= (\S+)")]

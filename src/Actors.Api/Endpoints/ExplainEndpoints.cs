@@ -53,6 +53,8 @@ internal static class ExplainEndpoints
         var nodes = await NodeSurvey.OfAsync(request, state, job, job.TaskGroups.Select(g => g.Name));
         var explanation = Explanations.Of(state, job, request.Time.GetUtcNow());
         var scaling = ScalingReport.Of(JobEndpoints.Find(state, id), request.Region.Usage);
-        await request.WriteExplanationAsync(state, explanation with { Nodes = nodes, Text = [.. explanation.Text, .. scaling, .. Sizing.SizingLines.OfJob(request, state, job)] }, index);
+        var release = Releases.ReleaseEndpoints.RecordsOf(request).Explain(state, JobEndpoints.Find(state, id));
+        var text = explanation.Text.Concat(release).Concat(scaling).Concat(Sizing.SizingLines.OfJob(request, state, job));
+        await request.WriteExplanationAsync(state, explanation with { Nodes = nodes, Text = [.. text] }, index);
     }
 }

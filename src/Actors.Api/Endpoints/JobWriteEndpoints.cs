@@ -3,6 +3,7 @@ using Actors.Api.Jobs;
 using Actors.Api.Mapping;
 using Actors.Api.Models;
 using Actors.Api.Regions;
+using Actors.Api.Releases;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
@@ -148,7 +149,13 @@ internal static class JobWriteEndpoints
     {
         var body = await request.ReadJsonAsync<JobRevertRequest>(request.Options.MaxBodyBytes, "a revert request");
         SameJob(request, body.JobId);
-        await ChangeAsync(request, new RevertJob(request.NewCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion));
+        var state = request.Region.State;
+        var schema = state.FindJob(request.JobId) is { } job && job.FindVersion(body.JobVersion) is { } version
+            ? ReleaseEndpoints.RecordsOf(request).DescribeSchema(state, job, version)
+            : null;
+        var changed = await request.SendAsync<JobChanged>(new RevertJob(request.NewCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion));
+        if (schema is not null) changed = changed with { Warnings = [.. changed.Warnings, schema] };
+        await request.WriteJsonAsync(JobMapping.ToResponse(changed), changed.Index);
     }
 
     private static async Task StableAsync(ApiRequest request)

@@ -48,6 +48,7 @@ public static class ActorsApiExtensions
         services.TryAddSingleton(new KeyringOptions());
         services.TryAddSingleton<Keyring>();
         services.TryAddSingleton<RegionRecords>();
+        services.TryAddSingleton<Server.Releases.ReleaseRecords>();
         services.TryAddSingleton(new MachineOptions());
         services.TryAddSingleton<MachineAdvisor>();
         services.AddSingleton<Server.Alerts.IExplainer, Explaining.Explainer>();
@@ -89,6 +90,8 @@ public static class ActorsApiExtensions
         ServiceEndpoints.Map(routes);
         IngressEndpoints.Map(routes);
         new MaintenanceEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
+        Releases.ReleaseEndpoints.Map(routes);
+        new Releases.AppPartsEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         ExplainEndpoints.Map(routes);
         HealthEndpoints.Map(routes);
         ProbeEndpoints.Map(routes);

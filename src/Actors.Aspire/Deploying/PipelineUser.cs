@@ -16,6 +16,7 @@ namespace Actors.Aspire.Deploying;
 internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, JobId id) : IDeploymentUser
 {
     private ulong _indexBefore;
+    private string? _failure;
 
     public void ShowNote(string text) => ShowWarning(text);
 
@@ -44,11 +45,15 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
     // Whoever runs "aspire deploy" is not asked again.
     public async Task<bool> ConfirmAsync(DeploymentPlan plan)
     {
+        foreach (var migration in plan.Migrations)
+            Show($"Migration {migration.Describe()}");
         _indexBefore = (await api.AskAsync<JobFound>(new FindJob(id), context.CancellationToken).ConfigureAwait(false)).Index;
         return true;
     }
 
     public void ShowCreatedVolume(string name, string node) => Show($"Created the host volume {name}");
+
+    public void ShowMarks(IReadOnlyList<string> volumes) => Show($"Backed up {string.Join(", ", volumes)} before the migrations");
 
     public void ShowStoredSecrets(string path, IEnumerable<string> keys) => Show($"Stored {string.Join(", ", keys)} in the variable {path}");
 
@@ -56,13 +61,17 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
     {
         foreach (var warning in registration.Change.Warnings)
             ShowWarning(warning);
-        await new Rollout(context, api, id).FollowAsync(registration.Document.Job, _indexBefore).ConfigureAwait(false);
-        return RolloutEnd.Succeeded;
+        _failure = await new Rollout(context, api, id).FollowAsync(registration.Document.Job, _indexBefore).ConfigureAwait(false);
+        return _failure is null ? RolloutEnd.Succeeded : RolloutEnd.Failed;
     }
 
-    /// <exception cref="DeployException">A group does not work for its users.</exception>
+    /// <exception cref="DeployException">The rollout failed, or a group does not work for its users.</exception>
     public void ShowResult(DeploymentResult result)
     {
+        if (_failure is not null)
+            throw new DeployException($"{_failure}\n{result.SchemaNote}".TrimEnd());
+        if (result.SchemaNote.Length > 0)
+            ShowNote(result.SchemaNote);
         foreach (var group in result.Groups.Where(group => group.Reach == Reach.Unknown))
             ShowWarning(Describe(group));
         var failing = result.Groups.Where(group => group.Reach == Reach.Fails).Select(group => $"\n  {Describe(group)}").ToList();

@@ -5,7 +5,6 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
-using Actors.Deploy;
 using Aspire.Hosting.Pipelines;
 using Microsoft.Extensions.Logging;
 
@@ -29,8 +28,8 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
     private Stopwatch? _undeployed;
 
     /// <param name="firstIndex">The index of the region before the job was registered.</param>
-    /// <exception cref="DeployException">The job did not become healthy. The message has the region's explanation.</exception>
-    public async Task FollowAsync(Job job, ulong firstIndex)
+    /// <returns>The region's explanation why the job did not become healthy; null: it did.</returns>
+    public async Task<string?> FollowAsync(Job job, ulong firstIndex)
     {
         foreach (var group in job.TaskGroups)
             _open[group.Name] = await context.ReportingStep.CreateTaskAsync($"Deploying {group.Name}", _cancellation).ConfigureAwait(false);
@@ -51,7 +50,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
             _unplaced = explanation.Failed.Count > 0 ? _unplaced ?? Stopwatch.StartNew() : null;
             _undeployed = found.Report?.Deployment is { Active: true } ? null : _undeployed ?? Stopwatch.StartNew();
             if (!isCurrent || found.Report!.Health != JobHealth.Pending || _unplaced?.Elapsed > PlacementLimit || _undeployed?.Elapsed > RecoveryLimit)
-                throw await FailAsync(explanation).ConfigureAwait(false);
+                return await FailAsync(explanation).ConfigureAwait(false);
             found = await FindAsync(found.Index).ConfigureAwait(false);
         }
 
@@ -60,6 +59,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         context.Summary.Add("Job", $"{id.Id}, version {version}");
         foreach (var status in job.TaskGroups.Select(group => _shown[group.Name]))
             context.Summary.Add(status.Name, status.Addresses.Count > 0 ? string.Join(", ", status.Addresses) : status.Text);
+        return null;
     }
 
     private async Task ShowAsync(GroupStatus status)
@@ -72,7 +72,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
             context.ReportingStep.Log(LogLevel.Warning, $"{status.Name}: {status.Problem}");
     }
 
-    private async Task<DeployException> FailAsync(ApiExplanation explanation)
+    private async Task<string> FailAsync(ApiExplanation explanation)
     {
         foreach (var (name, task) in _open)
         {
@@ -85,7 +85,7 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
         // After a rollback, the explanation is mostly about the version that returns.
         var lines = _shown.Values.Where(status => status.Problem is not null).Select(status => $"{status.Name}: {status.Problem}.")
             .Concat(explanation.Text).Select(line => "\n  " + line);
-        return new DeployException($"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {ShellWord.InNamespace(id.Namespace, id.Id)}");
+        return $"Job {id.Id} did not become healthy.{string.Concat(lines)}\nTo see its output: pbm logs {ShellWord.InNamespace(id.Namespace, id.Id)}";
     }
 
     /// <summary>The region's reasons for the groups that are down or lack instances. Servers of earlier releases have none.</summary>

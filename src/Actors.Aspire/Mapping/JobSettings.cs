@@ -15,6 +15,9 @@ internal sealed partial record JobSettings(string Name, string Namespace)
 {
     public string? OtlpEndpoint { get; init; }
 
+    /// <summary>Null: as before, and true for a new job.</summary>
+    public bool? RollsBack { get; init; }
+
     /// <summary>The environment of the AppHost, such as <c>Staging</c>, or null.</summary>
     public string? Environment { get; init; }
 

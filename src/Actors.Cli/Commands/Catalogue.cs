@@ -13,6 +13,7 @@ using Actors.Cli.Commands.Mcp;
 using Actors.Cli.Commands.Nodes;
 using Actors.Cli.Commands.Operators;
 using Actors.Cli.Commands.Regions;
+using Actors.Cli.Commands.Releases;
 using Actors.Cli.Commands.Services;
 using Actors.Cli.Commands.Tls;
 using Actors.Cli.Commands.Upgrades;
@@ -38,6 +39,9 @@ internal static class Catalogue
         new("config convert", "Convert an agent configuration of Nomad to HOCON", ConfigConvertCommand.Make),
         new("quickstart", "Start a development agent with a sample job", QuickstartCommand.Make),
         new("up", "Build and deploy an application", UpCommand.Make),
+        new("undo", "Bring back the previous release", UndoCommand.Make),
+        new("refresh", "Give one environment the data of another", RefreshCommand.Make),
+        new("remove", "Remove an application with its data", RemoveCommand.Make),
         new("init", "Create a sample job file", JobInitCommand.Make),
         new("run", "Run or update a job", JobRunCommand.Make),
         new("plan", "Preview the changes of a job file", JobPlanCommand.Make),

@@ -5,9 +5,9 @@ internal static class HelpTopics
 {
     private static readonly (string Title, string[] Names)[] Topics =
     [
-        ("Common commands", ["quickstart", "up", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
+        ("Common commands", ["quickstart", "up", "undo", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
-        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "image"]),
+        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "image", "refresh", "remove"]),
         ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
         ("Access", ["context", "login", "acl", "namespace", "quota", "tls"]),
         ("Other commands", ["mcp", "bench", "version", "completion"]),

@@ -36,6 +36,8 @@ internal sealed class ApiClient : RegionClient
     {
     }
 
+    public string? ContextName => _context?.Name;
+
     /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
     public void UseTokenOf(CliContext cli) => UseMachineToken(cli.TokenFile);
 

@@ -63,7 +63,13 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
             Unwanted = _unwanted.Token,
             Trace = _trace.Id,
         };
-        _registered = new RegisteredAllocation(_scope.Directory, Group, [.. Group.Volumes.Values.Where(v => v.IsHost()).Select(v => v.SourceFor(Allocation.NameIndex))], Self) { Allocation = Allocation, Names = _scope.Facts.Names };
+        var volumes = Group.Volumes.Values.Where(request => request.IsHost()).Select(request => request.SourceFor(Allocation.NameIndex));
+        _registered = new RegisteredAllocation(_scope.Directory, Group, [.. volumes], Self)
+        {
+            Allocation = Allocation,
+            Scope = _scope,
+            Names = _scope.Facts.Names,
+        };
         _scope.Facts.Names.Follow(_scope);
         _health = new AllocationHealth(Group, origin.Remembered?.Acknowledged?.Health, context.Time.GetUtcNow());
         _services = new AllocationServices(_scope.Facts, origin.Remembered?.Acknowledged?.Services);

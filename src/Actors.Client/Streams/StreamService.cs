@@ -38,6 +38,7 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
     {
         StreamMethods.Exec => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), isNew: false, input, write, cancellationToken),
         StreamMethods.ExecInNew => ExecAsync(Read(arguments, StreamJson.Default.ExecArguments), isNew: true, input, write, cancellationToken),
+        StreamMethods.PullImage => PullAsync(Read(arguments, StreamJson.Default.PullArguments), write, cancellationToken),
         StreamMethods.Logs => LogsAsync(Read(arguments, StreamJson.Default.LogsArguments), write, cancellationToken),
         StreamMethods.SearchLogs => SearchLogsAsync(Read(arguments, StreamJson.Default.LogSearch), write, cancellationToken),
         StreamMethods.Forward => ForwardAsync(Read(arguments, StreamJson.Default.ForwardArguments), input, write, cancellationToken),
@@ -114,6 +115,12 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
     {
         Agent.Tell(copy);
         return write(Nothing, cancellationToken);
+    }
+
+    private async Task PullAsync(PullArguments arguments, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        await ImagePuller.PullAsync(Find(arguments.AllocationId), arguments.TaskJson, cancellationToken).ConfigureAwait(false);
+        await write(Nothing, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task ProbeAsync(ProbeArguments arguments, AnswerWriter write, CancellationToken cancellationToken)

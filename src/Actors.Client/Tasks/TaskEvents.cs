@@ -19,6 +19,7 @@ internal static class TaskEvents
             ["oom_killed"] = exit.OutOfMemory ? "true" : "false",
         };
         if ((exit.Error ?? ended.LastErrorLine) is { } line) details[TaskEvent.LastErrorLine] = line;
+        if (ended.Migrations is { } migrations) details[TaskEvent.AppliedMigrations] = migrations;
         return new TaskEvent(
             TaskEventTypes.Terminated, at,
             exit.Error is null

@@ -102,7 +102,7 @@ internal sealed record HookFailed(string Problem) : ITaskRunnerEvent;
 internal sealed record DriverTold(DriverEvent Event) : ITaskRunnerEvent;
 
 /// <summary>A run is over.</summary>
-internal sealed record RunEnded(TaskExit Exit, string? LastErrorLine) : ITaskRunnerEvent;
+internal sealed record RunEnded(TaskExit Exit, string? LastErrorLine, string? Migrations = null) : ITaskRunnerEvent;
 
 /// <summary>What a run left is removed.</summary>
 internal sealed record RunCleaned(TaskExit Exit) : ITaskRunnerEvent;

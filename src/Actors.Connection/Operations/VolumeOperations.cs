@@ -23,6 +23,9 @@ public sealed record VolumeDataRequest
     /// <summary>The ID of a backup, an age or a time; null: the newest backup.</summary>
     public string? At { get; init; }
 
+    /// <summary>The volume whose backup a restore takes; null: its own.</summary>
+    public string? SourceId { get; init; }
+
     public string? MaxPause { get; init; }
 
     /// <summary>Leave the volumes alone that are used together with this one.</summary>
@@ -113,6 +116,7 @@ public sealed class VolumeOperations(RegionClient client) : ApiArea(client)
             .With("node_id", request.NodeId)
             .With("generation", request.Generation)
             .With("only", request.IsAlone)
+            .With("source_id", request.SourceId)
             .With("at", request.At)
             .With("max_pause", request.MaxPause)
             .With("machine_is_off", request.IsMachineOff)

@@ -92,6 +92,9 @@ public sealed record TaskEvent(
     /// <summary>Key in <see cref="Details"/> for the last line that a failed program wrote to stderr.</summary>
     public const string LastErrorLine = "stderr";
 
+    /// <summary>Key in <see cref="Details"/> for the latest migrations that the task's databases had at its end, with commas between them.</summary>
+    public const string AppliedMigrations = "applied_migrations";
+
     /// <summary>Key in <see cref="Details"/> for why a task is restarted, or is not.</summary>
     public const string RestartReason = "restart_reason";
 

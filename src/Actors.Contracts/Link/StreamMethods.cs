@@ -48,6 +48,9 @@ public static class StreamMethods
     /// <summary>Like <see cref="Exec"/>, but in a new container with the settings of the task.</summary>
     public const string ExecInNew = "alloc.exec-new";
 
+    /// <summary>Pulls the image of a task's next version (<see cref="PullArguments"/>): answered with <c>{}</c> when the node has it.</summary>
+    public const string PullImage = "alloc.pull";
+
     /// <summary>Connects to a port of an allocation (<see cref="ForwardArguments"/>). The bytes travel in the frames of <see cref="Exec"/>.</summary>
     public const string Forward = "alloc.forward";
 
@@ -261,6 +264,11 @@ public sealed record MonitorArguments
 /// <param name="Port">The label of one of its ports.</param>
 public sealed record ForwardArguments(AllocationId AllocationId, string Port);
 
+/// <summary>Arguments of <see cref="StreamMethods.PullImage"/>.</summary>
+/// <param name="AllocationId">The allocation that runs the present version.</param>
+/// <param name="TaskJson">The next version of one of its tasks, as in a job.</param>
+public sealed record PullArguments(AllocationId AllocationId, string TaskJson);
+
 /// <summary>Arguments of <see cref="StreamMethods.Exec"/>.</summary>
 public sealed record ExecArguments
 {
@@ -296,6 +304,7 @@ public sealed record ExecArguments
 [JsonSerializable(typeof(LogSearch))]
 [JsonSerializable(typeof(FoundLines))]
 [JsonSerializable(typeof(ForwardArguments))]
+[JsonSerializable(typeof(PullArguments))]
 [JsonSerializable(typeof(FileArguments))]
 [JsonSerializable(typeof(AllocationArguments))]
 [JsonSerializable(typeof(ExecArguments))]

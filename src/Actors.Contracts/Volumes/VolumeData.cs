@@ -53,6 +53,13 @@ public sealed record VolumeData
 /// <param name="IsDump">It has the output of a command instead of the volume's files.</param>
 public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, DateTimeOffset At, long Bytes, TimeSpan Pause, bool IsDump)
 {
+    /// <summary>The feature that all servers need to record and undo releases.</summary>
+    public const string MarkFeature = "release-marks";
+
+    /// <summary>A release needs it until then, whatever the retention says; null: none does.</summary>
+    [Feature(MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? KeptUntil { get; init; }
+
     /// <summary>The target did not have it at the last check.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMissing { get; init; }
@@ -116,6 +123,14 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
 
     /// <summary>How long the last pass of a move is expected to take.</summary>
     public TimeSpan? ExpectedPause { get; init; }
+
+    /// <summary>A restore stages its data, and then waits until this is cleared.</summary>
+    [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsHeld { get; init; }
+
+    /// <summary>The node has the data of a restore that <see cref="IsHeld"/>.</summary>
+    [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStaged { get; init; }
 
     /// <summary>No allocation may use the volume now.</summary>
     public bool IsExclusive { get; init; }

@@ -24,6 +24,12 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>Replace a version that somebody else deploys meanwhile. Null: the command has no such option.</summary>
     public bool? Forces { get; init; }
 
+    /// <summary>Whether releases that fail their users are undone. Null: as before, and for a new job they are.</summary>
+    public bool? RollsBack { get; init; }
+
+    /// <summary>Make no backup before the migrations.</summary>
+    public bool SkipsMarks { get; init; }
+
     /// <summary>End as soon as the region has accepted the job.</summary>
     public bool Detaches { get; init; }
 }

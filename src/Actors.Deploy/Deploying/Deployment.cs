@@ -3,6 +3,7 @@ using Actors.Deploy.Building;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Verifying;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Deploying;
 
@@ -12,6 +13,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private readonly DeployTarget _target = input.Target;
     private readonly VersionGuard _guard = new(input.Target, user.ShowNote);
     private readonly KeyRings _keyRings = new(input.Target.Variables, user.ShowNote);
+    private readonly RegionReleases _releases = new(input.Target, user);
 
     /// <exception cref="DeployException">A step failed.</exception>
     /// <exception cref="ApiException">The region refused a request.</exception>
@@ -19,14 +21,15 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     {
         try
         {
-            await CheckAsync().ConfigureAwait(false);
+            var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
+            await CheckAsync(origin).ConfigureAwait(false);
             var built = await input.BuildAsync().ConfigureAwait(false);
             var release = await UploadAsync(built).ConfigureAwait(false);
             var plan = await PlanAsync(release).ConfigureAwait(false);
             if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan).ConfigureAwait(false);
-            var registration = await RegisterAsync(plan).ConfigureAwait(false);
+            var registration = await RegisterAsync(plan, origin).ConfigureAwait(false);
             return await VerifyAsync(plan, registration).ConfigureAwait(false);
         }
         catch (HttpRequestException e)
@@ -37,10 +40,11 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         }
     }
 
-    private async Task CheckAsync()
+    private async Task CheckAsync(SourceOrigin origin)
     {
         await input.CheckRightsAsync().ConfigureAwait(false);
         await _target.RememberJobAsync().ConfigureAwait(false);
+        await _releases.CheckCommitAsync(origin).ConfigureAwait(false);
         await input.CheckAsync().ConfigureAwait(false);
         await _target.Secrets.CheckAsync(input.RequiredVariables).ConfigureAwait(false);
     }
@@ -58,7 +62,8 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
 
         if (uploaded.Count > 0)
             user.ShowUploads(uploaded);
-        return await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
+        var release = await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
+        return release with { Document = release.Document with { Job = SchemaMeta.AddTo(release.Document.Job, uploaded) } };
     }
 
     private async Task<DeploymentPlan> PlanAsync(Release release)
@@ -68,7 +73,10 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
-        return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, release.Backups);
+        return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, release.Backups)
+        {
+            Migrations = _target.JobBefore is { } before ? JobSchema.Added(before, job) : [],
+        };
     }
 
     private async Task<DeploymentResult> DeclineAsync(DeploymentPlan plan)
@@ -82,6 +90,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     {
         // The question may have been open for long.
         await _guard.CheckAsync().ConfigureAwait(false);
+        await _releases.BeginAsync(plan).ConfigureAwait(false);
         var isPassword = plan.Secrets.Changes.ToLookup(secret => secret.Volume is not null);
         await _target.Secrets.StoreAsync(isPassword[true], user.ShowStoredSecrets).ConfigureAwait(false);
         await _target.Volumes.CreateAsync(plan.Volumes, user).ConfigureAwait(false);
@@ -90,10 +99,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         await _keyRings.StoreAsync().ConfigureAwait(false);
     }
 
-    private async Task<Registration> RegisterAsync(DeploymentPlan plan)
+    private async Task<Registration> RegisterAsync(DeploymentPlan plan, SourceOrigin origin)
     {
         var document = await input.CompleteAsync(plan.Document).ConfigureAwait(false);
-        var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
         return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin)).ConfigureAwait(false));
     }
 
@@ -106,11 +114,21 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (job.Multiregion is null)
             await _guard.CheckLatestAsync((ulong)registration.Change.JobModifyIndex).ConfigureAwait(false);
 
-        var verification = new JobVerification(_target, job);
-        if (end == RolloutEnd.Succeeded)
-            return new DeploymentResult(end, await verification.VerifyAsync().ConfigureAwait(false));
-        var remains = await verification.ReadRemainsAsync().ConfigureAwait(false);
-        var isPreviousRunning = end == RolloutEnd.Failed && !plan.IsNewJob && remains.Any(group => group.HasHealthyInstance);
-        return new DeploymentResult(end, remains) { IsPreviousRunning = isPreviousRunning };
+        var result = end == RolloutEnd.Succeeded
+            ? new DeploymentResult(end, await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false))
+            : await ReadRemainsAsync(plan, registration, end).ConfigureAwait(false);
+        return result with { SchemaNote = await _releases.ReadSchemaNoteAsync().ConfigureAwait(false) };
+    }
+
+    // After a rollback, the earlier version may still be starting.
+    private async Task<DeploymentResult> ReadRemainsAsync(DeploymentPlan plan, Registration registration, RolloutEnd end)
+    {
+        var isFailedUpdate = end == RolloutEnd.Failed && !plan.IsNewJob;
+        var running = isFailedUpdate ? await _target.FindJobAsync(_target.JobId).ConfigureAwait(false) : null;
+        var remains = running?.JobModifyIndex > (ulong)registration.Change.JobModifyIndex
+            ? await new JobVerification(_target, running).WaitForRemainsAsync().ConfigureAwait(false)
+            : await new JobVerification(_target, registration.Document.Job).ReadRemainsAsync().ConfigureAwait(false);
+        var isRunning = remains.Count > 0 && remains.All(group => group.HasHealthyInstance || group.Reach is null);
+        return new DeploymentResult(end, remains) { IsPreviousRunning = isFailedUpdate && isRunning };
     }
 }

@@ -7,6 +7,7 @@ using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Verifying;
 using Actors.JobSpec;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Deploying;
 
@@ -29,6 +30,9 @@ public interface IDeploymentUser
     Task<bool> ConfirmAsync(DeploymentPlan plan);
 
     void ShowCreatedVolume(string name, string node);
+
+    /// <summary>These volumes were backed up before the migrations.</summary>
+    void ShowMarks(IReadOnlyList<string> volumes);
 
     void ShowStoredSecrets(string path, IEnumerable<string> keys);
 
@@ -59,6 +63,9 @@ public interface IFolderUser : IDeploymentUser
 public sealed record DeploymentPlan(
     JobDocument Document, ApiPlan Changes, IReadOnlyList<VolumeSet> Volumes, SecretPlan Secrets, IReadOnlyDictionary<string, BackupSettings> Backups)
 {
+    /// <summary>Those that the job lacks so far. None for a new job.</summary>
+    public IReadOnlyList<SchemaChange> Migrations { get; init; } = [];
+
     public bool IsNewJob => Changes.Diff?.Type == DiffTypes.Added;
 
     public bool IsUnchanged => Changes.Diff?.Type == DiffTypes.None && Volumes.Count == 0;
@@ -85,6 +92,9 @@ public sealed record DeploymentResult(RolloutEnd Rollout, IReadOnlyList<GroupVer
 {
     /// <summary>The rollout failed, and <see cref="Groups"/> are those of the previous version.</summary>
     public bool IsPreviousRunning { get; init; }
+
+    /// <summary>Says that the database is newer than the version that runs, and what helps; or "".</summary>
+    public string SchemaNote { get; init; } = "";
 
     /// <summary>The end of the rollout, unless a group does not work for its users.</summary>
     public RolloutEnd End => Rollout == RolloutEnd.Succeeded && Groups.Any(group => group.Reach == Reach.Fails) ? RolloutEnd.Failed : Rollout;

@@ -15,6 +15,9 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
     // The names under which CI systems say who began the run.
     private static readonly string[] UserVariables = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "BUILD_REQUESTEDFOR"];
 
+    /// <summary>The folder has exactly the files of <see cref="Commit"/>.</summary>
+    public bool IsCommitted => Commit?.EndsWith(WithChanges, StringComparison.Ordinal) == false;
+
     public static async Task<SourceOrigin> FindAsync(string folder, Func<string, string?> variable, CancellationToken cancellation)
     {
         var user = UserVariables.Select(variable).FirstOrDefault(name => !string.IsNullOrEmpty(name));

@@ -1,6 +1,7 @@
 using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Dotnet;
 
@@ -36,8 +37,9 @@ internal sealed partial class DotnetCode
     public DotnetProgram Describe(DotnetProgram program, IEnumerable<byte[]> ownAssemblies)
     {
         var (assemblies, members) = (new HashSet<string>(StringComparer.Ordinal), new HashSet<string>(StringComparer.Ordinal));
+        var migrations = new List<SchemaChange>();
         foreach (var bytes in ownAssemblies)
-            ReadReferences(bytes, assemblies, members);
+            Read(bytes, assemblies, members, migrations);
 
         bool RefersTo(string start) => assemblies.Any(name => name.StartsWith(start, StringComparison.Ordinal));
         var isAspNet = assemblies.Contains("Microsoft.AspNetCore") || RefersTo("Microsoft.AspNetCore.Hosting");
@@ -51,12 +53,13 @@ internal sealed partial class DotnetCode
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
             HasMigrations = usesEntities && members.Contains("MigrationAttribute"),
+            Migrations = usesEntities ? [.. migrations.OrderBy(migration => migration.Id, StringComparer.Ordinal)] : [],
             MigratesItself = usesEntities && members.Overlaps(SchemaMethods),
         };
     }
 
     /// <param name="members">Gets the names of methods and types.</param>
-    private static void ReadReferences(byte[] assembly, HashSet<string> assemblies, HashSet<string> members)
+    private static void Read(byte[] assembly, HashSet<string> assemblies, HashSet<string> members, List<SchemaChange> migrations)
     {
         try
         {
@@ -65,6 +68,7 @@ internal sealed partial class DotnetCode
             assemblies.UnionWith(metadata.AssemblyReferences.Select(handle => metadata.GetString(metadata.GetAssemblyReference(handle).Name)));
             members.UnionWith(metadata.MemberReferences.Select(handle => metadata.GetString(metadata.GetMemberReference(handle).Name)));
             members.UnionWith(metadata.TypeReferences.Select(handle => metadata.GetString(metadata.GetTypeReference(handle).Name)));
+            migrations.AddRange(MigrationReader.Read(metadata, file.GetMethodBody));
         }
         catch (Exception e) when (e is BadImageFormatException or InvalidOperationException)
         {

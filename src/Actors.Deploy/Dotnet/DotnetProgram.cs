@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Dotnet;
 
@@ -18,6 +19,12 @@ public sealed record DotnetProgram
 
     /// <summary>It contains migrations of EF Core.</summary>
     public bool HasMigrations { get; init; }
+
+    /// <summary>Those migrations, the oldest first.</summary>
+    public IReadOnlyList<SchemaChange> Migrations { get; init; } = [];
+
+    /// <summary>It can keep a database of EF Core in a file.</summary>
+    public bool HasSqlite => Packages.Any(name => name.StartsWith("Microsoft.EntityFrameworkCore.Sqlite", StringComparison.Ordinal));
 
     /// <summary>It creates or migrates a database with its own code.</summary>
     public bool MigratesItself { get; init; }

@@ -2,6 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.Deploy.Source;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Dotnet;
@@ -14,7 +15,12 @@ internal static class Migrations
     /// <summary>The task that fills a volume writes this file into the allocation's folder when it is done.</summary>
     public const string FilledFile = "data/filled";
 
+    private const string HookVariable = "DOTNET_STARTUP_HOOKS";
+    private const string HookPath = $"${{NOMAD_TASK_DIR}}/migrations/{MigrationHook.FileName}";
+
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
+
+    public static bool RunsHook(JobTask task) => task.Env.GetValueOrDefault(HookVariable) == HookPath;
 
     /// <summary>Without being asked, only a database that this job has is changed, and only if no program does that itself.</summary>
     /// <exception cref="DeployException">The settings ask for migrations that the service cannot run.</exception>
@@ -43,10 +49,10 @@ internal static class Migrations
 
         // One after the other, because two programs may have the same migrations.
         var runs = new List<AppService>();
-        foreach (var service in services.Where(service => service is { Migrates: true, Volumes.Count: 0 }))
+        foreach (var service in services.Where(service => service.Migrates && !NeedsVolume(service)))
         {
             var databases = service.After.Where(name => !services.Any(other => other.Name == name && other.RunsOnce));
-            runs.Add(new AppService(NameOf(service), [Copy(service, hook)], Patient(new AppUpdates(service.Updates.Limits)))
+            runs.Add(new AppService(NameOf(service), [WithoutVolumes(Copy(service, hook))], Patient(new AppUpdates(service.Updates.Limits)))
             {
                 RunsOnce = true,
                 After = [.. databases, .. runs.Select(run => run.Name)],
@@ -58,10 +64,31 @@ internal static class Migrations
         AppService Wait(AppService service) => service.Main.Build is null
             ? service
             : service with { After = [.. service.After, .. runs.Select(run => run.Name)] };
-        return [.. runs, .. services.Select(service => service is { Migrates: true, Volumes.Count: > 0 } ? InOwnGroup(service, hook) : service).Select(Wait)];
+        return [.. runs, .. services.Select(service => service.Migrates && NeedsVolume(service) ? InOwnGroup(service, hook) : service).Select(Wait)];
     }
 
-    // Its database may be a file, which the old version must have closed.
+    // A volume may have the database, the working directory, or files that came with the application.
+    private static bool NeedsVolume(AppService service)
+    {
+        var (main, task) = (service.Main, service.Main.Task);
+        if (service.Volumes.Count == 0)
+            return false;
+        var hasFile = ConnectionStrings.FilesOf(main).Any() || (main.Dotnet!.HasSqlite && !service.UsesOwnDatabase);
+        var hasInput = task.VolumeMounts.Index()
+            .Any(mount => mount.Item.ReadOnly == true || TaskMeta.Seed(mount.Index).Read(task.Meta) is TaskMeta.Once or TaskMeta.Update);
+        return hasFile || hasInput || service.Settings.Volume == SourceVolume.WorkingDirectory;
+    }
+
+    // The program may write into these folders while it starts, so a container gets empty ones.
+    private static AppProgram WithoutVolumes(AppProgram copy)
+    {
+        var task = copy.Task;
+        var folders = TaskMeta.InstanceVolumes.Read(task.Meta).Concat(task.VolumeMounts.Select(mount => mount.Destination));
+        var meta = NodeSummary.IsContainerDriver(task.Driver) ? TaskMeta.InstanceVolumes.With(task.Meta, [.. folders]) : task.Meta;
+        return copy with { Task = task with { VolumeMounts = [], Meta = meta } };
+    }
+
+    // The old version must have closed the file of its database.
     private static AppService InOwnGroup(AppService service, StoredImage hook)
     {
         var copy = Copy(service, hook);
@@ -78,7 +105,10 @@ internal static class Migrations
         {
             Name = NameOf(service),
             Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = StoreAddress.OfLayer(hook.Repository, hook.Layers[0]), Destination = Folder }],
-            Env = main.Task.Env.SetItem("DOTNET_STARTUP_HOOKS", $"${{NOMAD_TASK_DIR}}/migrations/{MigrationHook.FileName}"),
+            Env = main.Task.Env.SetItem(HookVariable, HookPath),
+
+            // A migration that has failed would fail again.
+            Meta = TaskMeta.UnhealthyRestarts.With(main.Task.Meta, 1),
         };
         return main with { Task = task, Dotnet = null };
     }

@@ -2,6 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
+using Actors.Deploy.Dotnet;
 
 namespace Actors.Deploy.Jobs;
 
@@ -35,7 +36,7 @@ public sealed class JobFileInput(DeployTarget target, App app, AppSettings setti
             services.AddRange(sources.Key is null ? built.Services.Select(AsGroup) : built.Services);
         }
 
-        return services;
+        return await DotnetImage.InspectAsync(services, Target.Cancellation).ConfigureAwait(false);
     }
 
     public override Task<Release> CreateReleaseAsync(IReadOnlyList<BuiltService> uploaded) =>

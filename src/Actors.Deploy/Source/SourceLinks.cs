@@ -88,7 +88,8 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             report.AddFound(caller.Name, $"may call {image.Name} ({host}:{port})");
         }
 
-        return caller.WithMain(_ => main) with { UsesOwnDatabase = connections.Count > 0, Network = _hasNames ? new NetworkResource { Mode = "bridge" } : null };
+        var network = _hasNames ? new NetworkResource { Mode = "bridge" } : null;
+        return caller.WithMain(_ => main) with { UsesOwnDatabase = connections.Count > 0, Network = network };
     }
 
     private IEnumerable<(string Name, string Expression)> ConnectionsTo(AppService image, AppService caller, List<AppService> images)

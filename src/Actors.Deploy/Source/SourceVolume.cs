@@ -11,7 +11,7 @@ namespace Actors.Deploy.Source;
 /// <summary>Gives a service the folder that <c>volume</c> of its settings names. A new volume gets the files that the build has there.</summary>
 internal static class SourceVolume
 {
-    private const string WorkingDirectory = ".";
+    public const string WorkingDirectory = ".";
     private const string TaskFolder = "${NOMAD_TASK_DIR}/volume";
 
     // Arguments: the volume, and what to copy into it.

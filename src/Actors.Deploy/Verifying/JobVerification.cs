@@ -16,7 +16,7 @@ public sealed record GroupVerdict(
     string Name, string Instances, bool HasHealthyInstance, IReadOnlyList<string> Addresses, IReadOnlyList<string> Problems, Reach? Reach);
 
 /// <summary>Finds out where the services of a job run and what their addresses answer.</summary>
-internal sealed class JobVerification(DeployTarget target, Job job)
+public sealed class JobVerification(DeployTarget target, Job job)
 {
     private static readonly TimeSpan AnswerLimit = TimeSpan.FromSeconds(3);
 
@@ -30,6 +30,12 @@ internal sealed class JobVerification(DeployTarget target, Job job)
 
     private readonly CancellationToken _cancellation = target.Cancellation;
 
+    /// <summary>Verifies the version that the region has now.</summary>
+    public static async Task<IReadOnlyList<GroupVerdict>> OfRunningAsync(DeployTarget target) =>
+        await target.FindJobAsync(target.JobId).ConfigureAwait(false) is { } job
+            ? await new JobVerification(target, job).VerifyAsync().ConfigureAwait(false)
+            : [];
+
     /// <summary>Waits for instances that are still starting, and asks the addresses.</summary>
     public async Task<IReadOnlyList<GroupVerdict>> VerifyAsync()
     {
@@ -41,8 +47,12 @@ internal sealed class JobVerification(DeployTarget target, Job job)
     }
 
     /// <summary>What runs after a rollout that did not succeed. No address is asked.</summary>
-    public async Task<IReadOnlyList<GroupVerdict>> ReadRemainsAsync() =>
-        (await ReadAsync().ConfigureAwait(false)).ConvertAll(group => ToVerdict(group, [], group.IsComplete ? null : Reach.Fails));
+    public async Task<IReadOnlyList<GroupVerdict>> ReadRemainsAsync() => (await ReadAsync().ConfigureAwait(false)).ConvertAll(AsRemains);
+
+    /// <summary>The same, after instances that are still starting.</summary>
+    public async Task<IReadOnlyList<GroupVerdict>> WaitForRemainsAsync() => (await WaitForInstancesAsync().ConfigureAwait(false)).ConvertAll(AsRemains);
+
+    private static GroupVerdict AsRemains(Group group) => ToVerdict(group, [], group.IsComplete ? null : Reach.Fails);
 
     private async Task<List<Group>> WaitForInstancesAsync()
     {

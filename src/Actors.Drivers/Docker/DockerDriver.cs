@@ -24,6 +24,9 @@ public sealed partial class DockerDriver : ITaskDriver
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RemoveRetry = TimeSpan.FromSeconds(1);
 
+    /// <summary>Migrations may run for this long before the task with a pulled image starts.</summary>
+    private static readonly TimeSpan KeptForStart = TimeSpan.FromMinutes(15);
+
     /// <summary>The engine starts several programs to report its version and settings, which is slow on a busy machine.</summary>
     private static readonly TimeSpan DescribeWithin = TimeSpan.FromMinutes(1);
 
@@ -110,6 +113,21 @@ public sealed partial class DockerDriver : ITaskDriver
         }
 
         return Attach(task, created, ContainerSight.Watched, container, events);
+    }
+
+    /// <summary>Pulls the image of a task that is about to start. If it never does, the image is removed like any unused one.</summary>
+    /// <exception cref="DriverException">The image cannot be pulled.</exception>
+    public async Task PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
+    {
+        var user = task with { Task = $"{task.Task}-next" };
+        var image = await _images.EnsureAsync(user, new ConfigReader(Schema.Canonical(task.Config)), events, cancellationToken).ConfigureAwait(false);
+        _ = ReleaseLaterAsync();
+
+        async Task ReleaseLaterAsync()
+        {
+            await Task.Delay(KeptForStart, _time, CancellationToken.None).ConfigureAwait(false);
+            if (!_isDisposed) _collector.Release(image.ToString(), user.HostName, user.NodeId);
+        }
     }
 
     public Task<IDriverTask?> RecoverAsync(TaskConfig task, TaskHandle? handle, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>

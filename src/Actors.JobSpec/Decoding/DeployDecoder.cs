@@ -16,6 +16,7 @@ internal static class DeployDecoder
         Name = b.Text("name"),
         Namespace = b.Text("namespace"),
         Context = b.Text("context"),
+        Rollback = b.Flag("rollback"),
         Variables = b.TextMap("variables"),
         Build = b.One("build", "Build", BuildSettings.Decode),
         Services = b.ByLabel("service", "Services", Service),

@@ -72,6 +72,8 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
     {
         if (region.Operator.HostVolumes.Values.Any(other => other.Name == wanted.Name && other.Namespace == wanted.Namespace))
             return ([], $"A volume named {wanted.Name} exists already. Delete it, or choose another name");
+        if (region.Operator.HostVolumes.Values.FirstOrDefault(other => other.Name == wanted.Name) is { } namesake && wanted.Name != Source!.Name)
+            return ([], $"{wanted.Name} is a volume of the namespace {namesake.Namespace}, and would not get this data. For that, use pbm refresh");
         var (node, why) = HostVolumePlacement.Choose(region, wanted);
         return node is null ? ([], $"No node can take volume {wanted.Name}: {why}") : Plan(region, wanted.SwitchTo(node, 0), Guid.Parse(wanted.Id), now);
     }

@@ -40,6 +40,8 @@ public sealed record AlertKind(string Name, string Several)
 
     public static AlertKind DeploymentFailed { get; } = new("deployment-failed", "deployments failed");
 
+    public static AlertKind ReleaseFailed { get; } = new("release-failed", "releases fail their users");
+
     public static AlertKind PeriodicFailed { get; } = new("periodic-job-failed", "runs of periodic jobs failed");
 
     public static AlertKind PeriodicStuck { get; } = new("periodic-job-stuck", "periodic jobs are stuck");

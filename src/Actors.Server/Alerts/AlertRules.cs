@@ -5,7 +5,9 @@ using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
 using Actors.Operations.Capacity;
 using Actors.Operations.Health;
+using Actors.Operations.Releases;
 using Actors.Server.Following;
+using Actors.Server.Releases;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Tls;
@@ -24,6 +26,8 @@ public sealed record AlertFacts(RegionState State, DateTimeOffset Now, IExplaine
     public string? Warning { get; init; }
 
     public IReadOnlyList<Followed> Followed { get; init; } = [];
+
+    public IReadOnlyList<ReleaseRecord> Releases { get; init; } = [];
 
     public bool HasBackupTarget { get; init; }
 
@@ -78,6 +82,7 @@ public static class AlertRules
         .. LostNodes(facts),
         .. FailingServices(facts),
         .. FailedDeployments(facts, settings),
+        .. ReleaseAlerts.Find(facts),
         .. FailedRuns(facts, settings),
         .. PeriodicAlerts.Find(facts),
         .. PeriodicAlerts.FindFailedCommands(facts),

@@ -3,6 +3,7 @@ using Actors.Server.Certificates;
 using Actors.Server.Following;
 using Actors.Server.Hosting;
 using Actors.Server.Leader;
+using Actors.Server.Releases;
 using Actors.Server.Variables;
 using Actors.State;
 using Microsoft.Extensions.Logging;
@@ -84,6 +85,7 @@ internal sealed class AlertService(
             Warning = region.Warning,
             Certificates = read.All,
             Followed = Followed.All(records, state),
+            Releases = [.. ReleaseRecords.All(records, state)],
             Pools = [.. machines.LedgersIn(state)],
             HasBackupTarget = region.HasBackupTarget,
             RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,

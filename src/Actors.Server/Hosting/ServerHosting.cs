@@ -10,6 +10,7 @@ using Actors.Server.Leader;
 using Actors.Server.Link;
 using Actors.Server.Machines;
 using Actors.Server.Regions;
+using Actors.Server.Releases;
 using Actors.Server.Sizing;
 using Actors.Server.Usage;
 using Actors.Server.Variables;
@@ -85,6 +86,11 @@ public static class ServerHosting
             .AddSingleton<VolumeServices>()
             .AddSingleton(provider => new Lazy<VolumeServices>(provider.GetRequiredService<VolumeServices>))
             .AddHostedService<RecoveryStart>()
+            .AddSingleton<ReleaseRecords>()
+            .AddDuty<ReleaseKeeper>()
+            .AddHostedService(provider => provider.GetRequiredService<ReleaseKeeper>())
+            .AddDuty<AppRemovals>()
+            .AddSingleton<IAppRemovals>(provider => provider.GetRequiredService<AppRemovals>())
             .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton<CertificateStore>()
             .AddDuty<CertificateKeeper>()

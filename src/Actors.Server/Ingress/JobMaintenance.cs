@@ -1,5 +1,3 @@
-using System.Security.Cryptography;
-using System.Text;
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Ingress;
@@ -15,9 +13,7 @@ public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
 {
     private const string Prefix = "maintenance/";
 
-    // Paths of variables have fewer characters than IDs of jobs.
-    public static RecordKey<JobMaintenance> KeyOf(JobId job) =>
-        new(Prefix + Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(job.ToString())), 0, 16), JobMaintenanceJson.Default.JobMaintenance);
+    public static RecordKey<JobMaintenance> KeyOf(JobId job) => new(Prefix + RegionRecords.NameOf(job), JobMaintenanceJson.Default.JobMaintenance);
 
     /// <summary>What the jobs of a region ask of the ingress, with their maintenance pages.</summary>
     public static IReadOnlyList<JobClaim> ClaimsOf(RegionState state, RegionRecords records)

@@ -1,4 +1,6 @@
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Contracts;
@@ -26,6 +28,9 @@ public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider 
     private static readonly TimeSpan WriteWithin = TimeSpan.FromSeconds(30);
 
     private readonly ConditionalWeakTable<StoredVariable, object> _opened = [];
+
+    /// <summary>Stands for a job in the name of a record. Paths of variables have fewer characters than IDs of jobs.</summary>
+    public static string NameOf(JobId job) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(job.ToString())), 0, 16);
 
     /// <summary>The rest of each record's name that starts with a prefix.</summary>
     public static IEnumerable<string> NamesIn(RegionState state, string prefix)
@@ -68,6 +73,11 @@ public sealed class RegionRecords(IRegion region, Keyring keyring, TimeProvider 
 
     /// <exception cref="RegionUnavailableException">The region does not accept changes now.</exception>
     public Task DeleteAsync<T>(RecordKey<T> key, CancellationToken cancellationToken) => SendAsync(new DeleteVariable(NewCommand(), Home, key.Path), cancellationToken);
+
+    /// <summary>Deletes a record, unless it has changed since it was read.</summary>
+    /// <exception cref="RegionUnavailableException">The region does not accept changes now.</exception>
+    public Task DeleteAsync<T>(RegionState read, RecordKey<T> key, CancellationToken cancellationToken) => SendAsync(
+        new DeleteVariable(NewCommand(), Home, key.Path, ExpectedIndex: read.Operator.Variables.Find(Home, key.Path)?.ModifyIndex), cancellationToken);
 
     /// <summary>The context of a command that the servers send by themselves.</summary>
     public CommandContext NewCommand() => new(Guid.NewGuid().ToString("D"), time.GetUtcNow() + WriteWithin) { SeenIndex = region.State.Index };

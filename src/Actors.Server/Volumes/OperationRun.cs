@@ -170,8 +170,16 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
             await _region.AskAboutCopyAsync(Worker, StreamMethods.ReserveVolumeCopy, volume, copy, cancellationToken).ConfigureAwait(false);
         }
 
+        if (Operation.IsHeld) await WaitWhileHeldAsync().ConfigureAwait(false);
         await StopWritersAsync().ConfigureAwait(false);
         await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private async Task WaitWhileHeldAsync()
+    {
+        await ChangeAsync((_, volume, operation) => volume.With(operation with { IsStaged = true })).ConfigureAwait(false);
+        while (OwnVolumes(_region.State).Any(volume => volume.Data!.Operation!.IsHeld))
+            await Task.Delay(LookInterval, services.Time, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task MoveAsync()

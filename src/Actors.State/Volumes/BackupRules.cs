@@ -61,7 +61,7 @@ public static class BackupRules
             .Concat(all.DistinctBy(DayOf).Take(volume.Backup?.KeepDaily ?? DaysKept))
             .Concat(all.DistinctBy(backup => DayOf(backup) / 7).Take(volume.Backup?.KeepWeekly ?? WeeksKept))
             .ToHashSet();
-        return [.. listed.Where(backup => backup.IsMissing || kept.Contains(backup))];
+        return [.. listed.Where(backup => backup.IsMissing || backup.KeptUntil > added.At || kept.Contains(backup))];
 
         static int DayOf(VolumeBackup backup) => DateOnly.FromDateTime(backup.At.UtcDateTime).DayNumber;
     }

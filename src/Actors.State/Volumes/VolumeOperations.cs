@@ -39,6 +39,7 @@ public static class VolumeOperations
             StartedAt = now,
             Generation = Math.Max(now.ToUnixTimeMilliseconds(), operation.Generation + 1),
             ExpectedPause = null,
+            IsStaged = false,
             Failures = operation.Failures + 1,
         },
     };

@@ -10,6 +10,8 @@ namespace Actors.Web.Jobs;
 /// <param name="Note">Type and version.</param>
 public sealed record JobHeadModel(JobId Id, string State, Tone Tone, string Note, bool IsStopped, string Tab, IReadOnlyList<JobTab> Tabs)
 {
+    public bool HasEarlierVersion { get; init; }
+
     public static JobHeadModel Of(RegionState state, JobState job, string tab, DateTimeOffset now)
     {
         var row = JobRow.Of(state, job).WithHealth(state, now);
@@ -27,7 +29,10 @@ public sealed record JobHeadModel(JobId Id, string State, Tone Tone, string Note
                 new("versions", "Versions", job.Versions.Count()),
                 new("timeline", "Timeline", null),
                 new("definition", "Definition", null),
-            ]);
+            ])
+        {
+            HasEarlierVersion = job.Versions.Skip(1).Any(),
+        };
     }
 }
 

@@ -92,6 +92,20 @@ public sealed class TeamJourney(TeamRegion region) : IClassFixture<TeamRegion>
         Assert.Contains("Context \"lab\" does not exist", run.Error);
     }
 
+    [Fact]
+    public async Task An_address_that_contradicts_the_context_of_the_file_is_refused()
+    {
+        region.Write("bound/deploy.hcl", "context = \"prod\"");
+        var job = region.Write("bound/app.nomad.hcl", Job("bound", "true"));
+        var address = $"https://127.0.0.1:{FreePorts.Take(1)[0]}";
+
+        var elsewhere = await region.RunAsync("admin", ["up", "-yes", job], address);
+        var forced = await region.RunAsync("admin", ["up", "-yes", "-force", job], address);
+
+        Assert.Contains($"names the context prod, but the address {address} is none of its servers", elsewhere.Error);
+        Assert.Contains($"cannot reach an agent at {address}", forced.Error);
+    }
+
     [Theory]
     [InlineData("new", "pbm1.eyJOYW1l", "incomplete or damaged")]
     [InlineData("new", "pbm1.e30", "incomplete or damaged")]

@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using System.Text;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -49,6 +50,36 @@ internal static class AllocExecCommand
         1,
         1,
         RunActionAsync);
+
+    /// <summary>Runs a command in a task without input.</summary>
+    /// <returns>Its exit code, and all that it wrote or why it did not run.</returns>
+    public static async Task<(int Code, string Output)> CaptureAsync(
+        Invocation invocation, ApiClient api, string id, string task, IReadOnlyList<string> command)
+    {
+        using var written = new MemoryStream();
+        var cli = new CliContext
+        {
+            Out = TextWriter.Null,
+            Error = TextWriter.Null,
+            In = TextReader.Null,
+            OpenOutput = () => written,
+            OpenError = () => written,
+            Variable = invocation.Cli.Variable,
+            WorkingDirectory = invocation.Cli.WorkingDirectory,
+        };
+        try
+        {
+            var request = new ExecRequest(task, command, InNewContainer: false, HasTerminal: false);
+            using var socket = await api.Allocations.OpenExecAsync(id, request, invocation.Cancellation).ConfigureAwait(false);
+            using var session = new ExecSession(socket, cli, new EscapeReader(null));
+            var code = await session.RunAsync(input: false, tty: false, invocation.Cancellation).ConfigureAwait(false);
+            return (code, Encoding.UTF8.GetString(written.ToArray()));
+        }
+        catch (Exception e) when (e is CommandFailedException or ApiException { IsForbidden: false })
+        {
+            return (1, e.Message);
+        }
+    }
 
     private static async Task<int> RunAsync(Invocation invocation)
     {

@@ -55,9 +55,11 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         var cli = invocation.Cli;
         cli.Out.WriteLine($"Written  {workflow.Path}");
         if (api.Address.IsLoopback)
-            Output.Note(cli, $"Only a runner on this machine reaches {Address}. For GitHub's runners, repeat the command with the region's public address in -address.");
+            Output.Note(cli, $"Only a runner on this machine reaches {Address}. "
+                + "For GitHub's runners, repeat the command with the region's public address in -address.");
         if (workflow.Download is null)
-            Output.Note(cli, $"Set the variable {GitHubWorkflow.DownloadVariable} of the repository to an address from which the workflow can download pbm-linux-x64.tar.gz.");
+            Output.Note(cli, $"Set the variable {GitHubWorkflow.DownloadVariable} of the repository "
+                + "to an address from which the workflow can download pbm-linux-x64.tar.gz.");
         cli.Out.WriteLine($"The branch {access.Branch} of {access.Repository} may deploy into the namespace {access.Namespace}. No secret is stored. Commit the workflow and push it.");
         return 0;
     }

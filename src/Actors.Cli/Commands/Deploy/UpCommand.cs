@@ -14,6 +14,8 @@ namespace Actors.Cli.Commands.Deploy;
 /// <summary><c>pbm up</c>: builds an application, uploads it to the region, and runs it.</summary>
 internal static class UpCommand
 {
+    private static readonly TimeSpan WatchPause = TimeSpan.FromSeconds(1);
+
     public static Command Make() => new(
         "up",
         "[folder|file]",
@@ -21,7 +23,9 @@ internal static class UpCommand
         [
             Flag.Text("env", "name", $"Environment in {DeployFile.Name}, such as production."),
             Flag.Switch("yes", "Skip the confirmation."),
-            Flag.Switch("force", "Replace the job even if somebody else deploys it while this command runs."),
+            Flag.Switch("force", "Deploy even if somebody else does meanwhile, this commit was undone, or NOMAD_ADDR contradicts the file's context."),
+            Flag.Switch("skip-backup", "Make no backup before the migrations."),
+            Flag.Switch("watch", "Wait until the release is confirmed, which takes 10 minutes. The exit code is 1 if it fails its users."),
             Flag.Switch("write", "Save the generated job file. Later runs of \"pbm up\" use it."),
             .. ComposeProject.Flags,
             Flag.Text("arch", "name", "Architecture to build for, such as arm64. Default: that of most nodes."),
@@ -41,7 +45,7 @@ internal static class UpCommand
     {
         var app = ComposeProject.FindApp(invocation);
         var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-        invocation = invocation.ChooseContext(settings.Values.Context);
+        invocation = settings.ChooseContext(invocation);
         using var api = new ApiClient(invocation);
         CheckFlags(invocation, app);
         if (invocation.Flags.Has("ci"))
@@ -51,8 +55,24 @@ internal static class UpCommand
         var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
         using var target = input.Target;
         var result = await new Deployment(input, user).RunAsync().ConfigureAwait(false);
-        user.ShowResult(result);
-        return (int)result.End;
+        UpTerminal.ShowResult(invocation.Cli, result);
+        if (!invocation.Flags.IsOn("watch") || result is not { End: RolloutEnd.Succeeded, Groups.Count: > 0 })
+            return (int)result.End;
+        return await WatchAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace)).ConfigureAwait(false);
+    }
+
+    private static async Task<int> WatchAsync(Invocation invocation, ProjectJob job)
+    {
+        Output.Say(invocation.Cli, "Watching the requests of this release");
+        var release = await job.ReadReleaseAsync().ConfigureAwait(false);
+        while (release is { Verdict: "Pending" } or { IsUndoing: true })
+        {
+            await Task.Delay(WatchPause, invocation.Cancellation).ConfigureAwait(false);
+            release = await job.ReadReleaseAsync().ConfigureAwait(false);
+        }
+
+        Output.Say(invocation.Cli, release is { Finding.Length: > 0 } ? release.Finding : "The region has no verdict on this release");
+        return release is { HasFailed: true } ? 1 : 0;
     }
 
     private static void CheckFlags(Invocation invocation, App app)

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
+using Actors.Connection;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Text;
@@ -19,7 +20,7 @@ internal static partial class UpSettings
         var path = Path.Combine(app.Folder, DeployFile.Name);
         var name = invocation.Flags.Text("env");
         if (!File.Exists(path))
-            return name is null ? new AppSettings(new DeploySettings(), null, false) : await WithoutFileAsync(invocation, app, name, path).ConfigureAwait(false);
+            return name is null ? new(new DeploySettings(), null, false) : await WithoutFileAsync(invocation, app, name, path).ConfigureAwait(false);
         var text = await JobSource.ReadAsync(invocation, path).ConfigureAwait(false);
         var parsed = DeployFile.Parse(text, path);
         foreach (var diagnostic in parsed.Diagnostics)
@@ -41,6 +42,31 @@ internal static partial class UpSettings
         _ => app.Name,
     };
 
+    /// <summary>The invocation with the context that the settings name.</summary>
+    /// <exception cref="CommandFailedException">An address leads elsewhere.</exception>
+    public static Invocation ChooseContext(this AppSettings settings, Invocation invocation)
+    {
+        var name = settings.Values.Context;
+        var chosen = invocation.ChooseContext(name);
+        if (name.Length == 0 || invocation.Flags.IsOn("force") || invocation.Variable(AgentConnection.AddressVariable) is not { Length: > 0 } address)
+            return chosen;
+        if (new ContextStore(invocation.Variable).Find(name) is not { } context || context.HasServer(address))
+            return chosen;
+        var further = invocation.Command.AllFlags.Any(flag => flag.Name == "force") ? " If that is what you want, use -force." : "";
+        throw new CommandFailedException(
+            $"{DeployFile.Name} names the context {name}, but the address {address} is none of its servers. Nothing was changed. "
+            + $"Leave out -address, and unset NOMAD_ADDR.{further}");
+    }
+
+    /// <summary>The ID and the namespace of the job that <c>pbm up</c> deploys.</summary>
+    public static async Task<(string Id, string Namespace)> JobOfAsync(this AppSettings settings, Invocation invocation, App app)
+    {
+        if (app.Kind != AppKind.JobFile)
+            return (settings.JobId(await NameAsync(invocation, app).ConfigureAwait(false)), settings.Namespace(invocation) ?? JobId.DefaultNamespace);
+        var job = (await settings.LoadJobAsync(invocation, app).ConfigureAwait(false)).Job;
+        return (job.Id, job.Namespace);
+    }
+
     /// <summary>The namespace that the command line or the settings name, or null.</summary>
     public static string? Namespace(this AppSettings settings, Invocation invocation) =>
         invocation.Setting("namespace") ?? (settings.Values.Namespace.Length > 0 ? settings.Values.Namespace : null);
@@ -51,6 +77,8 @@ internal static partial class UpSettings
         Architecture = invocation.Flags.Text("arch"),
         Driver = invocation.Flags.Text("driver"),
         Forces = invocation.Flags.IsOn("force"),
+        RollsBack = settings.Values.Rollback,
+        SkipsMarks = invocation.Flags.IsOn("skip-backup"),
         Detaches = invocation.Flags.IsOn("detach"),
     };
 

@@ -79,6 +79,8 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
 
     public void ShowCreatedVolume(string name, string node) => _cli.Out.WriteLine($"Created  volume {name} on {node}");
 
+    public void ShowMarks(IReadOnlyList<string> volumes) => _cli.Out.WriteLine($"Backup   {string.Join(", ", volumes)}, for \"pbm undo -data\"");
+
     public void ShowStoredSecrets(string path, IEnumerable<string> keys)
     {
         // The plan has named them.
@@ -87,30 +89,33 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     public async Task<RolloutEnd> FollowRolloutAsync(Registration registration) => (RolloutEnd)await FollowUp
         .RunAsync(invocation, api, registration.Change, "Job registration successful", registration.Document.Warnings).ConfigureAwait(false);
 
-    public void ShowResult(DeploymentResult result)
+    public static void ShowResult(CliContext cli, DeploymentResult result)
     {
         if (result.IsPreviousRunning)
-            _cli.Out.WriteLine("The previous version is still running:");
+            cli.Out.WriteLine("The previous version is still running:");
         var names = result.Groups.Select(group => group.Name.Length).DefaultIfEmpty().Max();
         var counts = result.Groups.Select(group => group.Instances.Length).DefaultIfEmpty().Max();
         foreach (var group in result.Groups)
         {
             var addresses = string.Join(", ", group.Addresses);
-            _cli.Out.WriteLine($"{MarkOf(group.Reach)} {group.Name.PadRight(names)}  {group.Instances.PadRight(counts)}  {addresses}".TrimEnd());
+            cli.Out.WriteLine($"{MarkOf(cli, group.Reach)} {group.Name.PadRight(names)}  {group.Instances.PadRight(counts)}  {addresses}".TrimEnd());
             foreach (var problem in group.Problems)
-                _cli.Out.WriteLine($"    {problem}");
+                cli.Out.WriteLine($"    {problem}");
         }
+
+        if (result.SchemaNote.Length > 0)
+            Output.Note(cli, result.SchemaNote);
     }
 
     private static string Size(long bytes) => bytes < 1_000_000
         ? string.Create(CultureInfo.InvariantCulture, $"{(bytes + 999) / 1000} KB")
         : string.Create(CultureInfo.InvariantCulture, $"{bytes / 1e6:0} MB");
 
-    private string MarkOf(Reach? reach) => reach switch
+    private static string MarkOf(CliContext cli, Reach? reach) => reach switch
     {
-        Reach.Works => _cli.Paint(Paint.Green, "✓"),
-        Reach.Unknown => _cli.Paint(Paint.Yellow, "?"),
-        Reach.Fails => _cli.Paint(Paint.Red, "✗"),
+        Reach.Works => cli.Paint(Paint.Green, "✓"),
+        Reach.Unknown => cli.Paint(Paint.Yellow, "?"),
+        Reach.Fails => cli.Paint(Paint.Red, "✗"),
         _ => "-",
     };
 }

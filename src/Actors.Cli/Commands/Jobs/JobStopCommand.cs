@@ -7,10 +7,13 @@ namespace Actors.Cli.Commands.Jobs;
 /// <summary><c>pbm job stop</c>.</summary>
 internal static class JobStopCommand
 {
+    private static readonly TimeSpan EndWithin = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
+
     public static Command Make() => new(
         "job stop",
         "<job>",
-        "Stop a job and its allocations. An ID prefix is accepted after a confirmation.",
+        "Stop a job, and wait until its tasks have ended. An ID prefix is accepted after a confirmation.",
         [
             Flag.Switch("purge", "Delete the job after its allocations have stopped."),
             Flag.Switch("global", "Stop the job in all regions of its multiregion block."),
@@ -23,6 +26,34 @@ internal static class JobStopCommand
         1,
         int.MaxValue,
         RunAsync);
+
+    /// <returns>False: some still run after two minutes.</returns>
+    public static async Task<bool> WaitForTasksAsync(Invocation invocation, ApiClient api, string id, string jobNamespace)
+    {
+        var time = invocation.Cli.Time;
+        for (var begun = time.GetTimestamp(); await HasTasksAsync().ConfigureAwait(false);)
+        {
+            if (time.GetElapsedTime(begun) > EndWithin)
+                return false;
+            await Task.Delay(Pause, time, invocation.Cancellation).ConfigureAwait(false);
+        }
+
+        return true;
+
+        async Task<bool> HasTasksAsync()
+        {
+            try
+            {
+                var allocations = await api.Jobs.ListAllocationsAsync(id, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+                return allocations.Any(allocation => allocation.ClientStatus == "running");
+            }
+            catch (ApiException e) when (e.IsForbidden || e.IsNotFound)
+            {
+                // A token may stop jobs without reading them.
+                return false;
+            }
+        }
+    }
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
@@ -41,7 +72,11 @@ internal static class JobStopCommand
             if (id != prefix && !invocation.Flags.IsOn("yes") && !Asked(invocation, id))
                 return 0;
             var change = await api.Jobs.StopAsync(id, request, ns, invocation.Cancellation).ConfigureAwait(false);
-            var ended = await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" stopped").ConfigureAwait(false);
+            var hasEnded = invocation.Flags.IsOn("detach") || await WaitForTasksAsync(invocation, api, id, ns).ConfigureAwait(false);
+            var done = hasEnded
+                ? $"Job \"{id}\" stopped"
+                : $"Job \"{id}\" is stopping, but tasks still run. To follow them: pbm status {Output.JobArgument(ns, id)}";
+            var ended = await FollowUp.RunAsync(invocation, api, change, done).ConfigureAwait(false);
             code = code == 0 ? ended : code;
         }
 

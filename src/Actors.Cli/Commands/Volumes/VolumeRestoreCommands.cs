@@ -68,7 +68,7 @@ internal static class VolumeRestoreCommands
 
         // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
         var begun = await session.RequestAsync(request with { At = plan.BackupId, IsMachineOff = isOff }).ConfigureAwait(false);
-        await session.FollowAsync(begun).ConfigureAwait(false);
+        await session.FollowAsync(begun.OperationId).ConfigureAwait(false);
     }
 
     private static async Task RestoreAsNewAsync(VolumeSession session, string name)
@@ -83,7 +83,7 @@ internal static class VolumeRestoreCommands
         var created = await api.Volumes.GetAsync(begun.VolumeId, session.Volume.Namespace, invocation.Cancellation).ConfigureAwait(false);
         try
         {
-            await (session with { Volume = created, IsNew = true }).FollowAsync(begun).ConfigureAwait(false);
+            await (session with { Volume = created, IsNew = true }).FollowAsync(begun.OperationId).ConfigureAwait(false);
         }
         catch (CommandFailedException)
         {

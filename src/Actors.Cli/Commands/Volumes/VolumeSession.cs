@@ -43,7 +43,7 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
     {
         var begun = await RequestAsync(request).ConfigureAwait(false);
         Describe(begun);
-        await FollowAsync(begun).ConfigureAwait(false);
+        await FollowAsync(begun.OperationId).ConfigureAwait(false);
     }
 
     public void Describe(ApiVolumePlan operation)
@@ -52,9 +52,9 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
     }
 
     /// <exception cref="CommandFailedException">The operation failed.</exception>
-    public async Task FollowAsync(ApiVolumePlan begun)
+    public async Task FollowAsync(string id)
     {
-        var (id, shown, index) = (begun.OperationId, "", 0UL);
+        var (shown, index) = ("", 0UL);
         while (!Invocation.Flags.IsOn("detach"))
         {
             var found = await Api.Volumes.WatchStatusAsync(Volume, new BlockingQuery(index, Wait), Invocation.Cancellation).ConfigureAwait(false);

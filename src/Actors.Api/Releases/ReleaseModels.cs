@@ -1,0 +1,90 @@
+using System.Text.Json.Serialization;
+using Actors.Api.Models;
+using Actors.Contracts.Jobs;
+using Actors.Operations.Releases;
+using Actors.State.Jobs;
+
+namespace Actors.Api.Releases;
+
+/// <summary>The job that a deployment is about to register.</summary>
+internal sealed record ReleaseRequest
+{
+    [JsonConverter(typeof(JobConverter))]
+    public Job? Job { get; init; }
+
+    /// <summary>Whether releases that fail their users are undone. Null: as before, and for a new job they are.</summary>
+    public bool? Rollback { get; init; }
+
+    /// <summary>Make no backup before its migrations.</summary>
+    public bool SkipsMarks { get; init; }
+}
+
+/// <summary>The latest release of a job.</summary>
+internal sealed record ReleaseModel
+{
+    /// <summary>Null: the job is not registered yet.</summary>
+    public required ulong? Version { get; init; }
+
+    /// <summary>One of None, Pending, Confirmed, NotConfirmed, Failing and RolledBack.</summary>
+    public required string Verdict { get; init; }
+
+    /// <summary>What was seen of its requests, or "".</summary>
+    public required string Finding { get; init; }
+
+    public required bool RollsBack { get; init; }
+
+    /// <summary>Says that the database is newer than the version that runs, or "".</summary>
+    public required string SchemaNote { get; init; }
+
+    public required IReadOnlyList<string> UndoneCommits { get; init; }
+
+    /// <summary>The backups for the next release are being made.</summary>
+    public required bool IsMarking { get; init; }
+
+    public required IReadOnlyList<string> MarkedVolumes { get; init; }
+
+    /// <summary>Why one of these backups cannot be made, or "".</summary>
+    public required string MarkProblem { get; init; }
+
+    /// <summary>Of the latest undo: Staging, Switching, Registering, Starting, Done or Failed; "": there was none.</summary>
+    public required string UndoStep { get; init; }
+
+    /// <summary>Why that undo waits or has failed, or "".</summary>
+    public required string UndoProblem { get; init; }
+
+    public static ReleaseModel Of(ReleaseRecord record, JobState? job) => new()
+    {
+        Version = record.Latest?.Version,
+        Verdict = (record.Latest?.Verdict ?? ReleaseVerdict.None).ToString(),
+        Finding = record.Latest?.Finding ?? "",
+        RollsBack = record.RollsBack,
+        SchemaNote = (job is null || record.Undo is { IsRunning: true } ? null : NewerSchema.Describe(job.Job, record, job)) ?? "",
+        UndoneCommits = [.. record.Releases.Where(release => release.IsUndone).Select(release => release.Commit).OfType<string>()],
+        IsMarking = record.Next is { Wanted.Count: > 0, Problem: null },
+        MarkedVolumes = [.. record.Next?.Marks.Select(mark => mark.Volume) ?? []],
+        MarkProblem = record.Next?.Problem ?? "",
+        UndoStep = record.Undo?.Step.ToString() ?? "",
+        UndoProblem = record.Undo?.Problem ?? "",
+    };
+}
+
+/// <summary>What an undo does.</summary>
+/// <param name="Version">That of the release which it undoes.</param>
+/// <param name="Obstacle">Why it cannot be done like this, or "".</param>
+internal sealed record UndoModel(ulong Version, IReadOnlyList<UndoLine> Lines, string Obstacle);
+
+/// <param name="Topic">Code, Secrets or Data.</param>
+internal sealed record UndoLine(string Topic, string Text);
+
+/// <param name="IsComplete">False: the nodes still fetch. Ask again.</param>
+internal sealed record PrefetchModel(bool IsComplete);
+
+/// <summary>What belongs to the application of a job, and to no other job.</summary>
+internal sealed record AppPartsModel(
+    IReadOnlyList<AppVolumeModel> Volumes, IReadOnlyList<string> Variables, IReadOnlyList<string> Images, IReadOnlyList<string> Certificates);
+
+/// <param name="CanBackUp">A last backup of it can be made.</param>
+/// <param name="OperationId">What is being done with it, or "".</param>
+internal sealed record AppVolumeModel(
+    [property: JsonPropertyName("ID")] string Id, string Name, string Namespace, string NodeName, bool HasBackup, bool CanBackUp,
+    [property: JsonPropertyName("OperationID")] string OperationId);

@@ -1,0 +1,82 @@
+using System.Text.Json;
+using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Connection.Operations;
+
+public sealed record ReleaseRequest(Job Job)
+{
+    /// <summary>Whether releases that fail their users are undone. Null: as before, and for a new job they are.</summary>
+    public bool? Rollback { get; init; }
+
+    /// <summary>Make no backup before its migrations.</summary>
+    public bool SkipsMarks { get; init; }
+}
+
+/// <param name="ReturnsData">True: the data returns to the marks. False: it stays. Null: it stays if that is safe.</param>
+/// <param name="ReturnsSecrets">Changed secrets get their earlier values.</param>
+public sealed record UndoRequest(bool? ReturnsData, bool ReturnsSecrets);
+
+public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
+{
+    /// <returns>Null: the servers are of an earlier release, or the token may not read the job.</returns>
+    public async Task<ApiRelease?> FindAsync(string id, string? jobNamespace, CancellationToken cancellation)
+    {
+        try
+        {
+            var release = await Get($"/v1/job/{id}/release").In(jobNamespace).FindAsync<ApiRelease>(cancellation).ConfigureAwait(false);
+            return release is { Verdict.Length: > 0 } ? release : null;
+        }
+        catch (ApiException e) when (e.IsForbidden)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Announces a release. The region then makes its marks.</summary>
+    /// <returns>Null: a server is of an earlier release.</returns>
+    public async Task<ApiRelease?> BeginAsync(ReleaseRequest request, string? jobNamespace, CancellationToken cancellation)
+    {
+        // Earlier releases would take the path for the ID of a job, and the body for that job.
+        if (await FindAsync(request.Job.Id, jobNamespace, cancellation).ConfigureAwait(false) is null) return null;
+        return await Put($"/v1/job/{request.Job.Id}/release").In(jobNamespace).Members(writer => Write(writer, request)).FindAsync<ApiRelease>(cancellation)
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Lets the nodes with the job's volumes pull the images of this version. The servers must know releases.</summary>
+    /// <returns>False: they still do.</returns>
+    public async Task<bool> PrefetchAsync(Job job, string? jobNamespace, CancellationToken cancellation)
+    {
+        var request = Put($"/v1/job/{job.Id}/prefetch").In(jobNamespace).Members(writer => Write(writer, new ReleaseRequest(job)));
+        return (await request.SendAsync(cancellation).ConfigureAwait(false)).Body.Flag("IsComplete");
+    }
+
+    public Task<ApiUndo> PlanUndoAsync(string id, UndoRequest request, string? jobNamespace, CancellationToken cancellation) =>
+        Undo(id, request, jobNamespace).With("dry_run", true).ReadAsync<ApiUndo>(cancellation);
+
+    /// <param name="version">That of the plan.</param>
+    public Task UndoAsync(string id, UndoRequest request, long version, string? jobNamespace, CancellationToken cancellation) =>
+        Undo(id, request, jobNamespace).With("version", version).SendAsync(cancellation);
+
+    /// <summary>What belongs to a job and to no other one.</summary>
+    public Task<ApiAppParts> ListPartsAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
+        Get($"/v1/job/{id}/parts").In(jobNamespace).ReadAsync<ApiAppParts>(cancellation);
+
+    /// <summary>Deletes the variables and certificates of a job that has ended. They and the backups of its volumes can be restored for some days.</summary>
+    public Task RetireAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
+        Delete($"/v1/job/{id}/parts").In(jobNamespace).SendAsync(cancellation);
+
+    /// <summary>Brings back the variables of a removed job, and begins to restore its volumes.</summary>
+    public Task<ApiAppParts> RestorePartsAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
+        Put($"/v1/job/{id}/parts").In(jobNamespace).ReadAsync<ApiAppParts>(cancellation);
+
+    private static void Write(Utf8JsonWriter writer, ReleaseRequest request)
+    {
+        writer.WritePropertyName("Job");
+        JsonSerializer.Serialize(writer, request.Job, JobJson.Default.Job);
+        writer.Add("Rollback", request.Rollback).Add("SkipsMarks", request.SkipsMarks);
+    }
+
+    private ApiRequest Undo(string id, UndoRequest request, string? jobNamespace) => Put($"/v1/job/{id}/undo").In(jobNamespace)
+        .With("data", request.ReturnsData switch { true => "return", false => "keep", null => null }).With("secrets", request.ReturnsSecrets);
+}

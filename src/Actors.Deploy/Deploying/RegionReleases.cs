@@ -1,0 +1,78 @@
+using Actors.Connection.Answers;
+using Actors.Connection.Operations;
+using Actors.Contracts.Jobs;
+using Actors.State.Jobs;
+
+namespace Actors.Deploy.Deploying;
+
+/// <summary>Lets the region record a release, and prepare the way back from it. Servers of earlier releases do neither.</summary>
+internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
+{
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+
+    /// <summary>A pull that takes longer goes on when the new version starts.</summary>
+    private const int MostPrefetches = 30;
+
+    private ReleaseOperations Releases => target.Region.Releases;
+
+    /// <exception cref="DeployException">This commit was deployed and undone.</exception>
+    public async Task CheckCommitAsync(SourceOrigin origin)
+    {
+        if (target.JobBefore is null || target.Options.Forces == true || !origin.IsCommitted) return;
+        if ((await FindAsync().ConfigureAwait(false))?.UndoneCommits.Contains(origin.Commit) != true) return;
+        var advice = target.Options.Forces is null ? "make a new commit" : "use -force";
+        throw new DeployException($"Commit {origin.Commit} was deployed and then undone. Nothing was changed. To deploy it again, {advice}.");
+    }
+
+    /// <summary>Lets the nodes fetch the images, announces the release, and waits for the backups that its migrations need.</summary>
+    /// <exception cref="DeployException">One of them cannot be made.</exception>
+    public async Task BeginAsync(DeploymentPlan plan)
+    {
+        var request = new ReleaseRequest(plan.Document.Job) { Rollback = target.Options.RollsBack, SkipsMarks = target.Options.SkipsMarks };
+        await PrefetchAsync(plan.Document.Job).ConfigureAwait(false);
+        var release = await Releases.BeginAsync(request, target.Namespace, target.Cancellation).ConfigureAwait(false);
+        while (release is { IsMarking: true })
+        {
+            await Task.Delay(Pause, target.Cancellation).ConfigureAwait(false);
+            release = await FindAsync().ConfigureAwait(false);
+        }
+
+        if (release is { MarkProblem.Length: > 0 })
+        {
+            var advice = target.Options.Forces is null ? "" : " To migrate without a backup, use -skip-backup.";
+            throw new DeployException($"{release.MarkProblem}. The migrations need that backup, so nothing was changed.{advice}");
+        }
+
+        if (plan.Migrations.Count == 0) return;
+        var marked = release?.MarkedVolumes ?? [];
+        if (marked.Count > 0)
+            user.ShowMarks(marked);
+        if (!target.Options.SkipsMarks && (marked.Count == 0 || JobSchema.VolumesOf(plan.Document.Job).Except(marked).Any()))
+            user.ShowNote(DescribeUnmarked(plan, marked));
+    }
+
+    /// <summary>Says that the database is newer than the version that runs, or "".</summary>
+    public async Task<string> ReadSchemaNoteAsync() => (await FindAsync().ConfigureAwait(false))?.SchemaNote ?? "";
+
+    private static string DescribeUnmarked(DeploymentPlan plan, IReadOnlyList<string> marked)
+    {
+        var volumes = JobSchema.VolumesOf(plan.Document.Job).Except(marked).ToList();
+        return volumes.Count == 0
+            ? "The job has no database of its own, so no backup is made before the migrations."
+            : $"No backup of {string.Join(", ", volumes)} is made before the migrations, so \"pbm undo\" cannot return that data. "
+                + "To see why: pbm volume status";
+    }
+
+    // Before the marks, so that an undo loses fewer changes.
+    private async Task PrefetchAsync(Job job)
+    {
+        if (target.JobBefore is null || job.TaskGroups.All(group => group.Volumes.Count == 0)) return;
+        if (await FindAsync().ConfigureAwait(false) is null) return;
+        for (var attempt = 0; attempt < MostPrefetches; attempt++)
+        {
+            if (await Releases.PrefetchAsync(job, target.Namespace, target.Cancellation).ConfigureAwait(false)) return;
+        }
+    }
+
+    private Task<ApiRelease?> FindAsync() => Releases.FindAsync(target.JobId, target.Namespace, target.Cancellation);
+}

@@ -1,0 +1,61 @@
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
+using Actors.State.Jobs;
+
+namespace Actors.Operations.Releases;
+
+/// <summary>The migrations that the databases of a job have, and that one of its versions does not know.</summary>
+/// <param name="IsCertain">A task has reported each of them as applied.</param>
+/// <param name="Origin">The release whose marks have the data without them, or null.</param>
+public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCertain, JobRelease? Origin)
+{
+    private const int Named = 4;
+
+    public bool IsBreaking => Changes.Any(change => change.Breaking is not null);
+
+    /// <summary>Such as <c>AddNote and RenameText (runs SQL) were applied</c>. Breaking ones come first.</summary>
+    public string Summary
+    {
+        get
+        {
+            var names = string.Join(", ", Changes.OrderBy(change => change.Breaking is null).Take(Named));
+            var more = Changes.Count > Named ? $" and {Changes.Count - Named} more" : "";
+            var verb = Changes.Count == 1 ? "was" : "were";
+            return $"{names}{more} {(IsCertain ? verb : "may have been")} applied";
+        }
+    }
+
+    public static NewerSchema Than(Job version, ReleaseRecord record, JobState job)
+    {
+        var known = JobSchema.Of(version).Select(change => change.Id).ToHashSet();
+        var outstanding = (
+            from release in record.Releases.Reverse()
+            where release.Data == DataChoice.None || (release.Data == DataChoice.Keep && release.Version == record.Latest!.Version)
+            from change in release.Migrations
+            where !known.Contains(change.Id) && release.Applied.GetValueOrDefault(change.Id, true)
+            select (Release: release, Change: change)).ToList();
+
+        // The record keeps only the latest releases.
+        var recorded = record.Releases.SelectMany(release => release.Migrations).Select(change => change.Id);
+        var earlier = JobSchema.Added(version, job.Job).ExceptBy(recorded, change => change.Id).ToList();
+
+        // What only adds can stay, so the data need not go back further than to the first breaking change.
+        var origin = outstanding.Find(found => found.Change.Breaking is not null).Release ?? outstanding.LastOrDefault().Release;
+        var isCertain = outstanding.TrueForAll(found => found.Release.Applied.ContainsKey(found.Change.Id));
+        return new NewerSchema([.. earlier.Concat(outstanding.Select(found => found.Change)).DistinctBy(change => change.Id)], isCertain, origin);
+    }
+
+    /// <summary>Says whether a version fits the databases, and what helps if it does not; null: they are not newer.</summary>
+    public static string? Describe(Job version, ReleaseRecord record, JobState job)
+    {
+        var newer = Than(version, record, job);
+        if (newer.Changes.Count == 0)
+            return null;
+        var found = $"The database is newer than version {version.Version}: {newer.Summary}.";
+        if (!newer.IsBreaking)
+            return $"{found} That only adds to the schema, so this version fits.";
+        return newer.Origin is { Marks.Count: > 0 }
+            ? $"{found} This version may fail on it. To return the data too: pbm undo -data {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)}"
+            : $"{found} This version may fail on it. No backup was made for that release: deploy a version that fits, or restore the database.";
+    }
+}

@@ -1,0 +1,123 @@
+using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Serialization;
+using Actors.Contracts.Volumes;
+using Actors.Ingress;
+using Actors.Operations.Releases;
+using Actors.Server.Certificates;
+using Actors.Server.Leader;
+using Actors.Server.Variables;
+using Actors.State;
+using Actors.State.Images;
+using Actors.State.Jobs;
+using Actors.State.Volumes;
+
+namespace Actors.Server.Releases;
+
+/// <summary>What belongs to the application of a job, and to no other job.</summary>
+/// <param name="Images">The names of their repositories.</param>
+/// <param name="Hosts">Those with an automatic certificate.</param>
+public sealed record AppParts(
+    IReadOnlyList<HostVolume> Volumes, IReadOnlyList<SecretValues> Variables, IReadOnlyList<string> Images, IReadOnlyList<string> Hosts);
+
+/// <summary>What is needed to bring the data of a removed application back.</summary>
+/// <param name="Volumes">The JSON of each volume that had a backup.</param>
+public sealed record RemovedApp(JobId Job, DateTimeOffset At, IReadOnlyList<string> Volumes, IReadOnlyList<SecretValues> Variables)
+{
+    internal const string Prefix = "removed/";
+
+    public static RecordKey<RemovedApp> KeyOf(JobId job) => KeyOf(RegionRecords.NameOf(job));
+
+    public IEnumerable<HostVolume> ReadVolumes() => Volumes.Select(ReadVolume);
+
+    internal static HostVolume ReadVolume(string json) => JsonSerializer.Deserialize(json, ContractsJson.Default.HostVolume)!;
+
+    internal static RecordKey<RemovedApp> KeyOf(string name) => new(Prefix + name, ReleaseJson.Default.RemovedApp);
+}
+
+public interface IAppRemovals
+{
+    AppParts Find(RegionState state, JobState job);
+
+    /// <summary>Remembers the backups and variables of an application for some days, and deletes its certificates.</summary>
+    Task RetireAsync(RegionState state, JobId job, AppParts parts, CancellationToken cancellationToken);
+}
+
+/// <summary>Finds the parts of applications, and forgets the removed ones after some days.</summary>
+internal sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRecords releases, CertificateStore certificates, TimeProvider time)
+    : IAppRemovals, ILeaderDuty
+{
+    public string Purpose => "forget removed applications";
+
+    public string RecordPrefix => RemovedApp.Prefix;
+
+    public TimeSpan Pause => TimeSpan.FromHours(1);
+
+    public AppParts Find(RegionState state, JobState job)
+    {
+        var others = state.Jobs.Where(other => other.Id != job.Id && !IsChild(other, job)).ToList();
+        var volumes =
+            from volume in state.Operator.HostVolumes.Values
+            where volume.Namespace == job.Id.Namespace && volume.HostPath.Length == 0
+            let users = state.UsersOf(volume).Select(user => user.Job.Id).Distinct().ToList()
+            where users.Count > 0 ? users.SequenceEqual([job.Id.Id]) : WasUsedBy(job, volume)
+            orderby volume.Name
+            select volume;
+
+        // The variables of a job "shop/admin" lie below those of "shop".
+        bool IsOfOther(string path) => others.Exists(other => other.Id.Namespace == job.Id.Namespace && other.Id.Id.Length > job.Id.Id.Length
+            && $"{path}/".StartsWith($"nomad/jobs/{other.Id.Id}/", StringComparison.Ordinal));
+        var variables = releases.SecretsOf(state, job.Id).Where(values => !IsOfOther(values.Path));
+        var images = state.Operator.Images.Images.Values.Select(image => $"{image.Namespace}/{image.Name}").Distinct()
+            .Where(name => Needs(job, name) && !others.Exists(other => Needs(other, name)));
+        var hosts = HostsOf(job).Except(others.SelectMany(HostsOf))
+            .Where(host => state.Operator.Variables.Find(JobId.DefaultNamespace, CertificateStore.PathOf(host)) is not null);
+        return new AppParts([.. volumes], [.. variables], [.. images], [.. hosts]);
+    }
+
+    public async Task RetireAsync(RegionState state, JobId job, AppParts parts, CancellationToken cancellationToken)
+    {
+        var saved = parts.Volumes.Where(volume => volume.LastBackup() is not null)
+            .Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.HostVolume));
+        var removed = new RemovedApp(job, time.GetUtcNow(), [.. saved], parts.Variables);
+
+        // A removal that is repeated finds less than the first one did.
+        await records.ChangeAsync(RemovedApp.KeyOf(job), earlier => earlier is null ? removed : Join(removed, earlier), cancellationToken)
+            .ConfigureAwait(false);
+        foreach (var host in parts.Hosts)
+            await certificates.DeleteAsync(state, host, cancellationToken).ConfigureAwait(false);
+    }
+
+    public async Task StepAsync(CancellationToken cancellationToken)
+    {
+        var state = region.State;
+        foreach (var key in RegionRecords.NamesIn(state, RemovedApp.Prefix).Select(RemovedApp.KeyOf))
+        {
+            if (time.GetUtcNow() - records.Find(state, key)?.At > ReleaseHistory.KeptFor)
+                await records.DeleteAsync(state, key, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static RemovedApp Join(RemovedApp removed, RemovedApp earlier)
+    {
+        var names = removed.ReadVolumes().Select(volume => volume.Name).ToHashSet();
+        return removed with
+        {
+            Volumes = [.. removed.Volumes, .. earlier.Volumes.Where(json => !names.Contains(RemovedApp.ReadVolume(json).Name))],
+            Variables = [.. removed.Variables.Concat(earlier.Variables).DistinctBy(values => values.Path)],
+        };
+    }
+
+    private static bool IsChild(JobState other, JobState job) => other.Id.Namespace == job.Id.Namespace && other.Job.ParentId == job.Id.Id;
+
+    private static bool WasUsedBy(JobState job, HostVolume volume) =>
+        volume.Data is { Owners.Count: > 0 } data && data.Owners.All(owner => owner.StartsWith($"{job.Id.Id}.", StringComparison.Ordinal))
+        && job.Versions.SelectMany(version => version.TaskGroups).Any(group => group.VolumesWrittenBy(0).Contains(volume.Name));
+
+    private static bool Needs(JobState job, string repository) => job.Versions.Any(version => ImageUse.NeedsRepository(version, repository));
+
+    private static IEnumerable<string> HostsOf(JobState job) => JobClaim.Of(job.Job with { Stop = false }) is { } claim
+        ? ServiceOffer.Of(claim, withTags: true).SelectMany(offer => offer.Rule.ClaimedAddresses).Select(address => address.Host)
+        : [];
+}

@@ -1,0 +1,32 @@
+using Actors.Contracts.Text;
+using Actors.Operations.Releases;
+using Actors.Server.Alerts;
+
+namespace Actors.Server.Releases;
+
+/// <summary>Releases that fail their users, versions that may not fit their database, and undos that failed.</summary>
+internal static class ReleaseAlerts
+{
+    public static IEnumerable<Finding> Find(AlertFacts facts)
+    {
+        foreach (var record in facts.Releases)
+        {
+            if (facts.State.FindJob(record.Job) is not { Job.Stop: not true } job || record.Latest is not { } release) continue;
+            var name = $"job {job.Id.Id}{AlertRules.In(job.Id.Namespace)}";
+            var key = $"{job.Id} {job.Job.CreateIndex} {release.Version}";
+            Finding Of(string kind, string title, string text) =>
+                new($"{kind} {key}", () => new Alert(AlertKind.ReleaseFailed, job.Id.Id, job.Id.Namespace, title, text));
+
+            var undo = $"To undo it: pbm undo {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)}";
+            if (release.Verdict == ReleaseVerdict.RolledBack)
+                yield return Of("release", $"Version {release.Version} of {name} was rolled back", release.Finding);
+            if (release is { Verdict: ReleaseVerdict.Failing, IsReplaced: false })
+                yield return Of("release", $"Version {release.Version} of {name} fails its users", $"{release.Finding}\n{undo}");
+            if (record.Undo is { Step: UndoStep.Failed } failed && failed.Release == release.Version)
+                yield return Of("undo", $"Version {release.Version} of {name} could not be undone", $"{failed.Problem}");
+            var isUndecided = release is { IsReplaced: true, Data: DataChoice.None } && record.Undo is not { IsRunning: true };
+            if (isUndecided && NewerSchema.Than(job.Job, record, job).IsBreaking)
+                yield return Of("schema", $"The database of {name} is newer than its code", NewerSchema.Describe(job.Job, record, job)!);
+        }
+    }
+}

@@ -1,0 +1,106 @@
+using System.Text.Json.Serialization;
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Variables;
+using Actors.Operations.Releases;
+using Actors.Server.Variables;
+using Actors.State;
+using Actors.State.Jobs;
+
+namespace Actors.Server.Releases;
+
+/// <summary>Reads and writes the records of releases. The record of a job that has none follows from its versions.</summary>
+public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyring keyring, TimeProvider time)
+{
+    internal const string Prefix = "release/";
+
+    public static RecordKey<ReleaseRecord> KeyOf(JobId job) => KeyOf(RegionRecords.NameOf(job));
+
+    /// <summary>The record in step with the job, whether or not the leader has stored that yet.</summary>
+    /// <exception cref="KeyringException">This server cannot decrypt it.</exception>
+    public ReleaseRecord Read(RegionState state, JobId id)
+    {
+        var stored = records.Find(state, KeyOf(id)) ?? new ReleaseRecord(id);
+        if (state.FindJob(id) is { } job)
+            return ReleaseHistory.Follow(stored, state, job, SecretsOf(state, id), time.GetUtcNow());
+        return stored.JobCreateIndex == 0 ? stored : new ReleaseRecord(id);
+    }
+
+    public UndoPlan PlanUndo(RegionState state, JobState job) => new(state, job, Read(state, job.Id), SecretsOf(state, job.Id), time.GetUtcNow());
+
+    /// <summary>Says that the database is newer than a version of a job, and whether that version fits; null: it is not.</summary>
+    public string? DescribeSchema(RegionState state, JobState job, Job version) =>
+        TryRead(state, job) is { } record ? NewerSchema.Describe(version, record, job) : null;
+
+    /// <summary>What is wrong with the latest release of a job.</summary>
+    public IEnumerable<string> Explain(RegionState state, JobState job)
+    {
+        if (TryRead(state, job) is not { Latest: { } latest } record) yield break;
+        if (latest.Verdict is ReleaseVerdict.Failing or ReleaseVerdict.RolledBack) yield return latest.Finding;
+        if (record.Undo is { IsRunning: true } undo) yield return $"Version {undo.Release} is being undone. {undo.Problem}".TrimEnd();
+        else if (NewerSchema.Describe(job.Job, record, job) is { } schema) yield return schema;
+    }
+
+    /// <summary>Changes a record. The change is made again if somebody else was faster.</summary>
+    public async Task<ReleaseRecord> ChangeAsync(JobId id, Func<RegionState, ReleaseRecord, ReleaseRecord> change, CancellationToken cancellationToken)
+    {
+        while (true)
+        {
+            var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
+            var changed = change(state, Read(state, id));
+            if (await records.TryWriteAsync(state, KeyOf(id), changed, cancellationToken).ConfigureAwait(false)) return changed;
+        }
+    }
+
+    /// <summary>Gives items of a job's variable these values. Its other items stay.</summary>
+    /// <exception cref="RegionUnavailableException">The variable is locked, or has changed meanwhile.</exception>
+    public async Task WriteSecretsAsync(JobId job, SecretValues values, CancellationToken cancellationToken)
+    {
+        var key = await keyring.GetCurrentAsync(region, cancellationToken).ConfigureAwait(false);
+        var variables = region.State.Operator.Variables;
+        var stored = variables.Find(job.Namespace, values.Path);
+        var items = stored is null ? [] : keyring.Decrypt(variables, stored).ToDictionary();
+        if (!values.Items.Except(items).Any()) return;
+        var data = keyring.Encrypt(key, job.Namespace, values.Path, values.Items.Concat(items).DistinctBy(item => item.Key).ToDictionary());
+        var variable = new StoredVariable { Namespace = job.Namespace, Path = values.Path, KeyId = key.Id, Data = data };
+        var write = new WriteVariable(records.NewCommand(), VariableAction.Write, variable, stored?.ModifyIndex ?? 0);
+        if (await region.SendAsync(write, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
+            throw new RegionUnavailableException($"Variable {values.Path}: {refused.Message}");
+    }
+
+    /// <summary>As they are stored.</summary>
+    internal static IEnumerable<ReleaseRecord> All(RegionRecords records, RegionState state) =>
+        RegionRecords.NamesIn(state, Prefix).Select(name => records.Find(state, KeyOf(name))).OfType<ReleaseRecord>();
+
+    internal List<SecretValues> SecretsOf(RegionState state, JobId job)
+    {
+        var variables = state.Operator.Variables;
+        var own = $"nomad/jobs/{job.Id}/";
+        return
+        [
+            .. from variable in variables.Variables.Values
+               where variable.Namespace == job.Namespace && $"{variable.Path}/".StartsWith(own, StringComparison.Ordinal)
+               where variable is { Lock: null, Data.Length: > 0 }
+               select new SecretValues(variable.Path, variable.CreateIndex, keyring.Decrypt(variables, variable)),
+        ];
+    }
+
+    // Explanations and reverts must also work on a server that lacks the master key.
+    private ReleaseRecord? TryRead(RegionState state, JobState job)
+    {
+        try
+        {
+            return Read(state, job.Id);
+        }
+        catch (KeyringException)
+        {
+            return null;
+        }
+    }
+
+    private static RecordKey<ReleaseRecord> KeyOf(string name) => new(Prefix + name, ReleaseJson.Default.ReleaseRecord);
+}
+
+[JsonSerializable(typeof(ReleaseRecord))]
+[JsonSerializable(typeof(RemovedApp))]
+internal sealed partial class ReleaseJson : JsonSerializerContext;

@@ -1,0 +1,55 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+
+namespace Actors.State.Jobs;
+
+/// <summary>A migration, or a run of a program that may change data.</summary>
+/// <param name="Breaking">Why an earlier version may fail afterwards, such as <c>drops the column Orders.Note</c>; null: it only adds.</param>
+public sealed record SchemaChange(string Id, string? Breaking)
+{
+    /// <summary>Its line in a plan.</summary>
+    public string Describe() => Breaking is null ? $"{Id}: additive" : $"{Id}: breaking, because it {Breaking}";
+
+    public override string ToString() => Breaking is null ? Id : $"{Id} ({Breaking})";
+}
+
+/// <summary>What a version of a job says about the schema of its databases.</summary>
+public static class JobSchema
+{
+    /// <summary>In the <c>meta</c> of a task: the migrations of its image, the oldest first.</summary>
+    public static TypedKey<IReadOnlyList<SchemaChange>> Migrations { get; } = new("migrations", Parse, Format);
+
+    /// <summary>In the <c>meta</c> of a task: its migrations change files of its own volumes.</summary>
+    public static TypedKey<bool> IsInVolume { get; } = TypedKey.Flag("migrations_in_volume");
+
+    public static IEnumerable<SchemaChange> Of(Job? job) =>
+        (job?.TaskGroups ?? []).SelectMany(group => group.Tasks).SelectMany(task => Migrations.Read(task.Meta)).DistinctBy(change => change.Id);
+
+    public static IReadOnlyList<SchemaChange> Added(Job? before, Job after) => [.. Of(after).ExceptBy(Of(before).Select(old => old.Id), change => change.Id)];
+
+    /// <summary>The names of the volumes that migrations may change.</summary>
+    public static IReadOnlyList<string> VolumesOf(Job job) =>
+    [
+        .. job.TaskGroups.SelectMany(VolumeWriters.WritesOf)
+            .Where(write => write.Writer == ImageKind.Database || IsInVolume.Read(write.Task.Meta))
+            .Select(write => write.Request.Source).Distinct(),
+    ];
+
+    /// <summary>The tasks that run a database, with the name of a volume in which it keeps its files.</summary>
+    public static IEnumerable<(JobTask Task, string Volume)> DatabasesOf(Job job) =>
+        job.TaskGroups.SelectMany(VolumeWriters.WritesOf).Where(write => write.Writer != ImageKind.Other).Select(write => (write.Task, write.Request.Source));
+
+    private static IReadOnlyList<SchemaChange> Parse(string? text) =>
+    [
+        .. (text ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries).Select(item => item.Split('=', 2))
+            .Select(parts => new SchemaChange(parts[0], parts.ElementAtOrDefault(1))),
+    ];
+
+    private static string? Format(IReadOnlyList<SchemaChange> changes) => changes.Count == 0
+        ? null
+        : string.Join(';', changes.Select(change => change.Breaking is { } reason ? $"{Plain(change.Id)}={Plain(reason)}" : Plain(change.Id)));
+
+    // The node would interpolate ${…}.
+    private static string Plain(string text) => string.Concat(text.Select(letter => letter is ';' or '=' or '$' || char.IsControl(letter) ? '_' : letter));
+}

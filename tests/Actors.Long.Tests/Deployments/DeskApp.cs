@@ -1,0 +1,139 @@
+using System.Net.Http.Json;
+using Actors.Journey.Fixtures;
+using Actors.Testing;
+using Xunit.Abstractions;
+
+namespace Actors.Long.Tests.Deployments;
+
+/// <summary>The source of an application with EF Core, PostgreSQL and a volume for uploads, and the commands of its developer.</summary>
+internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutputHelper log, string name, int port) : IDisposable
+{
+    public const string AddNote = """m.AddColumn<string>("note", "tickets", nullable: true);""";
+    public const string DropText = """m.DropColumn("text", "tickets");""";
+    public const string RenameText = """m.RenameColumn("text", "tickets", "title");""";
+
+    // All tickets have the same priority.
+    public const string UniquePriority = """m.CreateIndex("ix_priority", "tickets", "priority", unique: true);""";
+
+    private const string Project = """
+        <Project Sdk="Microsoft.NET.Sdk.Web">
+          <PropertyGroup>
+            <TargetFramework>net10.0</TargetFramework>
+            <ImplicitUsings>enable</ImplicitUsings>
+          </PropertyGroup>
+          <ItemGroup>
+            <PackageReference Include=PROVIDER />
+          </ItemGroup>
+        </Project>
+        """;
+
+    private const string Program = """
+        using Microsoft.EntityFrameworkCore;
+
+        var builder = WebApplication.CreateBuilder(args);
+        builder.Logging.SetMinimumLevel(LogLevel.Warning);
+        builder.Services.AddDbContext<DeskDb>(options => options.UseNpgsql(builder.Configuration.GetConnectionString("db")));
+        var app = builder.Build();
+        Directory.CreateDirectory("Uploads");
+        app.MapGet("/", () => "LABEL");
+        app.MapGet("/report", () => Results.StatusCode(REPORT_STATUS));
+        app.MapGet("/uploads", () => Directory.GetFiles("Uploads").Select(file => long.Parse(Path.GetFileName(file))));
+        app.MapGet("/tickets", (DeskDb db) => db.Database.SqlQueryRaw<long>("SELECT number FROM tickets WHERE COLUMN IS NOT NULL").ToListAsync());
+        app.MapGet("/schema", async (DeskDb db) => $"LABEL on {(await db.Database.GetAppliedMigrationsAsync()).Last()}");
+        app.MapPost("/tickets/{number}", async (long number, DeskDb db) =>
+        {
+            await db.Database.ExecuteSqlAsync($"INSERT INTO tickets (number, COLUMN) VALUES ({number}, 'written')");
+            await File.WriteAllTextAsync($"Uploads/{number}", "");
+        });
+        app.Run();
+
+        class DeskDb(DbContextOptions<DeskDb> options) : DbContext(options);
+        """;
+
+    private readonly TemporaryFolder _folder = new("desk-");
+    private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
+    private readonly Dictionary<string, string> _user = new(CheapBuilds.With(region.User)) { ["ContainerBaseImage"] = dotnet.Name };
+
+    /// <summary>It keeps its database in a file of its volume instead.</summary>
+    public bool UsesSqlite { get; init; }
+
+    /// <summary>The address at each machine.</summary>
+    public IReadOnlyList<string> Sites => [.. Enumerable.Range(0, ContainerRegion.Machines).Select(machine => $"http://{region.Address(machine)}:{port}")];
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _folder.Dispose();
+    }
+
+    /// <summary>Writes the first version. The environment <c>staging</c> has the next port.</summary>
+    public async Task CreateAsync()
+    {
+        await region.ImportPostgresAsync();
+        var (package, version, connection) = UsesSqlite
+            ? ("Microsoft.EntityFrameworkCore.Sqlite", "10.0.15", "Data Source=Uploads/desk.db")
+            : ("Npgsql.EntityFrameworkCore.PostgreSQL", "10.0.3", "Host=localhost;Database=desk");
+        Write("Web.csproj", Project.Replace("PROVIDER", $"\"{package}\" Version=\"{version}\""));
+        Write("appsettings.json", $$"""{ "ConnectionStrings": { "db": "{{connection}}" } }""");
+        Write("deploy.hcl", $$"""
+            name = "{{name}}"
+            service "web" {
+              volume  = "Uploads"
+              address = "http://:{{port}}"
+            }
+            {{(UsesSqlite ? "" : "service \"db\" { image = \"postgres:17\" }")}}
+            environment "staging" {
+              namespace = "staging"
+              service "web" { address = "http://:{{port + 1}}" }
+            }
+            environment "production" { namespace = "default" }
+            """);
+        AddMigration("0_First", """m.Sql("CREATE TABLE tickets (number bigint, text text, author text, priority int DEFAULT 0)");""");
+        WriteCode("first");
+    }
+
+    /// <param name="label">What its start page says.</param>
+    /// <param name="column">Where it keeps the text of a ticket.</param>
+    public void WriteCode(string label, string column = "text", bool isReportBroken = false)
+    {
+        var code = Program.Replace("LABEL", label).Replace("COLUMN", column).Replace("REPORT_STATUS", isReportBroken ? "500" : "200");
+        Write("Program.cs", UsesSqlite ? code.Replace("UseNpgsql", "UseSqlite") : code);
+    }
+
+    public void AddMigration(string id, string operations) => Write($"{id}.cs", $$"""
+        using Microsoft.EntityFrameworkCore.Infrastructure;
+        using Microsoft.EntityFrameworkCore.Migrations;
+
+        [DbContext(typeof(DeskDb)), Migration("2026010100000{{id}}")]
+        class Migration{{id}} : Migration
+        {
+            protected override void Up(MigrationBuilder m) { {{operations}} }
+        }
+        """);
+
+    public void RemoveMigration(string id) => File.Delete(_folder.At($"{id}.cs"));
+
+    /// <summary>Runs <c>pbm</c> in the folder of the application.</summary>
+    /// <returns>Its output.</returns>
+    public async Task<string> PbmAsync(string arguments, int exitCode = 0)
+    {
+        await using var pbm = PbmProcess.StartProgram("env", ["-C", _folder.Path, "dotnet", "exec", PbmProcess.Program, .. arguments.Split(' ')], _user);
+        var code = await pbm.EndAsync(TimeSpan.FromMinutes(20));
+        log.WriteLine($"{DateTime.UtcNow:T} $ pbm {arguments}\n{pbm.Output}");
+        Assert.True(code == exitCode, $"pbm {arguments} ended with {code}:\n{pbm.Output}");
+        return pbm.Output;
+    }
+
+    public Task<string> ReadAsync(string path) => _http.GetStringAsync(new Uri(Sites[0] + path));
+
+    public async Task<List<long>> ListAsync(string path, bool ofStaging = false) =>
+        (await _http.GetFromJsonAsync<List<long>>($"http://{region.Address(0)}:{(ofStaging ? port + 1 : port)}{path}"))!;
+
+    public async Task AddTicketAsync(long number)
+    {
+        using var answer = await _http.PostAsync(new Uri($"{Sites[0]}/tickets/{number}"), null);
+        answer.EnsureSuccessStatusCode();
+    }
+
+    private void Write(string file, string text) => File.WriteAllText(_folder.At(file), text);
+}

@@ -1,0 +1,50 @@
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Actors.Journey.Fixtures;
+using Actors.Testing;
+
+namespace Actors.Long.Tests.Deployments;
+
+/// <summary>Three machines with containers and a target for backups.</summary>
+public sealed class ReleaseRegion : ContainerRegion
+{
+    private const string Import = """
+        bash "$1" "$2"; image=$2.tar; shift 2
+        for engine; do docker -H "$engine" import -c 'ENV PATH=/bin' -c 'CMD ["start-postgres"]' "$image" postgres:17; done
+        """;
+
+    private Task? _import;
+
+    protected override bool HasBackups => true;
+
+    /// <summary>Gives all engines this machine's PostgreSQL under the name of the official image.</summary>
+    public Task ImportPostgresAsync() => _import ??= ImportAsync();
+
+    /// <summary>Reads a route from the first server that answers it. That is much faster than a start of <c>pbm</c>.</summary>
+    public Task<JsonNode> GetAsync(string route)
+    {
+        var attempt = 0;
+        return Eventually.DespiteHttpErrors.BecomesAsync(ReadAsync, _ => true, $"a server answers {route}", TimeSpan.FromMinutes(3));
+
+        async Task<JsonNode> ReadAsync()
+        {
+            using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
+            using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Nomad-Token", User["NOMAD_TOKEN"] } } };
+            return (await http.GetFromJsonAsync<JsonNode>($"https://{Address(attempt++ % Machines)}:4646{route}"))!;
+        }
+    }
+
+    public async Task<int> FindLeaderAsync()
+    {
+        var leader = await Eventually.BecomesAsync(
+            async () => (string)(await GetAsync("/v1/status/leader"))!, address => address.Length > 0, "there is a leader", TimeSpan.FromMinutes(2));
+        return Enumerable.Range(0, Machines).Single(machine => leader.StartsWith($"{Address(machine)}:", StringComparison.Ordinal));
+    }
+
+    private async Task ImportAsync()
+    {
+        using var folder = new TemporaryFolder("postgres-image-");
+        var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "services-image.sh");
+        await BaseImage.RunAsync("bash", ["-euc", Import, "bash", script, folder.At("root"), .. Enumerable.Range(0, Machines).Select(Socket)]);
+    }
+}

@@ -1,0 +1,153 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Operations.Releases;
+using Actors.Scheduling.Tests.Support;
+using Actors.State.Jobs;
+
+namespace Actors.Scheduling.Tests.Releases;
+
+public sealed class ReleaseSpecs
+{
+    private static readonly SchemaChange Additive = new("1_AddNote", null);
+    private static readonly SchemaChange Breaking = new("2_DropText", "drops the column Tickets.Text");
+    private static readonly UndoChoice Plain = new(DataChoice.None, Secrets: false);
+    private static readonly RequestCount Calm = new(400, 0);
+    private static readonly RequestCount Failing = new(61, 14);
+
+    private readonly Region _region = new();
+    private ReleaseRecord _record = new(Any.IdOf(Any.Job()));
+    private string _key = "old";
+
+    public ReleaseSpecs()
+    {
+        _region.Add(Any.Node(1));
+        Deploy("first");
+        _record = _record with { RollsBack = true };
+    }
+
+    private JobState Job => _region.State.FindJob(_record.Job)!;
+
+    private SecretValues[] Secrets => [new("nomad/jobs/web", 1, new Dictionary<string, string> { ["key"] = _key, ["data_protection_key_1"] = _key })];
+
+    [Theory]
+    [InlineData(0, 100, 4, false)]
+    [InlineData(0, 100, 5, true)]
+    [InlineData(0, 1000, 49, false)]
+    [InlineData(6, 100, 22, false)]
+    [InlineData(6, 100, 24, true)]
+    public void A_release_is_worse_with_five_errors_and_three_times_the_share_plus_five_points(int percentBefore, int requests, int errors, bool isWorse) =>
+        Assert.Equal(isWorse, ReleaseWatch.IsWorse(new RequestCount(100, percentBefore), new RequestCount(requests, errors)));
+
+    [Fact]
+    public void A_release_that_fails_its_users_is_undone_with_both_rates_also_after_an_additive_migration()
+    {
+        Deploy("second", Additive);
+
+        Watch(Calm, Failing);
+
+        Assert.Equal("Rolled back to version 0: 14 of 61 requests failed at service web, and 0 of 400 before.", _record.Latest!.Finding);
+        Assert.Equal((1UL, 0UL, DataChoice.None), (_record.Undo!.Release, _record.Undo.Target, _record.Undo.Data));
+    }
+
+    [Theory]
+    [InlineData("breaking", "so the earlier version may fail too")]
+    [InlineData("node", "did not answer")]
+    [InlineData("no baseline", "There is nothing to compare it with")]
+    [InlineData("not asked", "set rollback = true")]
+    public void Some_releases_that_fail_only_get_a_finding(string kind, string reason)
+    {
+        _record = _record with { RollsBack = kind != "not asked" };
+        Deploy("second", kind == "breaking" ? [Breaking] : []);
+
+        Watch(kind == "no baseline" ? default : Calm, Failing, silentNode: kind == "node" ? "node-2" : null);
+
+        Assert.Equal(ReleaseVerdict.Failing, _record.Latest!.Verdict);
+        Assert.Contains(reason, _record.Latest.Finding, StringComparison.Ordinal);
+        Assert.Null(_record.Undo);
+    }
+
+    [Theory]
+    [InlineData(0, ReleaseVerdict.NotConfirmed)]
+    [InlineData(50, ReleaseVerdict.Confirmed)]
+    public void A_release_without_errors_stays(int requests, ReleaseVerdict verdict)
+    {
+        Deploy("second");
+
+        Watch(Calm, new RequestCount(requests, 0));
+
+        Assert.Equal(verdict, _record.Latest!.Verdict);
+        Assert.Null(_record.Undo);
+    }
+
+    [Fact]
+    public void Scaling_is_no_release_and_an_undo_goes_back_before_it()
+    {
+        Deploy("second");
+        _region.Scale(Job.Job, 2);
+        _region.Settle();
+        Follow();
+
+        Assert.Equal(1UL, _record.Latest!.Version);
+        Assert.Equal(0UL, Plan().Target!.Version);
+    }
+
+    [Fact]
+    public void After_a_breaking_migration_a_person_must_choose()
+    {
+        Deploy("second", Additive, Breaking);
+
+        Assert.Equal("Confirm that with -keep-data", Plan().FindObstacle(Plain));
+        Assert.Equal("No backup was made before its migrations", Plan().FindObstacle(Plain with { Data = DataChoice.Return }));
+        Assert.Null(Plan().FindObstacle(Plain with { Data = DataChoice.Keep }));
+    }
+
+    [Theory]
+    [InlineData(false, "so this version fits")]
+    [InlineData(true, "This version may fail on it")]
+    public void A_return_to_an_earlier_version_says_whether_it_fits(bool isBreaking, string verdict)
+    {
+        Deploy("second", isBreaking ? Breaking : Additive);
+        Deploy("first");
+
+        Assert.True(_record.Latest!.IsReplaced);
+        Assert.Contains(verdict, NewerSchema.Describe(Job.Job, _record, Job), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Secrets_return_only_on_request_and_key_rings_never()
+    {
+        _key = "new";
+        Deploy("second");
+
+        Assert.Empty(Plan().ToOrder(Plain).Secrets);
+        Assert.Equal([new("key", "old")], Assert.Single(Plan().ToOrder(Plain with { Secrets = true }).Secrets).Items);
+    }
+
+    private UndoPlan Plan() => new(_region.State, Job, _record, Secrets, _region.Now);
+
+    private void Follow() => _record = ReleaseHistory.Follow(_record, _region.State, Job, Secrets, _region.Now);
+
+    private void Deploy(string build, params SchemaChange[] migrations)
+    {
+        var job = Any.Job() with { SubmitTime = _region.Now.ToUnixTimeMilliseconds() * 1_000_000 };
+        var group = job.TaskGroups[0];
+        var task = group.Tasks[0] with { Env = EquatableMap.Of(("BUILD", build)), Meta = JobSchema.Migrations.With(EquatableMap<string>.Empty, migrations) };
+        var update = new UpdateStrategy { MaxParallel = 1, HealthCheck = "task_states", ProgressDeadline = TimeSpan.FromMinutes(10) };
+        _region.Register(job with { TaskGroups = [group with { Update = update, Tasks = [task] }] });
+        _region.Settle();
+        Follow();
+    }
+
+    private void Watch(RequestCount before, RequestCount after, string? silentNode = null)
+    {
+        var traffic = new Traffic(_record.Latest!.At, before, after, silentNode);
+        for (var minute = 0; minute <= 11; minute++)
+            _record = ReleaseWatch.Look(_record, _region.State, Job, traffic, _region.Now.AddMinutes(minute));
+    }
+
+    private sealed record Traffic(DateTimeOffset Release, RequestCount Before, RequestCount After, string? SilentNode) : IJobTraffic
+    {
+        public IReadOnlyDictionary<string, RequestCount> Count(DateTimeOffset from, DateTimeOffset until) =>
+            new Dictionary<string, RequestCount> { ["web"] = from < Release ? Before : After };
+    }
+}

@@ -1,0 +1,58 @@
+using System.Net;
+using System.Net.Http.Json;
+using System.Text;
+using System.Text.Json.Nodes;
+using Actors.Web.Tests.Hosting;
+
+namespace Actors.Web.Tests.Pages;
+
+public sealed class UndoPageTests
+{
+    private const string Job = """
+        {"Job": {"ID": "web", "Name": "web", "Type": "service", "Datacenters": ["*"], "TaskGroups": [{"Name": "g", "Tasks": [
+           {"Name": "t", "Driver": "docker", "Config": {"image": "web:3"}, "Meta": {"migrations": "MIGRATIONS"}}]}]}}
+        """;
+
+    [Fact]
+    public async Task The_page_says_what_becomes_of_the_data_and_orders_only_the_undo_that_it_showed()
+    {
+        await using var host = await WebHost.StartAsync();
+        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First"));
+        await PutAsync(host, "job/web/stable", """{"JobID": "web", "JobVersion": 0, "Stable": true}""");
+        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First;2_Drop=drops the column <b>.Text"));
+
+        Assert.NotNull((await host.GetAsync("jobs/web")).QuerySelector("a[href$='/undo']"));
+        var page = await host.GetAsync("jobs/web/undo");
+        Assert.Contains("2_Drop (drops the column <b>.Text) may have been applied", page.Body!.TextContent, StringComparison.Ordinal);
+        Assert.Equal("Keep", Assert.Single(page.QuerySelectorAll("form[action$='/undo'] input[name=data]")).GetAttribute("value"));
+
+        (await host.PostAsync("jobs/web/undo", ("version", "0"), ("data", "Keep"))).Dispose();
+        (await host.PostAsync("jobs/web/undo", ("version", "1"), ("data", "None"))).Dispose();
+        Assert.Equal("", await ReadStepAsync(host));
+        (await host.PostAsync("jobs/web/undo", ("version", "1"), ("data", "Keep"))).Dispose();
+        Assert.Equal("Registering", await ReadStepAsync(host));
+    }
+
+    [Fact]
+    public async Task A_revert_warns_that_the_database_is_newer()
+    {
+        await using var host = await WebHost.StartAsync();
+        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First"));
+        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First;2_Drop=runs SQL"));
+
+        var answer = await PutAsync(host, "job/web/revert", """{"JobID": "web", "JobVersion": 0}""");
+
+        Assert.Contains("The database is newer than version 0", answer, StringComparison.Ordinal);
+    }
+
+    private static async Task<string?> ReadStepAsync(WebHost host) =>
+        (string?)(await host.Http.GetFromJsonAsync<JsonNode>(new Uri(host.Address, "../v1/job/web/release")))!["UndoStep"];
+
+    private static async Task<string> PutAsync(WebHost host, string route, string body)
+    {
+        using var answer = await host.Http.PutAsync(new Uri(host.Address, $"../v1/{route}"), new StringContent(body, Encoding.UTF8, "application/json"));
+        var text = await answer.Content.ReadAsStringAsync();
+        Assert.True(answer.StatusCode == HttpStatusCode.OK, text);
+        return text;
+    }
+}
