@@ -52,15 +52,33 @@ public sealed class ReleaseTests(BaseImage dotnet, ReleaseRegion region, ITestOu
         await app.PbmAsync("stop outage");
     }
 
+    [Fact]
+    public async Task A_move_to_a_node_that_has_the_image_loses_no_request()
+    {
+        using var app = await DeployAsync("moving", 8360);
+        var home = (await Region.GetAsync("/v1/volumes?type=host")).AsArray().Single(volume => (string?)volume!["Name"] == "moving--web")!["NodeID"];
+        await using var visitors = new DeskVisitors(app.Sites);
+        await app.PbmAsync("volume move moving--web");
+        await Eventually.DespiteHttpErrors.BecomesAsync(() => app.ListAsync("/uploads"), _ => true, "the other node has pulled the image", Patience);
+        await MeasureAsync("a move to a node without the image", app, visitors);
+
+        await app.PbmAsync($"volume move -node {home} moving--web");
+
+        var (failures, lost) = await MeasureAsync("the move back", app, visitors);
+        Assert.Empty(failures);
+        Assert.Empty(lost);
+        Assert.Empty(visitors.Written.Except(await app.ListAsync("/uploads")));
+        await app.PbmAsync("stop moving");
+    }
+
     private async Task ReleaseWellAsync(DeskApp app, DeskVisitors visitors)
     {
         app.AddMigration("1_AddNote", DeskApp.AddNote);
         app.WriteCode("good");
         var output = await app.PbmAsync("up -yes");
         await app.PbmAsync("job restart -yes -group web desk");
-        await app.PbmAsync("volume move desk--web");
 
-        var (failures, lost) = await MeasureAsync("a good release, a restart and a move", app, visitors);
+        var (failures, lost) = await MeasureAsync("a good release and a restart", app, visitors);
         Assert.Contains("1_AddNote: additive", output, StringComparison.Ordinal);
         Assert.Equal("good", await app.ReadAsync("/"));
         Assert.Empty(failures);
