@@ -1,6 +1,5 @@
 namespace Actors.Connection.Answers;
 
-/// <summary>The latest release of a job.</summary>
 public sealed class ApiRelease : ApiObject
 {
     public string Finding => Json.Text("Finding");

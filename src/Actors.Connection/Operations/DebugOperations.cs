@@ -11,7 +11,6 @@ public sealed class DebugPart
 
     public static DebugPart Nodes => new("nodes", "/v1/nodes");
 
-    /// <summary>What rarely changes.</summary>
     public static IReadOnlyList<DebugPart> Settings =>
     [
         new("regions", "/v1/regions"),

@@ -25,7 +25,6 @@ public sealed class NodeOperations(RegionClient client) : ApiArea(client)
     public Task<ApiHostUsage> GetUsageAsync(string id, CancellationToken cancellation) =>
         Get("/v1/client/stats").With("node_id", id).ReadAsync<ApiHostUsage>(cancellation);
 
-    /// <summary>What all nodes and jobs use.</summary>
     public Task<ApiRegionUsage> GetRegionUsageAsync(CancellationToken cancellation) => Get("/v1/usage").ReadAsync<ApiRegionUsage>(cancellation);
 
     public Task<ApiExplanation> ExplainLossAsync(string id, CancellationToken cancellation) =>

@@ -43,7 +43,7 @@ internal sealed class ProjectJob(Invocation invocation, ApiClient api, string id
     }
 
     /// <exception cref="CommandFailedException">The region does not have the job.</exception>
-    public static async Task<ProjectJob> OfFolderAsync(Invocation invocation)
+    private static async Task<ProjectJob> OfFolderAsync(Invocation invocation)
     {
         var app = App.Find(invocation.Cli.WorkingDirectory);
         var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);

@@ -5,7 +5,6 @@ using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Operators;
 
-/// <summary><c>pbm operator api</c>.</summary>
 internal static class OperatorApiCommand
 {
     public static Command Make() => new(

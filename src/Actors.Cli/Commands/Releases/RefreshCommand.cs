@@ -9,7 +9,6 @@ using Actors.State.Jobs;
 
 namespace Actors.Cli.Commands.Releases;
 
-/// <summary><c>pbm refresh</c>.</summary>
 internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, ProjectJob target)
 {
     /// <summary>A copied database first recovers, as it does after a crash.</summary>

@@ -6,7 +6,6 @@ using Actors.Cli.Http;
 
 namespace Actors.Cli.Commands.Releases;
 
-/// <summary><c>pbm remove</c>.</summary>
 internal static class RemoveCommand
 {
     public static Command Make() => new(
@@ -41,7 +40,9 @@ internal static class RemoveCommand
         foreach (var volume in parts.Volumes)
             await api.Volumes.DeleteAsync(volume, force: true, cancellation).ConfigureAwait(false);
         await api.Jobs.StopAsync(job.Id, new StopRequest { Purge = true }, job.Namespace, cancellation).ConfigureAwait(false);
-        invocation.Cli.Out.WriteLine($"Removed {job.Id}. For 7 days, this brings its data back: pbm remove -restore {job.Argument}");
+        var lost = parts.Volumes.Where(volume => volume is { CanBackUp: false, HasBackup: false }).Select(volume => volume.Name).ToList();
+        var restorable = lost.Count == 0 ? "its data" : $"its data, except for {string.Join(", ", lost)},";
+        invocation.Cli.Out.WriteLine($"Removed {job.Id}. For 7 days, this brings {restorable} back: pbm remove -restore {job.Argument}");
         return 0;
     }
 
@@ -79,7 +80,7 @@ internal static class RemoveCommand
             invocation.Cli.Out.WriteLine($"Restored variable {path}");
         foreach (var volume in parts.Volumes.Where(volume => volume.OperationId.Length > 0))
             await new VolumeSession(invocation, api, volume) { IsNew = true }.FollowAsync(volume.OperationId).ConfigureAwait(false);
-        invocation.Cli.Out.WriteLine($"The data of {id} is back. Deploy the application again, for example with: pbm up");
+        invocation.Cli.Out.WriteLine($"The variables of {id} and its volumes that had a backup are back. Deploy the application again.");
         return 0;
     }
 }

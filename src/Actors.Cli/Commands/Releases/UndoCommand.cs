@@ -3,7 +3,6 @@ using Actors.Cli.Commands.Deploy;
 
 namespace Actors.Cli.Commands.Releases;
 
-/// <summary><c>pbm undo</c>.</summary>
 internal static class UndoCommand
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
