@@ -59,7 +59,9 @@ internal static class JobWriteEndpoints
             body.PreserveCounts,
             Priority(body.EvalPriority),
             JobSubmissions.Of(body.Submission));
-        await ChangeAsync(request, request.Caller.Sign(command, request.Region, JobSubmissions.Short(body.Submission?.StartedBy)));
+        var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(command, request.Region, JobSubmissions.Short(body.Submission?.StartedBy)));
+        await ReleaseEndpoints.RecordsOf(request).CatchUpAsync(id, request.Aborted);
+        await request.WriteJsonAsync(JobMapping.ToResponse(changed), changed.Index);
     }
 
     private static async Task ParseAsync(ApiRequest request)

@@ -52,6 +52,19 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
         }
     }
 
+    /// <summary>Records a version that was just registered, before anybody can change the secrets that it began with.</summary>
+    public async Task CatchUpAsync(JobId id, CancellationToken cancellationToken)
+    {
+        try
+        {
+            if (Exists(region.State, id)) await ChangeAsync(id, (_, record) => record, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is RegionUnavailableException or KeyringException)
+        {
+            // The version is registered, and the leader records it with its next step.
+        }
+    }
+
     /// <summary>Gives items of a job's variable these values. Its other items stay.</summary>
     /// <exception cref="RegionUnavailableException">The variable is locked, or has changed meanwhile.</exception>
     public async Task WriteSecretsAsync(JobId job, SecretValues values, CancellationToken cancellationToken)
@@ -67,6 +80,8 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
         if (await region.SendAsync(write, cancellationToken).ConfigureAwait(false) is CommandRefused refused)
             throw new RegionUnavailableException($"Variable {values.Path}: {refused.Message}");
     }
+
+    internal static bool Exists(RegionState state, JobId job) => state.Operator.Variables.Find(JobId.DefaultNamespace, KeyOf(job).Path) is not null;
 
     /// <summary>As they are stored.</summary>
     internal static IEnumerable<ReleaseRecord> All(RegionRecords records, RegionState state) =>

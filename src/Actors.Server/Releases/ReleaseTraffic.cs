@@ -20,7 +20,7 @@ internal sealed class ReleaseTraffic : IUsageObserver
         _silentNode = round.SilentNode;
         lock (_lock)
         {
-            foreach (var (job, use) in round.Jobs.Where(job => job.Value.Services.Count > 0 && IsRecorded(state, job.Key)))
+            foreach (var (job, use) in round.Jobs.Where(job => job.Value.Services.Count > 0 && ReleaseRecords.Exists(state, job.Key)))
             {
                 var samples = _samples[job] = _samples.GetValueOrDefault(job) ?? new Queue<Sample>();
                 var seconds = round.Interval.TotalSeconds;
@@ -40,9 +40,6 @@ internal sealed class ReleaseTraffic : IUsageObserver
     {
         lock (_lock) return new JobTraffic([.. _samples.GetValueOrDefault(job) ?? []], _silentNode);
     }
-
-    private static bool IsRecorded(RegionState state, JobId job) =>
-        state.Operator.Variables.Find(JobId.DefaultNamespace, ReleaseRecords.KeyOf(job).Path) is not null;
 
     private sealed record Sample(string Service, DateTimeOffset From, DateTimeOffset Until, double Requests, double Errors);
 
