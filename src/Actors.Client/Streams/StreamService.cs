@@ -6,6 +6,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Client.Allocations;
 using Actors.Client.Fingerprints;
+using Actors.Client.Hosting;
 using Actors.Client.Reachability;
 using Actors.Client.Tasks;
 using Actors.Contracts;
@@ -19,7 +20,7 @@ namespace Actors.Client.Streams;
 
 /// <summary>Answers what callers of the servers ask this client: logs, files, usage, signals, restarts (<see cref="StreamMethods"/>).</summary>
 /// <param name="host">The machine's usage.</param>
-internal sealed class StreamService(ClientContext context, HostStatistics host)
+internal sealed class StreamService(ClientContext context, ClientStatus status, HostStatistics host)
 {
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan UsageWithin = TimeSpan.FromSeconds(5);
@@ -119,7 +120,7 @@ internal sealed class StreamService(ClientContext context, HostStatistics host)
 
     private async Task PullAsync(PullArguments arguments, AnswerWriter write, CancellationToken cancellationToken)
     {
-        await ImagePuller.PullAsync(Find(arguments.AllocationId), arguments.TaskJson, cancellationToken).ConfigureAwait(false);
+        await ImagePuller.PullAsync(context, status.Node!, arguments, cancellationToken).ConfigureAwait(false);
         await write(Nothing, cancellationToken).ConfigureAwait(false);
     }
 

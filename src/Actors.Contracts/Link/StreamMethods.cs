@@ -48,7 +48,7 @@ public static class StreamMethods
     /// <summary>Like <see cref="Exec"/>, but in a new container with the settings of the task.</summary>
     public const string ExecInNew = "alloc.exec-new";
 
-    /// <summary>Pulls the image of a task's next version (<see cref="PullArguments"/>): answered with <c>{}</c> when the node has it.</summary>
+    /// <summary>Pulls the image of a task that is about to start (<see cref="PullArguments"/>): answered with <c>{}</c> when the node has it.</summary>
     public const string PullImage = "alloc.pull";
 
     /// <summary>Connects to a port of an allocation (<see cref="ForwardArguments"/>). The bytes travel in the frames of <see cref="Exec"/>.</summary>
@@ -265,9 +265,11 @@ public sealed record MonitorArguments
 public sealed record ForwardArguments(AllocationId AllocationId, string Port);
 
 /// <summary>Arguments of <see cref="StreamMethods.PullImage"/>.</summary>
-/// <param name="AllocationId">The allocation that runs the present version.</param>
-/// <param name="TaskJson">The next version of one of its tasks, as in a job.</param>
-public sealed record PullArguments(AllocationId AllocationId, string TaskJson);
+/// <param name="AllocationJson">The allocation that is about to be replaced, on this node or another one.</param>
+/// <param name="JobJson">Its version of the job.</param>
+/// <param name="TaskJson">One of its tasks, as its successor will have it.</param>
+/// <param name="Region">The name of the region.</param>
+public sealed record PullArguments(string AllocationJson, string JobJson, string TaskJson, string Region);
 
 /// <summary>Arguments of <see cref="StreamMethods.Exec"/>.</summary>
 public sealed record ExecArguments

@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -95,7 +96,9 @@ internal sealed class ComposeTask
         if (task.RestartPolicy?.Mode == "delay")
             task = task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, ServicePolicies.RestartsInRow) };
         if (Service is { Host: null, MustComplete: true })
-            _needs.ThisRelease(Service.Value, "a one-off service before another one");
+            _needs.ThisRelease(Service.Value, "a one-off service in a group of its own");
+        if (Service.MustComplete && task.RestartPolicy is null && Service["depends_on"] is not null)
+            task = Migrations.EndAtFirstFailure(task);
 
         if (Service.IsSidecar)
             task = task with { Lifecycle = new TaskLifecycle { Hook = "poststart", Sidecar = !Service.MustComplete && !Policies.MayComplete() } };

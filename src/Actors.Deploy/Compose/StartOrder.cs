@@ -6,7 +6,7 @@ namespace Actors.Deploy.Compose;
 /// <summary>
 /// Reads <c>depends_on</c>. A service that others wait for until it has completed becomes a prestart task of the first of them, and the others start after that one.
 /// A batch job could not do it: host names such as <c>db</c> exist only within a job.
-/// Where such services wait for each other, the earlier ones have groups that are healthy when they have completed.
+/// Where such services wait for each other, or one must run while the old version serves, they have groups that are healthy when they have completed.
 /// </summary>
 internal static class StartOrder
 {
@@ -26,8 +26,12 @@ internal static class StartOrder
             .ToLookup(pair => pair.Service, pair => pair.Waiter);
         foreach (var service in order.Where(service => service is { MustComplete: true, Host: null } && !services.Exists(other => other.Host == service)))
         {
-            if (waiting[service].All(waiter => waiter is { MustComplete: false, IsSidecar: false, NetworkMode: null }))
-                service.Host = waiting[service].First();
+            if (waiting[service].Any(waiter => waiter is not { MustComplete: false, IsSidecar: false, NetworkMode: null }))
+                continue;
+            var first = waiting[service].First();
+            var isMigration = needs[service].Count > 0;
+            if (!isMigration || !MustRunBeforeStop(reader, service, first))
+                service.Host = first;
         }
 
         // A sidecar cannot wait for a service that waits for the sidecar's own group.
@@ -44,6 +48,17 @@ internal static class StartOrder
                     group.After.Add(other);
             }
         }
+    }
+
+    // A service with a volume stops before its next version starts. The secrets of a task that runs are stored under the name of its group.
+    private static bool MustRunBeforeStop(ComposeReader reader, ComposeService migration, ComposeService waiter)
+    {
+        var mounts = SourcesOf(waiter);
+        var sharesFiles = migration["volumes_from"] is not null || SourcesOf(migration).Intersect(mounts).Any();
+        return mounts.Count > 0 && !sharesFiles && migration.Running?.Lifecycle is null;
+
+        List<string?> SourcesOf(ComposeService service) =>
+            [.. reader.Items(service["volumes"]).Select(mount => (mount["source"] ?? mount).Text?.Split(':')[0])];
     }
 
     private static bool WaitsFor(ComposeService service, ComposeService other, HashSet<ComposeService> seen) =>

@@ -56,6 +56,10 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
     private AppProgram ApplyToProgram(AppService service, AppProgram program)
     {
         program = program with { Task = program.Task with { KillTimeout = program.Task.KillTimeout ?? StopTimeout } };
+
+        // Without a start order, it may only have come too early.
+        if (service is { RunsOnce: true, After.Count: > 0 } && program.Dotnet!.MigratesItself)
+            program = program with { Task = Migrations.EndAtFirstFailure(program.Task) };
         return EnvironmentName.Apply(app, service.Name, program, report);
     }
 

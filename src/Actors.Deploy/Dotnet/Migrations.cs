@@ -22,6 +22,9 @@ internal static class Migrations
 
     public static bool RunsHook(JobTask task) => task.Env.GetValueOrDefault(HookVariable) == HookPath;
 
+    /// <summary>A migration that has failed would fail again, so its deployment does not wait for further attempts.</summary>
+    public static JobTask EndAtFirstFailure(JobTask task) => task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, 1) };
+
     /// <summary>Without being asked, only a database that this job has is changed, and only if no program does that itself.</summary>
     /// <exception cref="DeployException">The settings ask for migrations that the service cannot run.</exception>
     public static bool AreWanted(AppService service, IReadOnlyList<AppService> all)
@@ -106,11 +109,8 @@ internal static class Migrations
             Name = NameOf(service),
             Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = StoreAddress.OfLayer(hook.Repository, hook.Layers[0]), Destination = Folder }],
             Env = main.Task.Env.SetItem(HookVariable, HookPath),
-
-            // A migration that has failed would fail again.
-            Meta = TaskMeta.UnhealthyRestarts.With(main.Task.Meta, 1),
         };
-        return main with { Task = task, Dotnet = null };
+        return main with { Task = EndAtFirstFailure(task), Dotnet = null };
     }
 
     private static AppUpdates Patient(AppUpdates updates) =>

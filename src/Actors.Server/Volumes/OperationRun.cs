@@ -25,6 +25,7 @@ internal sealed record VolumeServices(
 internal sealed class OperationRun(VolumeServices services, string id, long term, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan PullWithin = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan CleanWithin = TimeSpan.FromMinutes(1);
 
@@ -184,6 +185,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
 
     private async Task MoveAsync()
     {
+        await PullImagesAsync().ConfigureAwait(false);
         var work = new VolumeWork(_volumes);
         await using var receiver = await _region.OpenAsync(Worker, VolumeMethods.Receive, work, cancellationToken).ConfigureAwait(false);
         await using var sender = await _region.OpenAsync(Source, VolumeMethods.Send, work, cancellationToken).ConfigureAwait(false);
@@ -199,6 +201,14 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
             .ConfigureAwait(false);
         await transfer.Received.WaitAsync(CleanWithin, services.Time, cancellationToken).ConfigureAwait(false);
         await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private async Task PullImagesAsync()
+    {
+        using var limit = new CancellationTokenSource(PullWithin, services.Time);
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
+        var claims = _volumes.SelectMany(_region.State.ClaimsOf).DistinctBy(claim => claim.Id);
+        await Task.WhenAll(claims.Select(claim => _region.PullImagesAsync(Worker, claim, next: null, deadline.Token))).ConfigureAwait(false);
     }
 
     private async Task StopWritersAsync()

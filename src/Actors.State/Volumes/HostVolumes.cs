@@ -67,6 +67,11 @@ public static class HostVolumes
     public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume, NodeId node) =>
         region.AllocationsOfNode(node).Where(a => !a.ClientTerminal && a.JobId.Namespace == volume.Namespace && Uses(region, a, volume.Name));
 
+    /// <summary>The allocations whose volumes are being moved to a node.</summary>
+    public static IEnumerable<Allocation> ClaimsMovingTo(this RegionState region, NodeId node) => region.Operator.HostVolumes.Values
+        .Where(volume => volume.Data?.Operation is { Kind: VolumeOperationKind.Move } move && move.NodeId == node.ToString())
+        .SelectMany(region.ClaimsOf);
+
     /// <summary>A volume's node, or null when there is none any more.</summary>
     public static Node? NodeOf(this RegionState region, HostVolume volume) => NodeId.TryParse(volume.NodeId, out var node) ? region.FindNode(node) : null;
 

@@ -33,6 +33,23 @@ public sealed class ComposeServiceSpecs : TestCompose
         Assert.Equal(("migrate", "required"), (groups[0].Meta[GroupOrder.MetaKey], groups[1].Tasks[0].Meta[TaskMeta.Completion]));
     }
 
+    [Theory]
+    [InlineData("'./uploads:/uploads'", "'./sql:/sql'", "migrate")]
+    [InlineData("'./data:/data'", "'./data:/data'", "web")]
+    [InlineData("", "", "web")]
+    public void A_migration_runs_before_a_service_with_other_files_stops_and_is_not_repeated(string ofWeb, string ofMigration, string group)
+    {
+        var groups = Valid(Service($$"""
+            volumes: [{{ofWeb}}]
+                depends_on: { migrate: { condition: service_completed_successfully } }
+              migrate: { image: migrate, depends_on: [db], volumes: [{{ofMigration}}] }
+              db: { image: db }
+            """)).Job.TaskGroups;
+
+        var migration = groups.Single(candidate => candidate.Name == group).Tasks.Single(task => task.Name == "migrate");
+        Assert.Equal(1, TaskMeta.UnhealthyRestarts.Read(migration.Meta));
+    }
+
     [Fact]
     public void An_image_that_another_service_builds_is_not_pulled()
     {

@@ -5,6 +5,10 @@ namespace Actors.Cli.Tests.Deploy;
 
 public sealed class UndoJourney(UpVerdictJourney.Region region) : IClassFixture<UpVerdictJourney.Region>
 {
+    private const string Commit = """
+        cd "$1"; git add .; git -c user.name=Test -c user.email=test@example.com commit --allow-empty -m "$2"
+        """;
+
     [Fact]
     public async Task An_undo_returns_the_code_and_on_request_the_secrets_and_a_removal_can_be_taken_back()
     {
@@ -29,6 +33,26 @@ public sealed class UndoJourney(UpVerdictJourney.Region region) : IClassFixture<
         await region.Api.PbmAsync("var get nomad/jobs/shop", 1);
         await region.Api.PbmAsync("remove -restore shop");
         Assert.Equal("old", await ReadKeyAsync());
+    }
+
+    [Fact]
+    public async Task A_commit_that_was_undone_is_deployed_again_only_with_force()
+    {
+        var file = region.Write("committed", FreePorts.Take(1)[0]);
+        using var repository = new TemporaryFolder("pbm-undone-");
+        var copy = repository.At(Path.GetFileName(file));
+        File.Copy(file, copy);
+        await BaseImage.RunAsync("git", "init", repository.Path);
+        foreach (var release in (string[])["1", "2"])
+        {
+            await BaseImage.RunAsync("bash", "-euc", Commit, "bash", repository.Path, $"Release {release}");
+            await region.UpAsync(copy, 0, "-var", $"release={release}");
+        }
+
+        await region.Api.PbmAsync("undo -yes committed");
+
+        Assert.Contains("Release 2 was deployed and then undone", await region.UpAsync(copy, 1, "-var", "release=2"), StringComparison.Ordinal);
+        await region.UpAsync(copy, 0, "-var", "release=2", "-force");
     }
 
     [Fact]

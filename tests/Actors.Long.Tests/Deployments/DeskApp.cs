@@ -34,6 +34,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
         builder.Services.AddDbContext<DeskDb>(options => options.UseNpgsql(builder.Configuration.GetConnectionString("db")));
         var app = builder.Build();
+        START
         Directory.CreateDirectory("Uploads");
         app.MapGet("/", () => "LABEL");
         app.MapGet("/report", () => Results.StatusCode(REPORT_STATUS));
@@ -50,12 +51,25 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         class DeskDb(DbContextOptions<DeskDb> options) : DbContext(options);
         """;
 
+    private const string MigrateOnRequest = """
+        if (args is ["migrate"])
+        {
+            app.Services.CreateScope().ServiceProvider.GetRequiredService<DeskDb>().Database.Migrate();
+            return;
+        }
+        """;
+
     private readonly TemporaryFolder _folder = new("desk-");
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false });
     private readonly Dictionary<string, string> _user = new(CheapBuilds.With(region.User)) { ["ContainerBaseImage"] = dotnet.Name };
 
     /// <summary>It keeps its database in a file of its volume instead.</summary>
     public bool UsesSqlite { get; init; }
+
+    /// <summary>Another folder for the project, whose program then migrates by itself when it gets the argument <c>migrate</c>.</summary>
+    public string? OneOffProject { get; init; }
+
+    public IReadOnlyDictionary<string, string> User => _user;
 
     /// <summary>The address at each machine.</summary>
     public IReadOnlyList<string> Sites => [.. Enumerable.Range(0, ContainerRegion.Machines).Select(machine => $"http://{region.Address(machine)}:{port}")];
@@ -66,7 +80,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         _folder.Dispose();
     }
 
-    /// <summary>Writes the first version. The environment <c>staging</c> has the next port.</summary>
+    /// <summary>Writes the first version.</summary>
     public async Task CreateAsync()
     {
         await region.ImportPostgresAsync();
@@ -75,28 +89,31 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
             : ("Npgsql.EntityFrameworkCore.PostgreSQL", "10.0.3", "Host=localhost;Database=desk");
         Write("Web.csproj", Project.Replace("PROVIDER", $"\"{package}\" Version=\"{version}\""));
         Write("appsettings.json", $$"""{ "ConnectionStrings": { "db": "{{connection}}" } }""");
-        Write("deploy.hcl", $$"""
-            name = "{{name}}"
-            service "web" {
-              volume  = "Uploads"
-              address = "http://:{{port}}"
-            }
-            {{(UsesSqlite ? "" : "service \"db\" { image = \"postgres:17\" }")}}
-            environment "staging" {
-              namespace = "staging"
-              service "web" { address = "http://:{{port + 1}}" }
-            }
-            environment "production" { namespace = "default" }
-            """);
         AddMigration("0_First", """m.Sql("CREATE TABLE tickets (number bigint, text text, author text, priority int DEFAULT 0)");""");
         WriteCode("first");
     }
+
+    /// <summary>The environment <c>staging</c> has the next port.</summary>
+    public void WriteSettings() => Write("deploy.hcl", $$"""
+        name = "{{name}}"
+        service "web" {
+          volume  = "Uploads"
+          address = "http://:{{port}}"
+        }
+        {{(UsesSqlite ? "" : "service \"db\" { image = \"postgres:17\" }")}}
+        environment "staging" {
+          namespace = "staging"
+          service "web" { address = "http://:{{port + 1}}" }
+        }
+        environment "production" { namespace = "default" }
+        """);
 
     /// <param name="label">What its start page says.</param>
     /// <param name="column">Where it keeps the text of a ticket.</param>
     public void WriteCode(string label, string column = "text", bool isReportBroken = false)
     {
         var code = Program.Replace("LABEL", label).Replace("COLUMN", column).Replace("REPORT_STATUS", isReportBroken ? "500" : "200");
+        code = code.Replace("START", OneOffProject is null ? "" : MigrateOnRequest);
         Write("Program.cs", UsesSqlite ? code.Replace("UseNpgsql", "UseSqlite") : code);
     }
 
@@ -111,7 +128,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         }
         """);
 
-    public void RemoveMigration(string id) => File.Delete(_folder.At($"{id}.cs"));
+    public void RemoveMigration(string id) => File.Delete(PathOf($"{id}.cs"));
 
     /// <summary>Runs <c>pbm</c> in the folder of the application.</summary>
     /// <returns>Its output.</returns>
@@ -135,5 +152,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         answer.EnsureSuccessStatusCode();
     }
 
-    private void Write(string file, string text) => File.WriteAllText(_folder.At(file), text);
+    private string PathOf(string file) => Path.Combine(OneOffProject ?? _folder.Path, file);
+
+    private void Write(string file, string text) => File.WriteAllText(PathOf(file), text);
 }

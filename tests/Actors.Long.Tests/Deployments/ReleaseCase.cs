@@ -9,6 +9,8 @@ public abstract class ReleaseCase(BaseImage dotnet, ReleaseRegion region, ITestO
 {
     protected static readonly TimeSpan Patience = TimeSpan.FromMinutes(5);
 
+    protected BaseImage Dotnet => dotnet;
+
     protected ReleaseRegion Region => region;
 
     protected ITestOutputHelper Log => log;
@@ -17,6 +19,7 @@ public abstract class ReleaseCase(BaseImage dotnet, ReleaseRegion region, ITestO
     {
         var app = new DeskApp(region, dotnet, log, name, port) { UsesSqlite = usesSqlite };
         await app.CreateAsync();
+        app.WriteSettings();
         await app.PbmAsync("up -yes");
         return app;
     }
@@ -29,6 +32,16 @@ public abstract class ReleaseCase(BaseImage dotnet, ReleaseRegion region, ITestO
         var kinds = string.Join(", ", failures.CountBy(failure => failure).Select(kind => $"{kind.Value} × {kind.Key}"));
         log.WriteLine($"=== {step}: {failures.Count} of {sent} requests failed ({kinds}), and {lost.Count} rows are lost so far");
         return (failures, lost);
+    }
+
+    /// <summary>The instance of <c>web</c> that runs has found its image on its node.</summary>
+    protected async Task AssertPulledAheadAsync(string job)
+    {
+        var running = (await region.GetAsync($"/v1/job/{job}/allocations")).AsArray()
+            .Single(allocation => (string?)allocation!["TaskGroup"] == "web" && (string?)allocation["ClientStatus"] == "running");
+        var events = running!["TaskStates"]!["web"]!["Events"]!.ToJsonString();
+        Assert.Contains("Started", events, StringComparison.Ordinal);
+        Assert.DoesNotContain("Downloading image", events, StringComparison.Ordinal);
     }
 
     protected async Task<string> ReadReleaseAsync(string job, string member) => (string)(await region.GetAsync($"/v1/job/{job}/release"))[member]!;

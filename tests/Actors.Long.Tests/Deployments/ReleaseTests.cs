@@ -53,18 +53,15 @@ public sealed class ReleaseTests(BaseImage dotnet, ReleaseRegion region, ITestOu
     }
 
     [Fact]
-    public async Task A_move_to_a_node_that_has_the_image_loses_no_request()
+    public async Task A_move_to_a_node_without_the_image_loses_no_request()
     {
         using var app = await DeployAsync("moving", 8360);
-        var home = (await Region.GetAsync("/v1/volumes?type=host")).AsArray().Single(volume => (string?)volume!["Name"] == "moving--web")!["NodeID"];
         await using var visitors = new DeskVisitors(app.Sites);
+
         await app.PbmAsync("volume move moving--web");
-        await Eventually.DespiteHttpErrors.BecomesAsync(() => app.ListAsync("/uploads"), _ => true, "the other node has pulled the image", Patience);
-        await MeasureAsync("a move to a node without the image", app, visitors);
 
-        await app.PbmAsync($"volume move -node {home} moving--web");
-
-        var (failures, lost) = await MeasureAsync("the move back", app, visitors);
+        var (failures, lost) = await MeasureAsync("a move", app, visitors);
+        await AssertPulledAheadAsync("moving");
         Assert.Empty(failures);
         Assert.Empty(lost);
         Assert.Empty(visitors.Written.Except(await app.ListAsync("/uploads")));
@@ -76,6 +73,7 @@ public sealed class ReleaseTests(BaseImage dotnet, ReleaseRegion region, ITestOu
         app.AddMigration("1_AddNote", DeskApp.AddNote);
         app.WriteCode("good");
         var output = await app.PbmAsync("up -yes");
+        await AssertPulledAheadAsync("desk");
         await app.PbmAsync("job restart -yes -group web desk");
 
         var (failures, lost) = await MeasureAsync("a good release and a restart", app, visitors);

@@ -1,0 +1,45 @@
+using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
+using Actors.Contracts.Serialization;
+using Actors.State;
+using Actors.State.Jobs;
+
+namespace Actors.Server.Volumes;
+
+/// <summary>A group that writes to a volume stops before its successor starts. So nodes pull its images while it still serves.</summary>
+public static class ImagePulls
+{
+    /// <summary>Waits until a node has the images for the successor of an allocation. A failure or a cancellation ends only the wait.</summary>
+    /// <param name="next">The job that the successor will run; null: the same.</param>
+    public static Task PullImagesAsync(this IRegion region, NodeId node, Allocation allocation, Job? next, CancellationToken cancellationToken)
+    {
+        if (region.State.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job) return Task.CompletedTask;
+        var pull = new PullArguments(
+            JsonSerializer.Serialize(allocation, ContractsJson.Default.Allocation), JsonSerializer.Serialize(job, ContractsJson.Default.Job), "", region.Name);
+        var pulls =
+            from task in (next ?? job).GroupNamed(allocation.TaskGroup)?.Tasks ?? []
+            join before in job.GroupNamed(allocation.TaskGroup)?.Tasks ?? [] on (task.Name, task.Driver) equals (before.Name, before.Driver)
+            where ImageOf(task) is { } image && (node != allocation.NodeId || image != ImageOf(before))
+            select PullAsync(region, node, pull with { TaskJson = JsonSerializer.Serialize(task, JobJson.Default.JobTask) }, cancellationToken);
+        return Task.WhenAll(pulls);
+    }
+
+    private static string? ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString();
+
+    private static async Task PullAsync(IRegion region, NodeId node, PullArguments pull, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var arguments = JsonSerializer.SerializeToUtf8Bytes(pull, StreamJson.Default.PullArguments);
+            await using var call = await region.CallClientAsync(node, StreamMethods.PullImage, arguments, cancellationToken).ConfigureAwait(false);
+            await call.FinishAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is ClientCallException or ClientUnreachableException or OperationCanceledException)
+        {
+            // The start of the task pulls again, and reports what is wrong. Nodes of earlier releases lack the method.
+        }
+    }
+}
