@@ -18,6 +18,9 @@ public sealed record JobClaim(string Namespace, string Job, IReadOnlyList<Claime
     /// <summary>Its services that pause when they are replaced, because they write to a volume. The ingress holds requests meanwhile. Null: none.</summary>
     public IReadOnlyList<string>? Held { get; init; }
 
+    /// <summary>Until then, its HTTP requests wait at the ingress. Null: they do not.</summary>
+    public DateTimeOffset? PausedUntil { get; init; }
+
     /// <returns>Null: the job asks for nothing.</returns>
     public static JobClaim? Of(Job job, MaintenancePage? maintenance = null)
     {

@@ -83,6 +83,12 @@ internal sealed partial class HttpGate
         }
 
         var backend = view.BackendOf(route.Destination);
+        if (view.PauseOf(route.Destination.JobService) > TimeSpan.Zero)
+        {
+            await _waitingRoom.WaitForResumeAsync(route.Destination.JobService, context.RequestAborted).ConfigureAwait(false);
+            backend = _tables.Current.FindBackend(route.Destination) ?? backend;
+        }
+
         var start = Stopwatch.GetTimestamp();
         backend.Meter.Begin();
         try

@@ -29,6 +29,12 @@ internal sealed class ProxyView(
     /// <summary>The services of <see cref="JobClaim.Held"/> that have been ready, with the timestamp since which they are not; null: they are.</summary>
     public IReadOnlyDictionary<JobService, long?> Held { get; init; } = new Dictionary<JobService, long?>();
 
+    public IReadOnlyDictionary<(string Namespace, string Job), DateTimeOffset> Pauses { get; init; } = new Dictionary<(string, string), DateTimeOffset>();
+
+    /// <summary>How long the HTTP requests of a job must still wait; zero or less: not at all.</summary>
+    public TimeSpan PauseOf(JobService service) =>
+        Pauses.Count > 0 && Pauses.TryGetValue((service.Namespace, service.Job), out var until) ? until - TimeProvider.System.GetUtcNow() : TimeSpan.Zero;
+
     /// <summary>The instances behind a destination of an earlier view; null: it is gone.</summary>
     public Backend? FindBackend(Destination earlier)
     {
@@ -118,7 +124,8 @@ internal sealed class ProxyTables
         (Networks, Upstreams) = (update.Networks, update.Upstreams);
         var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
         var targets = _known.ToDictionary(service => service.Key, service => service.Value.Targets);
-        _current = new ProxyView(routes, targets, Meters(), update.Settings) { OnDemand = _onDemand, Held = FindHeld(targets) };
+        var pauses = _claims.Where(claim => claim.PausedUntil is not null).ToDictionary(claim => (claim.Namespace, claim.Job), claim => claim.PausedUntil!.Value);
+        _current = new ProxyView(routes, targets, Meters(), update.Settings) { OnDemand = _onDemand, Held = FindHeld(targets), Pauses = pauses };
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }
 

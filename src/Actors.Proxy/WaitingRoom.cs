@@ -53,6 +53,24 @@ internal sealed class WaitingRoom(ProxyTables tables)
     public Task<Backend?> WaitAsync(Destination destination, CancellationToken cancellationToken) =>
         WaitAsync(destination.JobService, view => view.FindBackend(destination), destination.Newest.Rule.IdleTimeout, cancellationToken);
 
+    /// <summary>Waits for the end of a job's pause. A request for which there is no room, or that has waited long, goes on.</summary>
+    public async Task WaitForResumeAsync(JobService service, CancellationToken cancellationToken)
+    {
+        if (!TryEnter(service)) return;
+        try
+        {
+            var left = tables.Current.PauseOf(service);
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+            deadline.CancelAfter(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, LongestPause.Ticks)));
+            for (var changed = tables.Changed; tables.Current.PauseOf(service) > TimeSpan.Zero && !deadline.IsCancellationRequested; changed = tables.Changed)
+                await changed.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+        finally
+        {
+            Leave(service);
+        }
+    }
+
     /// <summary>Finds the instances for another attempt, after those of a service that pauses have refused a connection.</summary>
     /// <param name="begun">The timestamp of the first attempt.</param>
     /// <returns>Null: no further attempt is made.</returns>

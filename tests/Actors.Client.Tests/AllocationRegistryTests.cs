@@ -19,7 +19,7 @@ public class AllocationRegistryTests
             {
                 var ids = Enumerable.Range(0, Most).Select(_ => new AllocationId(Guid.NewGuid())).ToList();
                 foreach (var id in ids)
-                    registry.Set(id, new RegisteredAllocation("", null!, [], Akka.Actor.ActorRefs.Nobody) { Allocation = null!, Scope = null! });
+                    registry.Set(id, new RegisteredAllocation("", null!, [], Akka.Actor.ActorRefs.Nobody) { Allocation = null! });
                 foreach (var id in ids) registry.Remove(id);
             }
         });

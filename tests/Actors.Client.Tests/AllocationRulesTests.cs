@@ -154,6 +154,25 @@ public sealed class AllocationRulesTests
         Assert.False(Judge(Pending with { Restarts = 2, LastRestart = Now.AddSeconds(5) }));
     }
 
+    [Theory]
+    [InlineData("/var/lib/postgresql/data", true, false)]
+    [InlineData("/var/lib/postgresql/data", false, null)]
+    [InlineData("/uploads", true, null)]
+    public void The_first_crash_of_a_database_ends_a_deployment_that_reverts(string folder, bool reverts, bool? healthy)
+    {
+        var rules = new HealthRules(TimeSpan.Zero, TimeSpan.FromSeconds(60), UseChecks: true) { Reverts = reverts };
+        var group = new TaskGroup
+        {
+            Volumes = EquatableMap.Of(("data", new VolumeRequest { Type = "host", Source = "data" })),
+            Tasks = [Task("a") with { VolumeMounts = [new VolumeMount { Volume = "data", Destination = folder }] }],
+        };
+        var crashed = Pending with { Restarts = 1, StartedAt = Now.AddSeconds(4), LastRestart = Now.AddSeconds(5) };
+
+        var verdict = new HealthTracker(Now, null).Judge(rules, group, new Dictionary<string, TaskState> { ["a"] = crashed }, true, Now.AddSeconds(6));
+
+        Assert.Equal(healthy, verdict.Healthy);
+    }
+
     [Fact]
     public void A_deployment_asks_for_health_by_the_update_block_and_a_migration_by_the_migrate_block()
     {

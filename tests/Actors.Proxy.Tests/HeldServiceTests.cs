@@ -42,6 +42,35 @@ public sealed class HeldServiceTests
         Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
     }
 
+    [Fact]
+    public async Task During_a_pause_of_its_job_a_request_waits_although_an_instance_is_ready()
+    {
+        await using var proxy = await RunningProxy.StartAsync();
+        var instance = RunningProxy.Instance("shop", await proxy.ServeAsync("served"), ("ingress", "shop.test"));
+        var claim = ClaimsOf(instance.Service.Meta)[0];
+        await proxy.TellAsync([claim with { PausedUntil = DateTimeOffset.UtcNow.AddMinutes(1) }], instance);
+        using var client = proxy.Client(proxy.HttpPort);
+
+        var answer = client.GetStringAsync("http://shop.test/");
+
+        Assert.Empty((await proxy.AskAsync(new ProxyRequest { Awaited = true })).Awaited!);
+        await proxy.AskAsync(new ProxyRequest { Awaited = true });
+        Assert.False(answer.IsCompleted);
+        await proxy.TellAsync([claim], instance);
+        Assert.Equal("served", await answer.WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
+    [Fact]
+    public async Task A_pause_that_nobody_ends_ends_by_itself()
+    {
+        await using var proxy = await RunningProxy.StartAsync();
+        var instance = RunningProxy.Instance("shop", await proxy.ServeAsync("served"), ("ingress", "shop.test"));
+        await proxy.TellAsync([ClaimsOf(instance.Service.Meta)[0] with { PausedUntil = DateTimeOffset.UtcNow.AddSeconds(1) }], instance);
+        using var client = proxy.Client(proxy.HttpPort);
+
+        Assert.Equal("served", await client.GetStringAsync("http://shop.test/").WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
     private static JobClaim[] ClaimsOf(IReadOnlyDictionary<string, string> meta) =>
         [new("default", "shop", [new ClaimedService("shop", meta, [])]) { Held = ["shop"] }];
 }

@@ -8,7 +8,7 @@ using Actors.State.Jobs;
 
 namespace Actors.Api.Endpoints;
 
-/// <summary><c>/v1/ingress/maintenance/…</c>: a page in place of a job's services.</summary>
+/// <summary>Keeps requests from a job's services: with a page in their place, or by a short pause.</summary>
 internal sealed class MaintenanceEndpoints(RegionRecords records)
 {
     private const int MaxBodyBytes = 1024 * 1024;
@@ -19,6 +19,8 @@ internal sealed class MaintenanceEndpoints(RegionRecords records)
         routes.Group = "Ingress";
         routes.Put("/v1/ingress/maintenance/{id}", "Shows a maintenance page at the HTTP addresses of a job", BeginAsync).Takes<MaintenanceRequest>().Answers<MaintenanceModel>();
         routes.Delete("/v1/ingress/maintenance/{id}", "Ends the maintenance of a job", EndAsync);
+        routes.Put("/v1/ingress/pause/{id}", "Lets the HTTP requests of a job wait, for at most 90 s", PauseAsync);
+        routes.Delete("/v1/ingress/pause/{id}", "Ends the pause of a job", ResumeAsync);
     }
 
     private async Task BeginAsync(ApiRequest request)
@@ -36,6 +38,19 @@ internal sealed class MaintenanceEndpoints(RegionRecords records)
     private async Task EndAsync(ApiRequest request)
     {
         await records.DeleteAsync(JobMaintenance.KeyOf((await FindJobAsync(request)).Id), request.Aborted);
+        request.SetIndex(request.Region.State.Index);
+    }
+
+    private async Task PauseAsync(ApiRequest request)
+    {
+        var key = JobPause.KeyOf((await FindJobAsync(request)).Id);
+        await records.ChangeAsync(key, _ => new JobPause(request.Time.GetUtcNow() + JobPause.Longest), request.Aborted);
+        request.SetIndex(request.Region.State.Index);
+    }
+
+    private async Task ResumeAsync(ApiRequest request)
+    {
+        await records.DeleteAsync(JobPause.KeyOf((await FindJobAsync(request)).Id), request.Aborted);
         request.SetIndex(request.Region.State.Index);
     }
 

@@ -70,6 +70,7 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(Releases.ReleaseModel))]
 [JsonSerializable(typeof(Releases.UndoModel))]
 [JsonSerializable(typeof(Releases.PrefetchModel))]
+[JsonSerializable(typeof(Releases.DatabaseCheckModel))]
 [JsonSerializable(typeof(Releases.AppPartsModel))]
 [JsonSerializable(typeof(MaintenanceRequest))]
 [JsonSerializable(typeof(MaintenanceModel))]

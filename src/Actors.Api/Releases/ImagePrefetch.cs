@@ -2,12 +2,11 @@ using Actors.Api.Http;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Server.Volumes;
-using Actors.State;
 using Actors.State.Jobs;
 
 namespace Actors.Api.Releases;
 
-/// <summary>Lets the groups of a job that write to a volume pull the images of its next version.</summary>
+/// <summary>Lets the nodes with a job's volumes pull the images of its next version.</summary>
 internal static class ImagePrefetch
 {
     /// <summary>Shorter than the deadline of callers. The nodes go on pulling.</summary>
@@ -17,8 +16,7 @@ internal static class ImagePrefetch
     {
         var next = (await ReleaseEndpoints.ReadBodyAsync(request)).Job!;
         var state = await request.ReadOnceAsync();
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
-        deadline.CancelAfter(AnswerWithin);
+        using var deadline = Limit(request);
         var pulls =
             from allocation in state.AllocationsOfJob(request.JobId)
             where allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Running }
@@ -27,5 +25,21 @@ internal static class ImagePrefetch
             select request.Region.PullImagesAsync(allocation.NodeId, allocation, next, deadline.Token);
         await Task.WhenAll(pulls);
         await request.WriteJsonAsync(new PrefetchModel(IsComplete: !deadline.IsCancellationRequested));
+    }
+
+    public static async Task CheckDatabasesAsync(ApiRequest request)
+    {
+        var next = (await ReleaseEndpoints.ReadBodyAsync(request)).Job!;
+        await request.ReadOnceAsync();
+        using var deadline = Limit(request);
+        var databases = await DatabaseCheck.RunAsync(request.Region, request.JobId, next, deadline.Token);
+        await request.WriteJsonAsync(new DatabaseCheckModel(IsComplete: !deadline.IsCancellationRequested, databases));
+    }
+
+    private static CancellationTokenSource Limit(ApiRequest request)
+    {
+        var deadline = CancellationTokenSource.CreateLinkedTokenSource(request.Aborted);
+        deadline.CancelAfter(AnswerWithin);
+        return deadline;
     }
 }

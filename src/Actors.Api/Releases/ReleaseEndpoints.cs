@@ -24,6 +24,8 @@ internal static class ReleaseEndpoints
             .Takes<ReleaseRequest>().Answers<ReleaseModel>();
         routes.Put("/v1/job/{id}/prefetch", "Lets the nodes with a job's volumes fetch the images of its next version", ImagePrefetch.RunAsync)
             .Takes<ReleaseRequest>().Answers<PrefetchModel>();
+        routes.Put("/v1/job/{id}/database-check", "Tells whether the databases of a job's next version open their files", ImagePrefetch.CheckDatabasesAsync)
+            .Takes<ReleaseRequest>().Answers<DatabaseCheckModel>();
         routes.Put("/v1/job/{id}/undo", "Undoes a job's latest release", UndoAsync).Answers<UndoModel>();
     }
 

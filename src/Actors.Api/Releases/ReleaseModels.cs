@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Actors.Api.Models;
 using Actors.Contracts.Jobs;
 using Actors.Operations.Releases;
+using Actors.Server.Volumes;
 using Actors.State.Jobs;
 
 namespace Actors.Api.Releases;
@@ -78,6 +79,9 @@ internal sealed record UndoLine(string Topic, string Text);
 
 /// <param name="IsComplete">False: the nodes still fetch. Ask again.</param>
 internal sealed record PrefetchModel(bool IsComplete);
+
+/// <param name="IsComplete">False: the nodes still fetch images. Ask again.</param>
+internal sealed record DatabaseCheckModel(bool IsComplete, IReadOnlyList<DatabaseFit> Databases);
 
 /// <summary>What belongs to the application of a job, and to no other job.</summary>
 internal sealed record AppPartsModel(

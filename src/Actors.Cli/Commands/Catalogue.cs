@@ -3,6 +3,7 @@ using Actors.Cli.Commands.Access;
 using Actors.Cli.Commands.Agents;
 using Actors.Cli.Commands.Allocations;
 using Actors.Cli.Commands.Benches;
+using Actors.Cli.Commands.Databases;
 using Actors.Cli.Commands.Deploy;
 using Actors.Cli.Commands.Deployments;
 using Actors.Cli.Commands.Evaluations;
@@ -225,6 +226,10 @@ internal static class Catalogue
         new("var put", "Create or replace a variable", VarCommands.MakePut),
         new("var set", "Set items of a variable", VarSetCommand.MakeSet),
         new("var import", "Set items of a variable from an .env file", VarSetCommand.MakeImport),
+        new("db shell", "Open psql in the database of a job", DatabaseCommands.MakeShell),
+        new("db dump", "Save a database in a file", DatabaseCommands.MakeDump),
+        new("db load", "Replace a database by a dump", DatabaseCommands.MakeLoad),
+        new("db password", "Give a database a new password", PasswordCommand.Make),
         new("volume init", "Create a sample volume file", VolumeInitCommand.Make),
         new("volume create", "Create a host volume", VolumeApplyCommands.Create.Make),
         new("volume register", "Register an existing directory as a host volume", VolumeApplyCommands.Register.Make),

@@ -7,7 +7,7 @@ internal static class HelpTopics
     [
         ("Common commands", ["quickstart", "up", "undo", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
-        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "image", "refresh", "remove"]),
+        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "db", "image", "refresh", "remove"]),
         ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
         ("Access", ["context", "login", "acl", "namespace", "quota", "tls"]),
         ("Other commands", ["mcp", "bench", "version", "completion"]),
@@ -26,6 +26,7 @@ internal static class HelpTopics
         ["ingress"] = "Show public addresses and stable ports",
         ["var"] = "Manage variables and secrets",
         ["volume"] = "Manage host volumes",
+        ["db"] = "Open, dump and load the PostgreSQL of a job, and change its password",
         ["image"] = "Show the images stored in the region",
         ["machine"] = "Set up, add, remove and upgrade machines",
         ["context"] = "Save regions and switch between them",

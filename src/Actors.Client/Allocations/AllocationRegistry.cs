@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Actors.Client.Allocations.Hooks;
 using Actors.Client.Networks;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
@@ -16,8 +15,6 @@ internal sealed record RegisteredAllocation(string Directory, TaskGroup Group, I
 {
     /// <summary>As the servers wanted it at first.</summary>
     public required Allocation Allocation { get; init; }
-
-    public required AllocationScope Scope { get; init; }
 
     /// <summary>Its running tasks, by name.</summary>
     public ConcurrentDictionary<string, IDriverTask> Running { get; } = new(StringComparer.Ordinal);

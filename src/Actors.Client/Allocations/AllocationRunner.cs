@@ -67,7 +67,6 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         _registered = new RegisteredAllocation(_scope.Directory, Group, [.. volumes], Self)
         {
             Allocation = Allocation,
-            Scope = _scope,
             Names = _scope.Facts.Names,
         };
         _scope.Facts.Names.Follow(_scope);

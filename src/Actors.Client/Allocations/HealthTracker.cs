@@ -1,4 +1,5 @@
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Client.Allocations;
@@ -11,13 +12,20 @@ internal sealed record HealthRules(TimeSpan MinHealthyTime, TimeSpan Deadline, b
 {
     private const string Checks = "checks";
 
+    /// <summary>The deployment returns to an earlier version if it fails.</summary>
+    public bool Reverts { get; init; }
+
     /// <summary>The rules of a group: what its update block says of deployments, and its migrate block of the rest; null when nobody asks for health (batch jobs, or a manual check).</summary>
     /// <param name="inDeployment">The allocation is part of a deployment.</param>
     public static HealthRules? For(Job job, TaskGroup group, bool inDeployment)
     {
         if (job.Type is JobTypes.Batch or JobTypes.SysBatch) return null;
         if (inDeployment && (group.Update ?? job.Update) is { } update)
-            return update.HealthCheck == "manual" ? null : Of(update.MinHealthyTime, update.HealthyDeadline, update.HealthCheck);
+        {
+            if (update.HealthCheck == "manual") return null;
+            return Of(update.MinHealthyTime, update.HealthyDeadline, update.HealthCheck) with { Reverts = update.AutoRevert == true && job.Version > 0 };
+        }
+
         var migrate = group.Migrate ?? job.Migrate;
         return Of(migrate?.MinHealthyTime, migrate?.HealthyDeadline, migrate?.HealthCheck);
     }
@@ -39,7 +47,7 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
     {
         var deadline = Since + rules.Deadline;
         if (states.Values.Any(s => s is { State: TaskRunState.Dead, Failed: true })) return (this, false, deadline);
-        if (group.Tasks.Any(task => KeepsCrashing(task, states[task.Name]))) return (this, false, deadline);
+        if (group.Tasks.Any(task => KeepsCrashing(RestartLimitOf(rules, group, task, states[task.Name]), states[task.Name]))) return (this, false, deadline);
 
         var lastStart = states.Values.Select(s => s.LastRestart ?? s.StartedAt).Max();
         var well = (checksPass || TaskCoordinator.HasCompleted(group, states)) && group.Tasks.All(t => IsWell(t, states[t.Name]));
@@ -56,9 +64,15 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
         _ => TaskMeta.HasCompleted(task, state) || (state.State == TaskRunState.Running && TaskMeta.Completion.Read(task.Meta) != TaskCompletion.Required),
     };
 
-    private bool KeepsCrashing(JobTask task, TaskState state) =>
-        TaskMeta.UnhealthyRestarts.Read(task.Meta) is { } limit
-        && state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit;
+    // A database waits for no other service, so it would crash again. Meanwhile nothing answers in its place.
+    private static int? RestartLimitOf(HealthRules rules, TaskGroup group, JobTask task, TaskState state)
+    {
+        var isDatabase = VolumeWriters.WritesOf(group).Any(write => write.Task.Name == task.Name && write.Writer == ImageKind.Database);
+        return rules.Reverts && isDatabase && state.StartedAt is not null ? 1 : TaskMeta.UnhealthyRestarts.Read(task.Meta);
+    }
+
+    private bool KeepsCrashing(int? limit, TaskState state) =>
+        state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit;
 
     private static DateTimeOffset Later(DateTimeOffset a, DateTimeOffset? b) => b is { } other && other > a ? other : a;
 }

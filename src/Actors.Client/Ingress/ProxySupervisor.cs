@@ -192,19 +192,23 @@ internal sealed partial class ProxySupervisor(
     private async Task<bool> TellAsync(ProxyClient proxy)
     {
         var (told, toldClaims) = (ProxyNetworks.None, (IReadOnlyList<JobClaim>?)null);
-        var (isWhole, unneededSince) = (true, (long?)null);
+        var (needsWhole, unneededSince) = (true, (long?)null);
+        var knowsServices = (await proxy.AskAsync(new ProxyRequest { Status = true }, _stop.Token).ConfigureAwait(false)).Status?.Services.Count > 0;
         var problems = "";
         while (true)
         {
             // Who waits from now on waits for the next round: this one may not see its network yet.
             var (changed, wake, applied) = (table.Changed, _wake.Task, Interlocked.Exchange(ref _applied, New()));
             var current = networks();
+
+            // A proxy that has outlived its agent knows the changes that were not saved any more.
+            var isWhole = needsWhole && !(knowsServices && table.IsFromDisk);
             var services = _selection.Update(table.Current, current.Upstreams);
             var claims = _claims.Current is var latest && !ReferenceEquals(latest, toldClaims) ? latest : null;
             var update = isWhole || services.Count > 0 || claims is not null || !current.IsSame(told)
                 ? new ProxyUpdate(isWhole, isWhole ? _selection.All : services, settings, current.Paths) { Upstreams = current.Upstreams, Claims = claims }
                 : null;
-            (isWhole, told, toldClaims) = (false, current, latest);
+            (needsWhole, told, toldClaims) = (needsWhole && !isWhole, current, latest);
             var reply = await proxy.AskAsync(new ProxyRequest { Update = update, Status = true }, _stop.Token).ConfigureAwait(false);
             if (reply.HasLeft) return true;
             Status = reply.Status;

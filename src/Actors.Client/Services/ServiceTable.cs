@@ -74,6 +74,7 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
     private volatile TaskCompletionSource _changed = New();
     private readonly TaskCompletionSource _known = New();
     private bool _isWhole;
+    private volatile bool _isFromDisk;
 
     public ServiceSnapshot Current => _current;
 
@@ -84,6 +85,9 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
     /// <summary>Completes when the servers, now or before, have said which services there are.</summary>
     public Task Known => _known.Task;
 
+    /// <summary>It is what an earlier agent has saved, which may lack that agent's last changes.</summary>
+    public bool IsFromDisk => _isFromDisk;
+
     /// <summary>Completes with the next change.</summary>
     public Task Changed => _changed.Task;
 
@@ -91,7 +95,9 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
     /// <returns>False: the table is not what the servers have. All of it is needed.</returns>
     /// <exception cref="InvalidDataException">The frame is damaged.</exception>
     /// <exception cref="JsonException">The frame is damaged.</exception>
-    public bool Apply(Contracts.Link.Services frame)
+    public bool Apply(Contracts.Link.Services frame) => Apply(frame, isFromDisk: false);
+
+    private bool Apply(Contracts.Link.Services frame, bool isFromDisk)
     {
         var change = Read(frame.ChangeDeflated);
         lock (_gate)
@@ -106,6 +112,7 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
             if (next.Digest != frame.Digest && !_isWhole) return false;
             _own = next;
             _current = ServiceFallback.Combine(_own, _others, _current);
+            _isFromDisk = isFromDisk;
         }
 
         _known.TrySetResult();
@@ -179,7 +186,7 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
         if (!File.Exists(file)) return null;
         try
         {
-            return Apply(Contracts.Link.Services.Parser.ParseFrom(File.ReadAllBytes(file))) ? null : "its digest is wrong";
+            return Apply(Contracts.Link.Services.Parser.ParseFrom(File.ReadAllBytes(file)), isFromDisk: true) ? null : "its digest is wrong";
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or JsonException or InvalidDataException or InvalidProtocolBufferException)
         {

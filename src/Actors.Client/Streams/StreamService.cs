@@ -2,6 +2,7 @@ using Actors.Client.Volumes;
 using Actors.Machine;
 using System.Buffers;
 using System.Net.Sockets;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Client.Allocations;
@@ -120,8 +121,8 @@ internal sealed class StreamService(ClientContext context, ClientStatus status, 
 
     private async Task PullAsync(PullArguments arguments, AnswerWriter write, CancellationToken cancellationToken)
     {
-        await ImagePuller.PullAsync(context, status.Node!, arguments, cancellationToken).ConfigureAwait(false);
-        await write(Nothing, cancellationToken).ConfigureAwait(false);
+        var database = await ImagePuller.PullAsync(context, status.Node!, arguments, cancellationToken).ConfigureAwait(false);
+        await write(Encoding.UTF8.GetBytes($"{database}"), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task ProbeAsync(ProbeArguments arguments, AnswerWriter write, CancellationToken cancellationToken)

@@ -231,6 +231,7 @@ internal sealed class NodeVolumes(
     private async Task ForgetAsync(string id)
     {
         await store.DeleteVolumeAsync(id).ConfigureAwait(false);
+        if (_made.ContainsKey(id)) directories.Passwords.Forget(id);
         Volatile.Write(ref _made, _made.Remove(id));
         Survey();
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Client.Volumes.Databases;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
 
@@ -16,6 +17,8 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     private ReplacedData Replaced { get; } = new(Path.Combine(root, "replaced"), time);
 
     public string Root => root;
+
+    public KnownPasswords Passwords { get; } = new(Path.Combine(root, "passwords"));
 
     public string Captures => Path.Combine(root, "captures");
 
@@ -48,6 +51,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     {
         var (path, stage) = (PathOf(volume), StageOf(volume, volume.Generation));
         var copy = volume.Data?.Operation?.CopyGeneration is { } generation ? NameOf(volume.Id, generation) : null;
+        Passwords.Replace(volume.Id, volume.Data?.Operation?.Kind);
         if (!Directory.Exists(path)) Directory.Move(copy is null ? Path.Combine(stage, Content) : PathOfCopy(copy), path);
         ThisMachine.Files.FlushDirectory(root);
         Remove(stage);

@@ -1,6 +1,8 @@
+using System.Text;
 using System.Text.Json;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
+using Actors.Client.Volumes.Databases;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
@@ -30,11 +32,18 @@ internal sealed class VolumeService(ClientContext context)
             VolumeMethods.Seal => Task.WhenAll(volumes.Select(volume => context.Volumes.SealAsync(volume, cancellationToken))),
             VolumeMethods.Activate => Task.WhenAll(volumes.Select(volume => context.Volumes.ActivateAsync(volume, cancellationToken))),
             VolumeMethods.Retire => Task.WhenAll(volumes.Select(volume => context.Volumes.RetireAsync(volume, cancellationToken))),
+            VolumeMethods.Describe => DescribeAsync(volumes[0], write, cancellationToken),
             VolumeMethods.Discard => DiscardAsync(volumes),
             _ => throw new StreamException(400, $"this client has no method \"{method}\""),
         };
 
         Task StreamAsync(Action<Stream, Stream> answer) => BlockingWork.AnswerAsync(answer, input, write, cancellationToken);
+    }
+
+    private async Task DescribeAsync(HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var found = await Task.Run(() => DatabaseFiles.Find(context.Volumes.CurrentPathOf(volume)), cancellationToken).ConfigureAwait(false);
+        await write(Encoding.UTF8.GetBytes(string.Concat(found.Select(version => $"{version}\n"))), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)

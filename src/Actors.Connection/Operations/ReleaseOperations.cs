@@ -51,6 +51,11 @@ public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
         return (await request.SendAsync(cancellation).ConfigureAwait(false)).Body.Flag("IsComplete");
     }
 
+    /// <summary>Compares the images of a version's databases with the files of their volumes. The servers must know releases.</summary>
+    public Task<ApiDatabaseCheck> CheckDatabasesAsync(Job job, string? jobNamespace, CancellationToken cancellation) =>
+        Put($"/v1/job/{job.Id}/database-check").In(jobNamespace).Members(writer => Write(writer, new ReleaseRequest(job)))
+            .ReadAsync<ApiDatabaseCheck>(cancellation);
+
     public Task<ApiUndo> PlanUndoAsync(string id, UndoRequest request, string? jobNamespace, CancellationToken cancellation) =>
         Undo(id, request, jobNamespace).With("dry_run", true).ReadAsync<ApiUndo>(cancellation);
 

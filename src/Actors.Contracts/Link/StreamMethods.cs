@@ -48,7 +48,7 @@ public static class StreamMethods
     /// <summary>Like <see cref="Exec"/>, but in a new container with the settings of the task.</summary>
     public const string ExecInNew = "alloc.exec-new";
 
-    /// <summary>Pulls the image of a task that is about to start (<see cref="PullArguments"/>): answered with <c>{}</c> when the node has it.</summary>
+    /// <summary>Pulls the image of a task that is about to start (<see cref="PullArguments"/>): answered with the database that it has, or with nothing.</summary>
     public const string PullImage = "alloc.pull";
 
     /// <summary>Connects to a port of an allocation (<see cref="ForwardArguments"/>). The bytes travel in the frames of <see cref="Exec"/>.</summary>

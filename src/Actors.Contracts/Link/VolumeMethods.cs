@@ -38,6 +38,9 @@ public static class VolumeMethods
     /// <summary>Gives up volumes of which another node has a later generation. Their files become a <see cref="VolumeCopy"/>.</summary>
     public const string Retire = Prefix + "retire";
 
+    /// <summary>Names the databases whose files one volume has, such as <c>PostgreSQL 16</c>, with a line for each.</summary>
+    public const string Describe = Prefix + "describe";
+
     /// <summary>Deletes what was staged.</summary>
     public const string Discard = Prefix + "discard";
 }

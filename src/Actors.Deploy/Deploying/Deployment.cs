@@ -1,5 +1,6 @@
 using Actors.Connection.Answers;
 using Actors.Deploy.Building;
+using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Verifying;
@@ -73,6 +74,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
+        await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, release.Backups)
         {
             Migrations = _target.JobBefore is { } before ? JobSchema.Added(before, job) : [],

@@ -33,7 +33,7 @@ public static class ImageServices
         [.. target.Settings.Services.Where(service => service.Value.Image.Length > 0).Select(service => Read(service.Key, service.Value, target, report))];
 
     /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
-    private static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
+    public static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
 
     private static AppService Read(string name, ServiceSettings settings, SourceTarget target, AppReport report)
     {

@@ -116,12 +116,14 @@ public sealed partial class DockerDriver : ITaskDriver
     }
 
     /// <summary>Pulls the image of a task that is about to start. If it never does, the image is removed like any unused one.</summary>
+    /// <returns>The variables that the image sets, such as <c>PATH=/bin</c>.</returns>
     /// <exception cref="DriverException">The image cannot be pulled.</exception>
-    public async Task PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<string>> PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
     {
         var user = task with { Task = $"{task.Task}-next" };
         var image = await _images.EnsureAsync(user, new ConfigReader(Schema.Canonical(task.Config)), events, cancellationToken).ConfigureAwait(false);
         _ = ReleaseLaterAsync();
+        return [.. (await _images.FindAsync(image, cancellationToken).ConfigureAwait(false))?.Config?.Env ?? []];
 
         async Task ReleaseLaterAsync()
         {

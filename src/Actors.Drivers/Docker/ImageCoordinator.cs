@@ -97,7 +97,7 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     private bool IsRenewed(ImageReference image, ConfigReader config, ImageInspectResponse local, NodeId node) =>
         options.RenewsLatest && image.Tag == "latest" && config.Text("load") is not { Length: > 0 } && (image.Registry != "docker.io" || ImageOrigin.WasPulled(image, local, node));
 
-    private Task<ImageInspectResponse?> FindAsync(ImageReference image, CancellationToken cancellationToken) => EngineErrors.AskAsync($"could not look for image {image}", async () =>
+    public Task<ImageInspectResponse?> FindAsync(ImageReference image, CancellationToken cancellationToken) => EngineErrors.AskAsync($"could not look for image {image}", async () =>
     {
         try
         {

@@ -32,7 +32,7 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
             from release in record.Releases.Reverse()
             where release.Data == DataChoice.None || (release.Data == DataChoice.Keep && release.Version == record.Latest!.Version)
             from change in release.Migrations
-            where !known.Contains(change.Id) && release.Applied.GetValueOrDefault(change.Id, true)
+            where !known.Contains(change.Id) && release.Applied.GetValueOrDefault(change.Id, !IsOvercome(release))
             select (Release: release, Change: change)).ToList();
 
         // The record keeps only the latest releases.
@@ -43,6 +43,11 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
         var origin = outstanding.Find(found => found.Change.Breaking is not null).Release ?? outstanding.LastOrDefault().Release;
         var isCertain = outstanding.TrueForAll(found => found.Release.Applied.ContainsKey(found.Change.Id));
         return new NewerSchema([.. earlier.Concat(outstanding.Select(found => found.Change)).DistinctBy(change => change.Id)], isCertain, origin);
+
+        // Nobody knows what a failed program has applied. Once a later release is healthy, that doubt must not cost more data.
+        bool IsOvercome(JobRelease release) => !WasHealthy(release) && record.Releases.Any(later => later.Version > release.Version && WasHealthy(later));
+
+        bool WasHealthy(JobRelease release) => job.FindVersion(release.Version)?.Stable == true || release.WatchedFrom is not null;
     }
 
     /// <summary>Says whether a version fits the databases, and what helps if it does not; null: they are not newer.</summary>

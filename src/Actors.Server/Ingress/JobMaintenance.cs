@@ -15,12 +15,19 @@ public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
 
     public static RecordKey<JobMaintenance> KeyOf(JobId job) => new(Prefix + RegionRecords.NameOf(job), JobMaintenanceJson.Default.JobMaintenance);
 
-    /// <summary>What the jobs of a region ask of the ingress, with their maintenance pages.</summary>
+    /// <summary>What the jobs of a region ask of the ingress, with their maintenance pages and pauses.</summary>
     public static IReadOnlyList<JobClaim> ClaimsOf(RegionState state, RegionRecords records)
     {
         ArgumentNullException.ThrowIfNull(state);
         var hasAny = RegionRecords.NamesIn(state, Prefix).Any();
-        return [.. state.Jobs.Select(job => JobClaim.Of(job.Job, hasAny ? FindPage(state, records, job) : null)).OfType<JobClaim>()];
+        var hasPauses = RegionRecords.NamesIn(state, JobPause.Prefix).Any();
+        return [.. state.Jobs.Select(ClaimOf).OfType<JobClaim>()];
+
+        JobClaim? ClaimOf(JobState job)
+        {
+            var claim = JobClaim.Of(job.Job, hasAny ? FindPage(state, records, job) : null);
+            return hasPauses && claim is not null ? claim with { PausedUntil = JobPause.FindEnd(state, records, job.Id) } : claim;
+        }
     }
 
     private static MaintenancePage? FindPage(RegionState state, RegionRecords records, JobState job)

@@ -16,6 +16,9 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
 
     private static readonly TimeSpan RenewalPause = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Long enough for an election, or two.</summary>
+    private static readonly TimeSpan SuccessorWithin = TimeSpan.FromSeconds(5);
+
     private readonly IndexWaiters _indexWaiters = new();
     private readonly ChangeWaiters _changeWaiters = new();
     private volatile TaskCompletionSource _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -57,12 +60,18 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
 
     public async Task<RegionState> ReadConsistentAsync(CancellationToken cancellationToken = default)
     {
+        var begun = time.GetTimestamp();
         while (true)
         {
             var log = _log is { HasClient: true } started ? started : throw new RegionUnavailableException("this server is not started yet");
             try
             {
                 return await WaitForIndexAsync(await CommittedAsync(log, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+            }
+            catch (RegionLogException) when (log.Options is { Raft: not null, IsOnlyServer: false } && time.GetElapsedTime(begun) < SuccessorWithin)
+            {
+                // A leader that has just lost its office refuses at once. Its successor can answer.
+                await Task.Delay(RenewalPause, time, cancellationToken).ConfigureAwait(false);
             }
             catch (RegionLogException e)
             {

@@ -1,10 +1,11 @@
+using System.Text;
 using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
-using Actors.State;
 using Actors.State.Jobs;
 
 namespace Actors.Server.Volumes;
@@ -16,30 +17,37 @@ public static class ImagePulls
     /// <param name="next">The job that the successor will run; null: the same.</param>
     public static Task PullImagesAsync(this IRegion region, NodeId node, Allocation allocation, Job? next, CancellationToken cancellationToken)
     {
-        if (region.State.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job) return Task.CompletedTask;
-        var pull = new PullArguments(
-            JsonSerializer.Serialize(allocation, ContractsJson.Default.Allocation), JsonSerializer.Serialize(job, ContractsJson.Default.Job), "", region.Name);
+        var job = region.State.FindJobVersion(allocation.JobId, allocation.JobVersion);
         var pulls =
-            from task in (next ?? job).GroupNamed(allocation.TaskGroup)?.Tasks ?? []
-            join before in job.GroupNamed(allocation.TaskGroup)?.Tasks ?? [] on (task.Name, task.Driver) equals (before.Name, before.Driver)
-            where ImageOf(task) is { } image && (node != allocation.NodeId || image != ImageOf(before))
-            select PullAsync(region, node, pull with { TaskJson = JsonSerializer.Serialize(task, JobJson.Default.JobTask) }, cancellationToken);
+            from task in (next ?? job)?.GroupNamed(allocation.TaskGroup)?.Tasks ?? []
+            join before in job?.GroupNamed(allocation.TaskGroup)?.Tasks ?? [] on (task.Name, task.Driver) equals (before.Name, before.Driver)
+            where ImageOf(task).Length > 0 && (node != allocation.NodeId || ImageOf(task) != ImageOf(before))
+            select region.PullImageAsync(node, allocation, task, cancellationToken);
         return Task.WhenAll(pulls);
     }
 
-    private static string? ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString();
+    internal static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
 
-    private static async Task PullAsync(IRegion region, NodeId node, PullArguments pull, CancellationToken cancellationToken)
+    /// <returns>The database that the image has; null: none, or the node has not pulled it.</returns>
+    internal static async Task<DatabaseVersion?> PullImageAsync(
+        this IRegion region, NodeId node, Allocation allocation, JobTask task, CancellationToken cancellationToken)
     {
+        if (region.State.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job) return null;
+        var pull = new PullArguments(
+            JsonSerializer.Serialize(allocation, ContractsJson.Default.Allocation),
+            JsonSerializer.Serialize(job, ContractsJson.Default.Job),
+            JsonSerializer.Serialize(task, JobJson.Default.JobTask),
+            region.Name);
         try
         {
             var arguments = JsonSerializer.SerializeToUtf8Bytes(pull, StreamJson.Default.PullArguments);
             await using var call = await region.CallClientAsync(node, StreamMethods.PullImage, arguments, cancellationToken).ConfigureAwait(false);
-            await call.FinishAsync(cancellationToken).ConfigureAwait(false);
+            return DatabaseVersion.Parse(Encoding.UTF8.GetString(await call.FinishAsync(cancellationToken).ConfigureAwait(false)));
         }
         catch (Exception e) when (e is ClientCallException or ClientUnreachableException or OperationCanceledException)
         {
             // The start of the task pulls again, and reports what is wrong. Nodes of earlier releases lack the method.
+            return null;
         }
     }
 }

@@ -66,6 +66,9 @@ public sealed class HostNamesJourney
         var (caller, first) = (await AllocationAsync(region, "web"), await AllocationAsync(region, "api"));
         await AnsweredAsync(region, caller, "v1");
         await AnsweredAsync(region, first, "web");
+        var table = region.Folder.At("1/client/services");
+        var earlierTable = await Eventually.Despite<IOException>().BecomesAsync(
+            () => File.ReadAllBytesAsync(table), _ => true, "the agent has saved the services", TwoNodes.Patience);
 
         // The update adds a service, which the group that keeps running must find.
         await RunAsync(region, web, Group("api", 1, "docker", "v2", "", calls: "front"), Group("cache", 1, "podman", "cached", "hostnames = \"redis\"", calls: "api"));
@@ -79,10 +82,18 @@ public sealed class HostNamesJourney
             TwoNodes.Patience);
         Assert.Equal("cached\n10.0.0.7\tmail\n", await ExecAsync(region, second, "busybox wget -qO- redis:8080; busybox grep mail /etc/hosts"));
 
+        // An agent saves the services with a delay, so its proxy may know more than it does after a crash.
+        await File.WriteAllBytesAsync(table, earlierTable);
         await region.StartAsync(1, settings);
         await AnsweredAsync(region, second, "web", more: true);
         await AnsweredAsync(region, caller, "v2", more: true);
-        foreach (var allocation in (JsonNode[])[caller, first, second, cache]) Assert.DoesNotContain("FAILED", await region.OutputAsync(allocation, "main"), StringComparison.Ordinal);
+        foreach (var allocation in (JsonNode[])[caller, first, second, cache])
+        {
+            var failures = (await region.OutputAsync(allocation, "main")).Split('\n').Where(line => line.StartsWith("FAILED", StringComparison.Ordinal));
+            if (failures.Any())
+                Assert.Fail($"{allocation["Name"]}:\n{string.Join('\n', failures)}\n{await region.DescribeAsync("shop")}");
+        }
+
         Assert.Equal(4, (await region.Api.AllocationsAsync("shop")).Count);
     }
 
@@ -118,7 +129,7 @@ public sealed class HostNamesJourney
             config {
               {{(driver == "exec" ? "" : $"image = \"{_image}\"\nextra_hosts = [\"mail:10.0.0.7\"]")}}
               command = "/bin/sh"
-              args    = ["-c", "echo {{answer}} >/local/index.html; busybox httpd -p 8080 -h /local; until busybox wget -qO- {{calls}}:8080; do busybox sleep 0.1; done; while busybox sleep 0.03; do busybox wget -qO- {{calls}}:8080 || echo FAILED; done"]
+              args    = ["-c", "echo {{answer}} >/local/index.html; busybox httpd -p 8080 -h /local; until busybox wget -qO- {{calls}}:8080; do busybox sleep 0.1; done; while busybox sleep 0.03; do busybox wget -qO- {{calls}}:8080 2>/local/why || echo FAILED $(busybox date; busybox cat /local/why); done"]
             }
             resources {
               cpu    = 100

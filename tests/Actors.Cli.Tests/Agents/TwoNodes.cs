@@ -37,8 +37,11 @@ internal sealed class TwoNodes : IAsyncDisposable
     {
         if (_agents[node] is { } running) await running.DisposeAsync();
         var file = Folder.At($"{node}.hocon");
+
+        // On a busy machine, an agent may need longer to restart than a server waits for it.
         await File.WriteAllTextAsync(file, $$"""
             actors {
+              {{(node == 0 ? "server.heartbeat-grace = 5m" : "")}}
               client { cloud-metadata = "", network-interface = eth0, stop-tasks-on-shutdown = true, bridge.name = {{Bridge(node)}} }
               {{settings}}
             }

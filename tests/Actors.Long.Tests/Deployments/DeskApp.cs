@@ -32,7 +32,9 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
 
         var builder = WebApplication.CreateBuilder(args);
         builder.Logging.SetMinimumLevel(LogLevel.Warning);
-        builder.Services.AddDbContext<DeskDb>(options => options.UseNpgsql(builder.Configuration.GetConnectionString("db")));
+
+        // Every request needs the password.
+        builder.Services.AddDbContext<DeskDb>(options => options.UseNpgsql(builder.Configuration.GetConnectionString("db") + ";Pooling=false"));
         var app = builder.Build();
         START
         Directory.CreateDirectory("Uploads");
@@ -94,13 +96,16 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     }
 
     /// <summary>The environment <c>staging</c> has the next port.</summary>
-    public void WriteSettings() => Write("deploy.hcl", $$"""
+    /// <param name="databaseTag">Null: that of this machine's PostgreSQL.</param>
+    /// <param name="more">Further blocks.</param>
+    public void WriteSettings(string? databaseTag = null, bool hasDatabase = true, string more = "") => Write("deploy.hcl", $$"""
         name = "{{name}}"
         service "web" {
           volume  = "Uploads"
           address = "http://:{{port}}"
         }
-        {{(UsesSqlite ? "" : "service \"db\" { image = \"postgres:17\" }")}}
+        {{(UsesSqlite || !hasDatabase ? "" : $"service \"db\" {{ image = \"postgres:{databaseTag ?? ReleaseRegion.PostgresVersion}\" }}")}}
+        {{more}}
         environment "staging" {
           namespace = "staging"
           service "web" { address = "http://:{{port + 1}}" }
@@ -132,12 +137,14 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
 
     /// <summary>Runs <c>pbm</c> in the folder of the application.</summary>
     /// <returns>Its output.</returns>
-    public async Task<string> PbmAsync(string arguments, int exitCode = 0)
+    public Task<string> PbmAsync(string arguments, int exitCode = 0) => PbmAsync(arguments.Split(' '), exitCode);
+
+    public async Task<string> PbmAsync(string[] arguments, int exitCode = 0)
     {
-        await using var pbm = PbmProcess.StartProgram("env", ["-C", _folder.Path, "dotnet", "exec", PbmProcess.Program, .. arguments.Split(' ')], _user);
+        await using var pbm = PbmProcess.StartProgram("env", ["-C", _folder.Path, "dotnet", "exec", PbmProcess.Program, .. arguments], _user);
         var code = await pbm.EndAsync(TimeSpan.FromMinutes(20));
-        log.WriteLine($"{DateTime.UtcNow:T} $ pbm {arguments}\n{pbm.Output}");
-        Assert.True(code == exitCode, $"pbm {arguments} ended with {code}:\n{pbm.Output}");
+        log.WriteLine($"{DateTime.UtcNow:T} $ pbm {string.Join(' ', arguments)}\n{pbm.Output}");
+        Assert.True(code == exitCode, $"pbm {string.Join(' ', arguments)} ended with {code}:\n{pbm.Output}");
         return pbm.Output;
     }
 
@@ -152,7 +159,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         answer.EnsureSuccessStatusCode();
     }
 
-    private string PathOf(string file) => Path.Combine(OneOffProject ?? _folder.Path, file);
+    public string PathOf(string file) => Path.Combine(OneOffProject ?? _folder.Path, file);
 
     private void Write(string file, string text) => File.WriteAllText(PathOf(file), text);
 }

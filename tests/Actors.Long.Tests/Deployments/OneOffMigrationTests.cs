@@ -18,8 +18,8 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
         name: compose
         services:
           db:
-            image: postgres:17
-            environment: { POSTGRES_PASSWORD: only-for-tests, POSTGRES_DB: desk, PGDATA: /var/lib/postgresql/data }
+            image: postgres:MAJOR
+            environment: { POSTGRES_PASSWORD: only-for-tests, POSTGRES_DB: desk }
             volumes: ["data:/var/lib/postgresql/data"]
           migrate:
             build: .
@@ -47,9 +47,9 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
     private const string AppHost = """
         var builder = DistributedApplication.CreateBuilder(args);
         builder.AddActorsEnvironment("prod").WithJobName("aspire");
-        var db = builder.AddPostgres("postgres").WithImageTag("17").WithEnvironment("PGDATA", "/var/lib/postgresql/data").WithDataVolume().AddDatabase("db");
+        var db = builder.AddPostgres("postgres").WithImageTag("MAJOR").WithDataVolume().AddDatabase("db");
         var migrate = builder.AddProject<Projects.Web>("migrate").WithArgs("migrate").WithReference(db).WaitFor(db);
-        builder.AddProject<Projects.Web>("web").WithHttpEndpoint().WithAddress("http://:8380").WithVolume("uploads", "/app/Uploads")
+        builder.AddProject<Projects.Web>("web").WithHttpEndpoint().WithAddress("http://:8380").WithVolume("uploads", "/app/Uploads", env: "UP")
             .WithReference(db).WaitForCompletion(migrate);
         builder.Build().Run();
         """;
@@ -76,6 +76,11 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
         Assert.Contains("23505: could not create unique index", await ReleaseAsync(succeeds: false), StringComparison.Ordinal);
         app.RemoveMigration("2_Unique");
         await AssertUndisturbedAsync("a migration that fails");
+
+        // A compose file has no generated password.
+        await app.PbmAsync($"db password -yes {input}", input == "compose" ? 1 : 0);
+        await AssertUndisturbedAsync("a new password");
+        Assert.Contains("1_AddNote", await app.PbmAsync(["db", "shell", "-c", "TABLE \"__EFMigrationsHistory\"", input]), StringComparison.Ordinal);
 
         var before = visitors.Written;
         app.AddMigration("3_DropText", DeskApp.DropText);
@@ -116,8 +121,8 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
     {
         var folder = await sample.CheckOutAsync(input, "");
         await BaseImage.RunAsync("bash", "-euc", Prepare, "bash", folder);
-        await File.WriteAllTextAsync(Path.Combine(folder, "Visits.AppHost", "AppHost.cs"), AppHost);
-        await File.WriteAllTextAsync(Path.Combine(folder, "compose.yaml"), Compose);
+        await File.WriteAllTextAsync(Path.Combine(folder, "Visits.AppHost", "AppHost.cs"), AppHost.Replace("MAJOR", ReleaseRegion.PostgresVersion));
+        await File.WriteAllTextAsync(Path.Combine(folder, "compose.yaml"), Compose.Replace("MAJOR", ReleaseRegion.PostgresVersion));
         await File.WriteAllTextAsync(Path.Combine(folder, "Dockerfile"), $"FROM {Dotnet.Name}\n{Dockerfile}");
         return folder;
     }

@@ -2,23 +2,22 @@ using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
 using Actors.Testing;
+using Actors.Testing.Volumes;
 
 namespace Actors.Long.Tests.Deployments;
 
 /// <summary>Three machines with containers and a target for backups.</summary>
 public sealed class ReleaseRegion : ContainerRegion
 {
-    private const string Import = """
-        bash "$1" "$2"; image=$2.tar; shift 2
-        for engine; do docker -H "$engine" import -c 'ENV PATH=/bin' -c 'CMD ["start-postgres"]' "$image" postgres:17; done
-        """;
-
     private Task? _import;
+
+    /// <summary>That of this machine's PostgreSQL, such as <c>15</c>.</summary>
+    public static string PostgresVersion { get; } = Path.GetFileName(Path.GetDirectoryName(Bank.Programs))!;
 
     protected override bool HasBackups => true;
 
     /// <summary>Gives all engines this machine's PostgreSQL under the name of the official image.</summary>
-    public Task ImportPostgresAsync() => _import ??= ImportAsync();
+    public Task ImportPostgresAsync() => _import ??= ImportPostgresAsync(Bank.Programs);
 
     /// <summary>Reads a route from the first server that answers it. That is much faster than a start of <c>pbm</c>.</summary>
     public Task<JsonNode> GetAsync(string route)
@@ -41,10 +40,11 @@ public sealed class ReleaseRegion : ContainerRegion
         return Enumerable.Range(0, Machines).Single(machine => leader.StartsWith($"{Address(machine)}:", StringComparison.Ordinal));
     }
 
-    private async Task ImportAsync()
+    /// <param name="programs">The folder of the programs of a PostgreSQL.</param>
+    public async Task ImportPostgresAsync(string programs)
     {
         using var folder = new TemporaryFolder("postgres-image-");
-        var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "services-image.sh");
-        await BaseImage.RunAsync("bash", ["-euc", Import, "bash", script, folder.At("root"), .. Enumerable.Range(0, Machines).Select(Socket)]);
+        var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "postgres-image.sh");
+        await BaseImage.RunAsync("bash", [script, programs, folder.At("root"), .. Enumerable.Range(0, Machines).Select(Socket)]);
     }
 }

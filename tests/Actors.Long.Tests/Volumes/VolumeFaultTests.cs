@@ -66,8 +66,12 @@ public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output
         var accounts = await Bank.QueryAsync<string>("select pg_relation_filepath('pgbench_accounts')");
         await Bank.UnderLoadAsync(() => VolumeRegion.ShellAsync($"cp -a {directory}/{accounts} {copy}.accounts"));
         await Bank.QueryAsync<object>("checkpoint");
+
+        // The rest and the log must be of one moment, or the database would not start at all.
+        await Region.PbmAsync("stop bank");
         await VolumeRegion.ShellAsync($"cp -a {directory} {copy}; mv {copy}.accounts {copy}/{accounts}; tar -cf {copy}.tar -C {copy} .");
         await Region.PbmAsync($"volume import -yes bank {copy}.tar");
+        await Region.PbmAsync("job start -detach bank");
         Assert.False(await Bank.BalancesAgreeAsync(), "The audit does not notice a copy without a freeze.");
     }
 
@@ -106,7 +110,7 @@ public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output
     {
         var agent = Region.Agent(await Bank.FindNodeAsync()).Id;
         await Region.PbmAsync("volume backup -detach bank");
-        await kill((await VolumeRegion.ShellAsync($"until pgrep --parent {agent} --full 'restic.*--force data'; do sleep .05; done")).Trim());
+        await kill((await VolumeRegion.ShellAsync($"until pgrep -d ' ' --parent {agent} --full 'restic.*--force data'; do sleep .05; done")).Trim());
     }
 
     private async Task DuringMoveAsync(string victim, bool isStopped)

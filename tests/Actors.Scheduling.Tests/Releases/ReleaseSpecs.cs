@@ -114,6 +114,19 @@ public sealed class ReleaseSpecs
     }
 
     [Fact]
+    public void What_a_failed_release_may_have_applied_counts_until_a_later_one_is_healthy()
+    {
+        Register("failing", Breaking);
+        Follow();
+        Deploy("first");
+        Assert.Contains("may have been applied", NewerSchema.Describe(Job.Job, _record, Job), StringComparison.Ordinal);
+
+        Deploy("third");
+
+        Assert.Null(NewerSchema.Describe(Job.Job, _record, Job));
+    }
+
+    [Fact]
     public void Secrets_return_only_on_request_and_key_rings_never()
     {
         _key = "new";
@@ -129,13 +142,18 @@ public sealed class ReleaseSpecs
 
     private void Deploy(string build, params SchemaChange[] migrations)
     {
+        Register(build, migrations);
+        _region.Settle();
+        Follow();
+    }
+
+    private void Register(string build, params SchemaChange[] migrations)
+    {
         var job = Any.Job() with { SubmitTime = _region.Now.ToUnixTimeMilliseconds() * 1_000_000 };
         var group = job.TaskGroups[0];
         var task = group.Tasks[0] with { Env = EquatableMap.Of(("BUILD", build)), Meta = JobSchema.Migrations.With(EquatableMap<string>.Empty, migrations) };
         var update = new UpdateStrategy { MaxParallel = 1, HealthCheck = "task_states", ProgressDeadline = TimeSpan.FromMinutes(10) };
         _region.Register(job with { TaskGroups = [group with { Update = update, Tasks = [task] }] });
-        _region.Settle();
-        Follow();
     }
 
     private void Watch(RequestCount before, RequestCount after, string? silentNode = null)

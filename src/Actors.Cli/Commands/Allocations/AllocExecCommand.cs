@@ -6,6 +6,9 @@ using Actors.Cli.Terminal;
 
 namespace Actors.Cli.Commands.Allocations;
 
+/// <summary>What a command in a task reads, and where its standard output goes. The caller closes them.</summary>
+internal sealed record ExecStreams(Stream? Input, Stream? Output);
+
 /// <summary><c>pbm alloc exec</c> and <c>pbm action</c>.</summary>
 internal static class AllocExecCommand
 {
@@ -51,34 +54,33 @@ internal static class AllocExecCommand
         1,
         RunActionAsync);
 
-    /// <summary>Runs a command in a task without input.</summary>
-    /// <returns>Its exit code, and all that it wrote or why it did not run.</returns>
+    /// <summary>Runs a command in a task, without this terminal.</summary>
+    /// <returns>Its exit code, and what it wrote to no stream of the caller, or why it did not run.</returns>
     public static async Task<(int Code, string Output)> CaptureAsync(
-        Invocation invocation, ApiClient api, string id, string task, IReadOnlyList<string> command)
+        Invocation invocation, ApiClient api, string id, string task, IReadOnlyList<string> command, ExecStreams? streams = null)
     {
         using var written = new MemoryStream();
-        var cli = new CliContext
-        {
-            Out = TextWriter.Null,
-            Error = TextWriter.Null,
-            In = TextReader.Null,
-            OpenOutput = () => written,
-            OpenError = () => written,
-            Variable = invocation.Cli.Variable,
-            WorkingDirectory = invocation.Cli.WorkingDirectory,
-        };
         try
         {
             var request = new ExecRequest(task, command, InNewContainer: false, HasTerminal: false);
             using var socket = await api.Allocations.OpenExecAsync(id, request, invocation.Cancellation).ConfigureAwait(false);
-            using var session = new ExecSession(socket, cli, new EscapeReader(null));
-            var code = await session.RunAsync(input: false, tty: false, invocation.Cancellation).ConfigureAwait(false);
+            using var session = new ExecSession(socket, invocation.Cli, new EscapeReader(null));
+            var code = await session.RunAsync(streams?.Input, streams?.Output ?? written, written, tty: false, invocation.Cancellation).ConfigureAwait(false);
             return (code, Encoding.UTF8.GetString(written.ToArray()));
         }
         catch (Exception e) when (e is CommandFailedException or ApiException { IsForbidden: false })
         {
-            return (1, e.Message);
+            return (1, Encoding.UTF8.GetString(written.ToArray()) + e.Message);
         }
+    }
+
+    /// <summary>Joins this terminal with a command inside a task, for commands without the options of a session.</summary>
+    /// <returns>The command's exit code.</returns>
+    public static async Task<int> JoinAsync(Invocation invocation, ApiClient api, string id, string task, IReadOnlyList<string> command, bool takesInput)
+    {
+        var request = new ExecRequest(task, command, InNewContainer: false, HasTerminal: takesInput && invocation.Cli.IsInteractive);
+        using var socket = await api.Allocations.OpenExecAsync(id, request, invocation.Cancellation).ConfigureAwait(false);
+        return await TalkAsync(invocation, socket, takesInput, request.HasTerminal, Escape(null)).ConfigureAwait(false);
     }
 
     private static async Task<int> RunAsync(Invocation invocation)
@@ -119,6 +121,11 @@ internal static class AllocExecCommand
             throw new UsageException("-t needs standard input and cannot be combined with -i=false");
         var escape = Escape(flags.Text("e"));
         using var socket = await open(tty).ConfigureAwait(false);
+        return await TalkAsync(invocation, socket, input, tty, escape).ConfigureAwait(false);
+    }
+
+    private static async Task<int> TalkAsync(Invocation invocation, WebSocket socket, bool input, bool tty, byte? escape)
+    {
         using var raw = tty ? RawTerminal.Open() : null;
         using var session = new ExecSession(socket, invocation.Cli, tty ? new EscapeReader(escape) : new EscapeReader(null));
         return await session.RunAsync(input, tty, invocation.Cancellation).ConfigureAwait(false);

@@ -29,16 +29,27 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
     /// <returns>The command's exit code.</returns>
     public async Task<int> RunAsync(bool input, bool tty, CancellationToken cancellation)
     {
+        await using var output = Connection is null ? cli.OpenOutput() : new NetworkStream(Connection);
+        await using var error = cli.OpenError();
+
+        // The input is not closed at the end: a read of a terminal can't be given up.
+        return await RunAsync(input ? OpenInput() : null, output, error, tty, cancellation).ConfigureAwait(false);
+
+        Stream OpenInput() => Connection is null ? cli.OpenInput() : new NetworkStream(Connection);
+    }
+
+    /// <summary>The same with other streams than the terminal's.</summary>
+    public async Task<int> RunAsync(Stream? input, Stream output, Stream error, bool tty, CancellationToken cancellation)
+    {
         using var over = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         using var resized = tty && !OperatingSystem.IsWindows() ? PosixSignalRegistration.Create(PosixSignal.SIGWINCH, context => _ = SendSizeAsync(over.Token)) : null;
         if (tty)
             await SendSizeAsync(over.Token).ConfigureAwait(false);
         var beating = BeatAsync(over.Token);
-        // Not awaited at the end: a read of a terminal can't be given up.
-        var typing = input ? TypeAsync(over) : SendAsync(CloseInput, over.Token);
+        var typing = input is null ? SendAsync(CloseInput, over.Token) : TypeAsync(input, over);
         try
         {
-            return await ShowAsync(over.Token).ConfigureAwait(false);
+            return await ShowAsync(output, error, over.Token).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (typing.IsCompletedSuccessfully && !cancellation.IsCancellationRequested)
         {
@@ -59,10 +70,8 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
 
     public void Dispose() => _sending.Dispose();
 
-    private async Task<int> ShowAsync(CancellationToken cancellation)
+    private async Task<int> ShowAsync(Stream output, Stream error, CancellationToken cancellation)
     {
-        await using var output = Connection is null ? cli.OpenOutput() : new NetworkStream(Connection);
-        await using var error = cli.OpenError();
         var buffer = new byte[16 * 1024];
         var message = new MemoryStream();
         while (true)
@@ -94,9 +103,8 @@ internal sealed class ExecSession(WebSocket socket, CliContext cli, EscapeReader
         await to.FlushAsync(cancellation).ConfigureAwait(false);
     }
 
-    private async Task TypeAsync(CancellationTokenSource over)
+    private async Task TypeAsync(Stream input, CancellationTokenSource over)
     {
-        await using var input = Connection is null ? cli.OpenInput() : new NetworkStream(Connection);
         await Task.Yield();
         var buffer = new byte[8 * 1024];
         while (await ReadAsync(input, buffer, over.Token).ConfigureAwait(false) is var read and > 0)

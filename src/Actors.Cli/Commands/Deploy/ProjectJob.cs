@@ -78,13 +78,22 @@ internal sealed class ProjectJob(Invocation invocation, ApiClient api, string id
     }
 
     /// <summary>Waits for the job's instances, asks its addresses, and shows the result.</summary>
+    /// <param name="recovery">For so long, a failure may still pass.</param>
     /// <returns>The exit code.</returns>
-    public async Task<int> VerifyAsync()
+    public async Task<int> VerifyAsync(TimeSpan recovery = default)
     {
         using var target = new DeployTarget(api, id, jobNamespace, new DeployOptions("", "", invocation.Cli.Variable), invocation.Cancellation);
-        var result = new DeploymentResult(RolloutEnd.Succeeded, await JobVerification.OfRunningAsync(target).ConfigureAwait(false));
+        var result = await LookAsync().ConfigureAwait(false);
+        for (var begun = Stopwatch.GetTimestamp(); result.End != RolloutEnd.Succeeded && Stopwatch.GetElapsedTime(begun) < recovery;)
+        {
+            await Task.Delay(Pause, invocation.Cancellation).ConfigureAwait(false);
+            result = await LookAsync().ConfigureAwait(false);
+        }
+
         UpTerminal.ShowResult(invocation.Cli, result);
         return (int)result.End;
+
+        async Task<DeploymentResult> LookAsync() => new(RolloutEnd.Succeeded, await JobVerification.OfRunningAsync(target).ConfigureAwait(false));
     }
 
     public void Dispose() => api.Dispose();

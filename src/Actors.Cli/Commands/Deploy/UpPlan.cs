@@ -1,6 +1,7 @@
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Deploying;
 
@@ -70,8 +71,12 @@ internal static class UpPlan
         var tasks = group.Tasks.Where(task => task.Type != "None").ToList();
         var isNewBuild = tasks.Any(task => task.Objects.Any(part => part.Type != "None" && (part.Name == "Artifact" || Changed(part).Contains("image"))));
         var isScaled = Changed(group).Contains("Count");
+        var images = (
+            from field in tasks.SelectMany(task => task.Objects).SelectMany(part => part.Fields)
+            where field is { Name: "image", Type: "Edited" } && !RegionImage.IsOfRegion(field.New)
+            select $"{field.Old} → {field.New}").Distinct().ToList();
         if (isNewBuild)
-            yield return "new build";
+            yield return images.Count > 0 ? string.Join(", ", images) : "new build";
         if (isScaled)
             yield return instances;
         if (!isNewBuild && !isScaled)

@@ -1,21 +1,15 @@
 using System.Diagnostics;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Allocations;
+using Actors.Cli.Commands.Databases;
 using Actors.Cli.Commands.Deploy;
 using Actors.Cli.Commands.Volumes;
-using Actors.Contracts.Jobs;
 using Actors.Deploy.Deploying;
-using Actors.State.Jobs;
 
 namespace Actors.Cli.Commands.Releases;
 
 internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, ProjectJob target)
 {
-    /// <summary>A copied database first recovers, as it does after a crash.</summary>
-    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
-
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
     private readonly CancellationToken _cancellation = invocation.Cancellation;
 
     public static Command Make() => new(
@@ -53,27 +47,25 @@ internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, P
 
     private async Task<int> RunAsync()
     {
-        var from = await ReadAsync(source).ConfigureAwait(false);
-        var to = await ReadAsync(target).ConfigureAwait(false);
+        var from = (await JobData.ReadAsync(invocation, source).ConfigureAwait(false)).Definition;
+        var data = await JobData.ReadAsync(invocation, target).ConfigureAwait(false);
+        var to = data.Definition;
         if (to.Stop == true)
             throw new CommandFailedException($"The job {target.Id} is stopped. Start it first: pbm job start {target.Argument}");
         var pairs = DataCopy.PairVolumes(from, to);
-        var resets = DataCopy.PlanResets(from, to, pairs);
+        var renames = DataCopy.PlanRenames(from, to, pairs);
         var volumes = await FindVolumesAsync(pairs).ConfigureAwait(false);
         foreach (var pair in pairs)
             invocation.Cli.Out.WriteLine($"Data     {pair.From} → {pair.To}");
         Confirmation.Demand(invocation, $"Replace the data of {target.Id} in the namespace {target.Namespace}?");
 
         await CopyAsync(volumes).ConfigureAwait(false);
-        foreach (var reset in resets)
-            await ResetPasswordAsync(reset).ConfigureAwait(false);
-        await RestartProgramsAsync(to).ConfigureAwait(false);
-        return await target.VerifyAsync().ConfigureAwait(false);
+        foreach (var rename in renames)
+            await RenameAsync(data, rename).ConfigureAwait(false);
+        await data.WaitForDatabasesAsync().ConfigureAwait(false);
+        await data.RestartProgramsAsync().ConfigureAwait(false);
+        return await data.VerifyAsync().ConfigureAwait(false);
     }
-
-    private async Task<Job> ReadAsync(ProjectJob job) =>
-        (await job.Api.Jobs.FindAsync(job.Id, job.Namespace, _cancellation).ConfigureAwait(false))?.ToJob()
-        ?? throw new CommandFailedException($"Job \"{job.Id}\" was removed");
 
     private async Task<List<(ApiVolume From, ApiVolume To)>> FindVolumesAsync(IReadOnlyList<VolumePair> pairs)
     {
@@ -100,38 +92,21 @@ internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, P
             await session.RunAsync(request).ConfigureAwait(false);
     }
 
-    private async Task ResetPasswordAsync(PasswordReset reset)
+    private async Task RenameAsync(JobData data, DatabaseRename rename)
     {
+        var name = rename.Server.Task.Name;
         var problem = "It does not run";
-        for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < StartLimit; await Task.Delay(Pause, _cancellation).ConfigureAwait(false))
+        var begun = Stopwatch.GetTimestamp();
+        for (; Stopwatch.GetElapsedTime(begun) < JobData.StartLimit; await Task.Delay(JobData.Pause, _cancellation).ConfigureAwait(false))
         {
-            var running = (await ListLiveAsync().ConfigureAwait(false))
-                .FirstOrDefault(allocation => allocation.TaskGroup == reset.Group && allocation.TaskStates.Find(reset.Task)?.State == "running");
-            if (running is null)
+            if (await data.FindAsync(rename.Server).ConfigureAwait(false) is not { } running)
                 continue;
-            var (code, output) = await AllocExecCommand.CaptureAsync(invocation, target.Api, running.Id, reset.Task, reset.Command).ConfigureAwait(false);
+            var (code, output) = await AllocExecCommand.CaptureAsync(invocation, target.Api, running.Id, name, rename.Command).ConfigureAwait(false);
             if (code == 0)
-            {
-                Output.Say(invocation.Cli, $"{reset.Task} has its own password again");
                 return;
-            }
-
-            problem = output.Trim() is { Length: > 0 } said ? said : "It accepts no connections";
+            problem = output.Trim();
         }
 
-        throw new CommandFailedException($"{reset.Task} has the new data, but still the password of {source.Id}. {problem.TrimEnd('.')}. Repeat the command.");
+        throw new CommandFailedException($"{name} has the new data, but under the name that {source.Id} uses. {problem.TrimEnd('.')}. Repeat the command.");
     }
-
-    // Their migrations must run on the new data, and they must forget what they have read of the old.
-    private async Task RestartProgramsAsync(Job job)
-    {
-        var databases = JobSchema.DatabasesOf(job).Select(database => database.Task.Name).ToHashSet();
-        var programs = job.TaskGroups.Where(group => !group.Tasks.Any(task => databases.Contains(task.Name))).Select(group => group.Name).ToHashSet();
-        foreach (var allocation in (await ListLiveAsync().ConfigureAwait(false)).Where(allocation => programs.Contains(allocation.TaskGroup)))
-            await target.Api.Allocations.StopAsync(allocation.Id, noShutdownDelay: false, _cancellation).ConfigureAwait(false);
-    }
-
-    private async Task<IEnumerable<ApiAllocation>> ListLiveAsync() =>
-        (await target.Api.Jobs.ListAllocationsAsync(target.Id, target.Namespace, _cancellation).ConfigureAwait(false))
-        .Where(allocation => allocation is { DesiredStatus: "run", ClientStatus: "running" or "pending" or "failed", NextAllocation: "" });
 }

@@ -46,6 +46,6 @@ internal static class VolumeFileCommands
         Confirmation.Demand(invocation, $"Replace all files of volume {session.Name}?");
         await using var archive = File.OpenRead(file);
         var begun = await session.Api.Volumes.ImportAsync(session.Volume, archive, invocation.Cancellation).ConfigureAwait(false);
-        await session.FollowAsync(begun.OperationId).ConfigureAwait(false);
+        await session.FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
     }
 }

@@ -9,7 +9,8 @@ internal static class VolumeRestoreCommands
     public static Command MakeRestore() => VolumeSession.Make(
         "restore",
         "<volume>",
-        "Replace the files of a volume by a backup, and restart the groups that use it. The replaced files are kept for 7 days.\n\n"
+        "Replace the files of a volume by a backup, and restart the groups that use it. The replaced files are kept for 7 days. "
+        + "The exit code is 0 if the services on the volume then work.\n\n"
         + "If the volume's node does not answer, another node gets the volume. Switch the old machine off first.",
         [
             VolumeOperationCommands.At,
@@ -68,7 +69,7 @@ internal static class VolumeRestoreCommands
 
         // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
         var begun = await session.RequestAsync(request with { At = plan.BackupId, IsMachineOff = isOff }).ConfigureAwait(false);
-        await session.FollowAsync(begun.OperationId).ConfigureAwait(false);
+        await session.FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
     }
 
     private static async Task RestoreAsNewAsync(VolumeSession session, string name)

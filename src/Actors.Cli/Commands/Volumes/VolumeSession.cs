@@ -1,4 +1,6 @@
 using Actors.Cli.CommandLine;
+using Actors.Cli.Commands.Databases;
+using Actors.Cli.Commands.Deploy;
 using Actors.Cli.Http;
 
 namespace Actors.Cli.Commands.Volumes;
@@ -70,6 +72,35 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
                 Output.Say(Invocation.Cli, result);
                 return;
             }
+        }
+    }
+
+    /// <summary>Follows a restore or an import, and waits until the services on the new data work.</summary>
+    /// <exception cref="CommandFailedException">The operation failed, or they do not.</exception>
+    public async Task FollowReplacementAsync(string id)
+    {
+        await FollowAsync(id).ConfigureAwait(false);
+        if (Invocation.Flags.IsOn("detach")) return;
+        var found = await Api.Volumes.WatchStatusAsync(Volume, new BlockingQuery(0, Wait), Invocation.Cancellation).ConfigureAwait(false);
+        foreach (var user in found.SelectMany(volume => volume.Jobs))
+        {
+            using var job = new ProjectJob(Invocation, new ApiClient(Invocation), user, Volume.Namespace);
+            if (!await WorksAsync(job).ConfigureAwait(false))
+                throw new CommandFailedException($"Volume {Name} has the new data, but job {job.Id} does not work. To see why: pbm why {job.Argument}");
+        }
+    }
+
+    private async Task<bool> WorksAsync(ProjectJob job)
+    {
+        try
+        {
+            var data = await JobData.ReadAsync(Invocation, job).ConfigureAwait(false);
+            return data.Definition.Stop == true || await data.VerifyAsync().ConfigureAwait(false) == 0;
+        }
+        catch (ApiException e) when (e.IsForbidden)
+        {
+            Invocation.Cli.Out.WriteLine($"The token may not read job {job.Id}, so check yourself that it works.");
+            return true;
         }
     }
 

@@ -23,6 +23,7 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new VolumeHook(),
         new TemplateHook(),
         new HostsHook(),
+        new PasswordHook(),
         new ScheduleHook(),
     ]);
 

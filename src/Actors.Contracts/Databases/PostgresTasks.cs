@@ -1,0 +1,28 @@
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Contracts.Databases;
+
+/// <summary>Recognizes the tasks that run the official image of PostgreSQL, or one that is built on it.</summary>
+internal static class PostgresTasks
+{
+    public const string PasswordVariable = "POSTGRES_PASSWORD";
+    public const string PasswordFileVariable = "POSTGRES_PASSWORD_FILE";
+
+    /// <summary>Types of task events: the node gives the database the password that its task has.</summary>
+    public const string PasswordPending = "Password Pending";
+    public const string PasswordSet = "Password Set";
+    public const string PasswordFailed = "Password Not Set";
+
+    /// <summary>The mounts through which the servers of a group write their data.</summary>
+    public static IEnumerable<VolumeWrite> WritesOf(TaskGroup group) => VolumeWriters.WritesOf(group)
+        .Where(write => write.Writer == ImageKind.Database && IsPostgres(write))
+        .OrderByDescending(write => IsDataFolder(write.Folder))
+        .DistinctBy(write => write.Task.Name);
+
+    private static bool IsPostgres(VolumeWrite write) => IsDataFolder(write.Folder)
+        || write.Task.Env.ContainsKey("PGDATA")
+        || KnownImage.Of(write.Task.Config.GetValueOrDefault("image")?.AsString() ?? "").Official == OfficialImage.Postgres;
+
+    private static bool IsDataFolder(string folder) => folder.TrimEnd('/') is KnownImage.PostgresHome or KnownImage.PostgresData;
+}

@@ -1,0 +1,77 @@
+namespace Actors.Deploy.Databases;
+
+/// <summary>What runs in the container of a database. Names are arguments, which <c>psql</c> quotes.</summary>
+public static class PostgresCommands
+{
+    /// <summary>The last line of a load that has read all of its input.</summary>
+    public const string Loaded = "actors: loaded";
+
+    private const string CreateScript = """
+        name=$1; shift
+        sql -d template1 -v name="$name" <<'SQL'
+        CREATE DATABASE :"name" TEMPLATE template0;
+        SQL
+        for role; do
+          sql -d template1 -v role="$role" <<'SQL'
+        SELECT format('CREATE ROLE %I', :'role') WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
+        SQL
+        done
+        """;
+
+    // A program may connect again just before the rename, which then fails and changes nothing.
+    private const string SwapScript = """
+        swap() {
+          sql -d template1 -v name="$1" -v loaded="$2" -v kept="$3" >/dev/null <<'SQL'
+        BEGIN;
+        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = :'name';
+        SELECT format('ALTER DATABASE %I RENAME TO %I', datname, :'kept') FROM pg_database WHERE datname = :'name' \gexec
+        ALTER DATABASE :"loaded" RENAME TO :"name";
+        COMMIT;
+        SQL
+        }
+        swap "$@" 2>/dev/null || swap "$@" 2>/dev/null || swap "$@"
+        """;
+
+    private const string DropScript = """
+        sql -d template1 -v name="$1" >/dev/null <<'SQL'
+        SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = :'name';
+        DROP DATABASE IF EXISTS :"name";
+        SQL
+        """;
+
+    private const string RenameScript = """
+        sql -d template1 -v old="$1" -v new="$2" <<'SQL'
+        SELECT format('ALTER DATABASE %I RENAME TO %I', datname, :'new') FROM pg_database
+        WHERE datname = :'old' AND NOT EXISTS (SELECT FROM pg_database WHERE datname = :'new') \gexec
+        SQL
+        """;
+
+    /// <summary>Prints a line for each database.</summary>
+    public static IReadOnlyList<string> List { get; } =
+        PostgresServer.Command("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
+
+    // Through the variable, a name with "=" is not taken for a connection string.
+    public static IReadOnlyList<string> Shell(string database, IEnumerable<string> arguments) =>
+        PostgresServer.Command("export PGDATABASE=\"$1\"; shift; exec psql \"$@\"", [database, .. arguments]);
+
+    public static IReadOnlyList<string> Dump(string database) => PostgresServer.Command("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
+
+    /// <summary>Creates an empty database, and the roles that the server lacks. They cannot log in.</summary>
+    public static IReadOnlyList<string> Create(string database, IEnumerable<string> roles) => PostgresServer.Command(CreateScript, [database, .. roles]);
+
+    /// <summary>Reads SQL. The caller appends a line that prints <see cref="Loaded"/>, because <c>psql</c> ends with 0 if its input breaks off.</summary>
+    public static IReadOnlyList<string> LoadText(string database) => PostgresServer.Command("export PGDATABASE=\"$1\"; sql -o /dev/null", database);
+
+    public static IReadOnlyList<string> LoadArchive(string database) =>
+        PostgresServer.Command($"PGDATABASE=\"$1\" pg_restore -w -d '' --exit-on-error --no-owner --no-acl; echo '{Loaded}'", database);
+
+    public static IReadOnlyList<string> Analyze(string database) => PostgresServer.Command("export PGDATABASE=\"$1\"; sql -c ANALYZE", database);
+
+    /// <summary>Gives a loaded database the name of another one, which is kept under a third name.</summary>
+    public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => PostgresServer.Command(SwapScript, database, loaded, kept);
+
+    public static IReadOnlyList<string> Drop(string database) => PostgresServer.Command(DropScript, database);
+
+    /// <summary>Does nothing if the first name is unknown, or the second is taken.</summary>
+    public static IReadOnlyList<string> Rename(string from, string to) => PostgresServer.Command(RenameScript, from, to);
+}

@@ -1,0 +1,63 @@
+using System.Text.RegularExpressions;
+using Actors.Connection.Answers;
+using Actors.Contracts.Databases;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Deploy.Databases;
+
+public enum PasswordState
+{
+    /// <summary>The node has had no reason to set it.</summary>
+    Untouched,
+    Pending,
+    Set,
+    Failed,
+}
+
+/// <summary>A task of a job that runs PostgreSQL on a volume.</summary>
+public sealed record PostgresServer(string Group, JobTask Task, string Volume)
+{
+    // The password never leaves the container.
+    private const string Login = """
+        set -e
+        export PGUSER="${POSTGRES_USER:-postgres}"
+        export PGPASSWORD="${POSTGRES_PASSWORD:-$([ -z "$POSTGRES_PASSWORD_FILE" ] || cat "$POSTGRES_PASSWORD_FILE")}"
+        sql() { psql -X -q -w -A -t -v ON_ERROR_STOP=1 "$@"; }
+
+        """;
+
+    /// <summary>The database that the image has created at its first start, if the job names one.</summary>
+    public string? Database => Task.Env.GetValueOrDefault("POSTGRES_DB");
+
+    public static IReadOnlyList<PostgresServer> Of(Job job) =>
+        [.. job.TaskGroups.SelectMany(PostgresTasks.WritesOf, (group, write) => new PostgresServer(group.Name, write.Task, write.Request.Source))];
+
+    /// <summary>The command for a script that uses the programs of the image as the superuser. It also has the function <c>sql</c>.</summary>
+    public static IReadOnlyList<string> Command(string script, params IEnumerable<string> arguments) => ["sh", "-c", Login + script, "sh", .. arguments];
+
+    /// <summary>What the node last said about the password.</summary>
+    public static (PasswordState State, string Message) PasswordOf(ApiTaskState task)
+    {
+        var last = task.Events.LastOrDefault(happened => StateOf(happened.Type) != PasswordState.Untouched);
+        return (StateOf(last?.Type), last?.DisplayMessage ?? "");
+    }
+
+    /// <summary>Whether a template puts an item of a variable into the password of the task.</summary>
+    public bool TakesPasswordFrom(string path, string item) => Task.Templates.Where(template => Reads(template, path, item))
+        .SelectMany(template => template.Data.Split('\n'))
+        .Any(line => line.StartsWith($"{PostgresTasks.PasswordVariable}=", StringComparison.Ordinal) && Names(line, item));
+
+    /// <summary>Whether a template has an item of a variable.</summary>
+    public static bool Reads(Template template, string path, string item) =>
+        template.Data.Contains($"\"{path}\"", StringComparison.Ordinal) && Names(template.Data, item);
+
+    private static bool Names(string text, string item) => Regex.IsMatch(text, $"[.\"]{Regex.Escape(item)}\\b", RegexOptions.NonBacktracking);
+
+    private static PasswordState StateOf(string? eventType) => eventType switch
+    {
+        PostgresTasks.PasswordPending => PasswordState.Pending,
+        PostgresTasks.PasswordSet => PasswordState.Set,
+        PostgresTasks.PasswordFailed => PasswordState.Failed,
+        _ => PasswordState.Untouched,
+    };
+}

@@ -1,0 +1,57 @@
+using Actors.Connection.Answers;
+using Actors.Contracts.Databases;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
+using Actors.Deploy.Deploying;
+using Actors.State.Jobs;
+
+namespace Actors.Deploy.Databases;
+
+/// <summary>Refuses a deployment that would start a database on files that it cannot open.</summary>
+internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
+{
+    /// <summary>Each takes up to 20 s while a node pulls an image.</summary>
+    private const int MostRequests = 30;
+
+    /// <exception cref="DeployException">A database cannot open its files.</exception>
+    public async Task RunAsync(Job job, ApiPlan changes)
+    {
+        var starting = job with { TaskGroups = [.. job.TaskGroups.Where(group => Starts(changes, group))] };
+        if (!JobSchema.DatabasesOf(starting).Any()) return;
+        foreach (var database in await AskAsync(starting).ConfigureAwait(false))
+        {
+            if (!database.Opens && target.Options.Forces != true)
+                throw new DeployException(DescribeRefusal(database));
+            if (database is { Opens: true, IsPinned: false })
+                user.ShowNote($"{database.Image} may become a version that cannot open the files of {database.Task}. Name {database.Program} in its tag.");
+        }
+    }
+
+    private static bool Starts(ApiPlan changes, TaskGroup group) =>
+        changes.FailedGroups.Find(group.Name) is not null
+        || (changes.Annotations?.GroupUpdates.Find(group.Name) is { } updates && updates.Place + updates.DestructiveUpdate + updates.Canary > 0);
+
+    private async Task<IReadOnlyList<ApiDatabaseFit>> AskAsync(Job job)
+    {
+        // Servers of earlier releases would take the path for the ID of a job.
+        if (await target.Region.Releases.FindAsync(target.JobId, target.Namespace, target.Cancellation).ConfigureAwait(false) is null) return [];
+        for (var request = 1; ; request++)
+        {
+            var check = await target.Region.Releases.CheckDatabasesAsync(job, target.Namespace, target.Cancellation).ConfigureAwait(false);
+            if (check.IsComplete || request == MostRequests) return check.Databases;
+        }
+    }
+
+    private string DescribeRefusal(ApiDatabaseFit database)
+    {
+        var before = target.JobBefore?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == database.Task);
+        var earlier = before?.Config.GetValueOrDefault("image")?.AsString() ?? database.Image;
+        var images = earlier == database.Image ? database.Image : $"{earlier} → {database.Image}";
+        var job = ShellWord.InNamespace(target.Namespace, target.JobId);
+        var copy = database.Files.StartsWith(DatabaseVersion.Postgres, StringComparison.Ordinal)
+            ? $":\n  pbm db dump -service {database.Task} {job} rows.dump\n  pbm db load -service <new> {job} rows.dump"
+            : " with a dump.";
+        return $"{database.Task} ({images}) would run {database.Program}, which cannot open the files of {database.Files} in volume {database.Volume}. "
+            + $"Nothing was changed. Keep {database.Files} for this service. To upgrade, add a service with the new image, and copy the rows{copy}";
+    }
+}

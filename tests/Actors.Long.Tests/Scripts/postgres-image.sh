@@ -1,0 +1,46 @@
+#!/usr/bin/env bash
+# postgres-image.sh BIN FOLDER ENGINE...: gives each engine the image postgres:<major version>, made of the PostgreSQL whose programs are in BIN.
+# Like the official image, it starts as root, creates a database only in an empty folder, trusts its socket, and stops at SIGINT.
+set -euo pipefail
+bin=$1 root=$2
+shift 2
+major=$("$bin/postgres" --version | grep -o '[0-9]\+' | head -n 1)
+share=/usr/share/postgresql/$major
+[ ! -e "$bin/../share/postgres.bki" ] || share=${bin%/bin}/share
+data=/var/lib/postgresql/data
+[ "$major" -lt 18 ] || data=/var/lib/postgresql/$major/docker
+
+mkdir -p "$root"/{bin,etc,var/lib/postgresql}
+install -d -m 1777 "$root/tmp" "$root/var/run/postgresql"
+cp /bin/busybox "$root/bin/"
+for program in sh sleep su cat mkdir chmod chown; do ln -s busybox "$root/bin/$program"; done
+programs=("$bin"/{postgres,initdb,psql,pg_isready,pg_dump,pg_restore})
+ln -s "${programs[@]}" "$root/bin/"
+cp -rL --parents "${programs[@]}" "${bin%/bin}"/lib/{plpgsql,dict_snowball}.so "$share"/{postgres.bki,*.sql,*.sample,sql_features.txt} \
+  "$share"/{extension/plpgsql*,timezonesets,tsearch_data} "$root"
+for zones in /usr/share/zoneinfo "$share/zoneinfo"; do [ ! -d "$zones" ] || cp -rL --parents "$zones"/{UTC,Etc} "$root"; done
+ldd "${programs[@]}" | grep -o '/[^ :]*\.so[^ :)]*' | xargs realpath --no-symlinks | sort -u | xargs cp -L --parents -t "$root"
+find "$root" -type d ! -perm -005 -exec chmod go+rx {} +
+printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/:/bin/sh >"$root/etc/passwd"
+printf '%s\n' root:x:0: postgres:x:999: >"$root/etc/group"
+
+cat >"$root/bin/start-postgres" <<'START'
+#!/bin/sh -e
+mkdir -p "$PGDATA"
+chown postgres "$PGDATA"
+chmod 700 "$PGDATA"
+if [ ! -s "$PGDATA/PG_VERSION" ]; then
+  echo "$POSTGRES_PASSWORD" >/tmp/password
+  su postgres -c "initdb --no-sync -E UTF8 --username ${POSTGRES_USER:-postgres} --pwfile /tmp/password $POSTGRES_INITDB_ARGS"
+  [ -z "$POSTGRES_DB" ] || echo "CREATE DATABASE \"$POSTGRES_DB\"" | su postgres -c "postgres --single template1"
+  echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
+fi
+exec su postgres -c "exec postgres -c listen_addresses=0.0.0.0"
+START
+chmod +x "$root/bin/start-postgres"
+
+# "docker import" sets no stop signal.
+for engine; do
+  tar -C "$root" -c . | docker -H "$engine" import -c "ENV PATH=/bin PGDATA=$data PG_MAJOR=$major" -c 'CMD ["start-postgres"]' - "postgres-files:$major"
+  printf 'FROM postgres-files:%s\nSTOPSIGNAL SIGINT\n' "$major" | docker -H "$engine" build --quiet --tag "postgres:$major" -
+done
