@@ -13,6 +13,8 @@ public sealed class AgentConnection : IDisposable
 
     private const string UnixScheme = "unix";
 
+    internal static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(10);
+
     /// <summary>A machine that is off does not refuse a connection, so the next server is tried beside it after this time.</summary>
     private static readonly TimeSpan NextServerAfter = TimeSpan.FromMilliseconds(300);
 
@@ -32,7 +34,7 @@ public sealed class AgentConnection : IDisposable
         Handler = new SocketsHttpHandler
         {
             AutomaticDecompression = DecompressionMethods.GZip,
-            ConnectTimeout = TimeSpan.FromSeconds(10),
+            ConnectTimeout = ConnectWithin,
             UseProxy = false,
             SslOptions = _trust.Options(_servers),
             ConnectCallback = isSocket ? ConnectToSocketAsync : _servers.Length > 1 ? ConnectToAnyAsync : null,

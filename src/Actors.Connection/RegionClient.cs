@@ -293,7 +293,8 @@ public abstract class RegionClient : IDisposable
         }
         catch (OperationCanceledException e) when (!cancellation.IsCancellationRequested)
         {
-            throw Failure($"no answer from {Address} within {GoDuration.Format(limit)}", e);
+            var waited = deadline.IsCancellationRequested ? limit : AgentConnection.ConnectWithin;
+            throw Failure($"no answer from {Address} within {GoDuration.Format(waited)}", e);
         }
         catch (SocketException e)
         {

@@ -50,6 +50,8 @@ public static class HostVolumeValidator
         if (backup.MaxPause is { TotalMilliseconds: < 1 } or { TotalMinutes: > 10 }) yield return ("MaxPause", "max_pause must be between 1ms and 10m");
         if (backup.KeepDaily is < 0 or > 100) yield return ("KeepDaily", "keep_daily must be between 0 and 100");
         if (backup.KeepWeekly is < 0 or > 100) yield return ("KeepWeekly", "keep_weekly must be between 0 and 100");
+        if (backup.Continuous == true && (backup.Disabled || backup.Dump.Count > 0))
+            yield return ("Continuous", "continuous needs backups of the files, so it cannot be combined with dump or with enabled = false");
     }
 
     private static void Uuid(string text, string path, string what, Findings found)

@@ -124,7 +124,8 @@ internal sealed class ProxyTables
         (Networks, Upstreams) = (update.Networks, update.Upstreams);
         var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
         var targets = _known.ToDictionary(service => service.Key, service => service.Value.Targets);
-        var pauses = _claims.Where(claim => claim.PausedUntil is not null).ToDictionary(claim => (claim.Namespace, claim.Job), claim => claim.PausedUntil!.Value);
+        var pauses = _claims.Where(claim => claim.PausedUntil is not null)
+            .ToDictionary(claim => (claim.Namespace, claim.Job), claim => claim.PausedUntil!.Value);
         _current = new ProxyView(routes, targets, Meters(), update.Settings) { OnDemand = _onDemand, Held = FindHeld(targets), Pauses = pauses };
         Interlocked.Exchange(ref _changed, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)).SetResult();
     }

@@ -48,7 +48,7 @@ public partial class ContainerRegion : IAsyncLifetime
         _engines = new HostEngines(_hosts);
         for (var machine = 0; machine < Machines; machine++)
         {
-            var target = HasBackups ? $"actors.server.backups.target = \"{_folder.At($"backups-{machine}")}\"" : "";
+            var target = HasBackups ? $"actors.server.backups.target = \"{Backups(machine)}\"" : "";
             await File.WriteAllTextAsync(_folder.At($"agent-{machine}.hocon"), $"{Settings}\n{target}");
             StartAgent(machine);
         }
@@ -84,6 +84,19 @@ public partial class ContainerRegion : IAsyncLifetime
         StartAgent(machine);
     }
 
+    /// <summary>Kills the agent of a machine and its containers, until <see cref="CrashAgentAsync"/>.</summary>
+    public async Task PowerOffAsync(int machine)
+    {
+        await _agents[machine].KillHardAsync();
+        await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} kill");
+    }
+
+    /// <summary>The target of one server.</summary>
+    public string Backups(int machine) => _folder.At($"backups-{machine}");
+
+    /// <summary>The data directory of one agent.</summary>
+    public string Data(int machine) => _folder.At($"agent-{machine}");
+
     /// <summary>The secret ID in what <c>pbm acl</c> wrote; "": there is none.</summary>
     public static string SecretOf(string output) => SecretId().Match(output).Groups[1].Value;
 
@@ -102,7 +115,7 @@ public partial class ContainerRegion : IAsyncLifetime
     private void StartAgent(int machine)
     {
         var servers = string.Join(',', Enumerable.Range(0, Machines).Select(other => $"{Address(other)}:4648"));
-        string[] place = ["-config", _folder.At($"agent-{machine}.hocon"), "-data-dir", _folder.At($"agent-{machine}"), "-bind", Address(machine)];
+        string[] place = ["-config", _folder.At($"agent-{machine}.hocon"), "-data-dir", Data(machine), "-bind", Address(machine)];
         string[] role = ["-node-name", $"node-{machine}", "-server", "-client", "-bootstrap-expect", "3", "-join", servers];
         var (command, arguments) = _hosts.InNetworkOf(machine, "dotnet", ["exec", PbmProcess.Program, "agent", .. place, .. role]);
         var environment = new Dictionary<string, string> { ["DOCKER_HOST"] = Socket(machine), ["ACTORS_TLS"] = "" };

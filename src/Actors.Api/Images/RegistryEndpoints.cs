@@ -71,7 +71,7 @@ internal sealed partial class RegistryEndpoints(
         return access.RunAsync(request, need, _ => HandleAsync(request, path));
     }
 
-    /// <summary>A node reads what its allocations need, and those that come with a volume.</summary>
+    /// <summary>A node reads what its allocations need, and its work on volumes.</summary>
     private async Task AnswerNodeAsync(ApiRequest request, RegistryPath path, ImagePass pass, NodeId id)
     {
         if (!HttpMethods.IsGet(request.Http.Request.Method) && !HttpMethods.IsHead(request.Http.Request.Method))
@@ -84,8 +84,9 @@ internal sealed partial class RegistryEndpoints(
     private bool MayRead(State.RegionState state, RegistryPath path, ImagePass pass, NodeId id) =>
         state.FindNode(id) is { } node
         && pass.IsValid(node.SecretId, time.GetUtcNow())
-        && state.AllocationsOfNode(id).Where(allocation => !allocation.ClientTerminal).Concat(state.ClaimsMovingTo(id))
-            .Any(allocation => state.FindJobVersion(allocation.JobId, allocation.JobVersion) is { } job && ImageUse.NeedsRepository(job, path.Repository));
+        && state.AllocationsOfNode(id).Where(allocation => !allocation.ClientTerminal)
+            .Select(allocation => state.FindJobVersion(allocation.JobId, allocation.JobVersion)).Concat(state.JobsWorkedFor(id))
+            .Any(job => job is not null && ImageUse.NeedsRepository(job, path.Repository));
 
     /// <summary>Another server copies what this one has, or wants this one to copy.</summary>
     private async Task AnswerServerAsync(ApiRequest request, RegistryPath path, ImagePass pass)

@@ -65,7 +65,8 @@ internal static class ReleaseEndpoints
     private static async Task ReadAsync(ApiRequest request)
     {
         var state = await request.ReadOnceAsync();
-        await request.WriteJsonAsync(ReleaseModel.Of(RecordsOf(request).Read(state, request.JobId), state.FindJob(request.JobId)), state.Index);
+        var model = ReleaseModel.Of(RecordsOf(request).Read(state, request.JobId), state.FindJob(request.JobId));
+        await request.WriteJsonAsync(model with { Archives = request.Region.HasBackupTarget && request.Region.Supports(WalArchive.Feature) }, state.Index);
     }
 
     private static async Task BeginAsync(ApiRequest request)

@@ -34,6 +34,9 @@ internal sealed record ReleaseModel
 
     public required bool RollsBack { get; init; }
 
+    /// <summary>The region can archive the log of a database.</summary>
+    public bool Archives { get; init; }
+
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>
     public required string SchemaNote { get; init; }
 

@@ -4,6 +4,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Volumes;
 using Actors.Server;
+using Actors.State;
 using Actors.State.Volumes;
 
 namespace Actors.Api.Volumes;
@@ -24,7 +25,7 @@ internal static class NodeLossEndpoints
         var allocations = NodeLoss.Of(state, node, now).Where(lost => request.Sees(lost.Allocation.JobId.Namespace)).ToList();
         List<string> data =
         [
-            .. state.VolumesOn(node.Id).Where(volume => request.Sees(volume.Namespace)).Select(volume => Describe(volume, now)),
+            .. state.VolumesOn(node.Id).Where(volume => request.Sees(volume.Namespace)).Select(volume => Describe(state, volume, now)),
             .. node.HostVolumes.Where(volume => volume.Value is { Id: null, ReadOnly: false })
                 .Select(volume => $"Volume {volume.Key} is in the node's configuration, so the region has no backup of it."),
         ];
@@ -46,9 +47,12 @@ internal static class NodeLossEndpoints
         return $"{lost.Allocation.Name}{Server.Alerts.AlertRules.In(lost.Allocation.JobId.Namespace)} would stop, and {fate}. {others}.";
     }
 
-    private static string Describe(HostVolume volume, DateTimeOffset now) => volume.LastBackup() is { } last
-        ? $"Volume {volume.Name} would lose the changes since its backup of {VolumeTexts.Time(last.At, now)}."
-        : $"Volume {volume.Name} would lose all its data, because it has no backup.";
+    private static string Describe(RegionState state, HostVolume volume, DateTimeOffset now)
+    {
+        if (volume.LastBackup() is not { } last) return $"Volume {volume.Name} would lose all its data, because it has no backup.";
+        var loss = VolumeTexts.ArchiveEnd(volume) is { } end ? VolumeTexts.Time(end, now) : $"its backup of {VolumeTexts.Time(last.At, now)}";
+        return string.Join(". ", [$"Volume {volume.Name} would lose the changes since {loss}", .. VolumeTexts.DescribeArchive(state, volume, now)]) + ".";
+    }
 
     private static (bool HasMajority, string Text) JudgeServers(IReadOnlyList<ServerMember> members, Node node)
     {

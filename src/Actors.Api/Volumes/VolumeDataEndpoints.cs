@@ -150,6 +150,12 @@ internal static class VolumeDataEndpoints
     private static VolumeOrder ReadOrder(ApiRequest request, RegionState state, VolumeOperationKind kind)
     {
         var order = new VolumeOrder(kind) { At = request.Parameter("at"), IsAlone = request.Flag("only"), IsMachineOff = request.Flag("machine_is_off") };
+        if (kind == VolumeOperationKind.Restore && request.Parameter("to") is { Length: > 0 } to)
+        {
+            if (order.At.Length > 0 && to != VolumeOrder.Latest) throw ApiException.BadRequest("to: a time cannot be combined with at");
+            order = order with { To = to };
+        }
+
         if (request.Parameter("node_id") is { Length: > 0 } node)
         {
             var isKnown = NodeId.TryParse(node, out var id) && state.FindNode(id) is not null;
@@ -179,7 +185,12 @@ internal static class VolumeDataEndpoints
     {
         var operation = volumes[0].Data!.Operation!;
         var text = VolumeTexts.DescribeOperation(state, volumes, request.Time.GetUtcNow());
-        var response = new OperationResponse(operation.Id, operation.Backup?.Id, operation.IsMachineOff, text) { VolumeId = volumes[0].Id };
+        var replay = volumes.Select(volume => volume.Data!.Operation!.Replay).FirstOrDefault(found => found is not null);
+        var response = new OperationResponse(operation.Id, operation.Backup?.Id, operation.IsMachineOff, text)
+        {
+            VolumeId = volumes[0].Id,
+            To = replay is null ? "" : replay.To?.ToString("O", CultureInfo.InvariantCulture) ?? VolumeOrder.Latest,
+        };
         return request.WriteJsonAsync(response, request.Region.State.Index);
     }
 

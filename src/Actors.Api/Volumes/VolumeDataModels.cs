@@ -32,6 +32,9 @@ internal sealed record VolumeDataModel
     /// <summary>When backups are made and how many are kept; "": none are made.</summary>
     public required string Schedule { get; init; }
 
+    /// <summary>What the archived log of its database can restore, for people.</summary>
+    public required IReadOnlyList<string> Archive { get; init; }
+
     public required VolumeData Data { get; init; }
 
     /// <summary>What is being done with it, or "".</summary>
@@ -60,6 +63,7 @@ internal sealed record VolumeDataModel
         Settings = volume.Backup,
         WantsBackups = volume.WantsBackups(),
         Schedule = hasTarget && volume.WantsBackups() ? BackupRules.DescribeSchedule(volume) : "",
+        Archive = VolumeTexts.DescribeArchive(state, volume, now),
         Data = volume.Data ?? new VolumeData(),
         Progress = VolumeTexts.Progress(state, volume) ?? "",
         Obstacle = VolumeTexts.WhyUnusable(state, volume, now) ?? "",
@@ -88,6 +92,9 @@ internal sealed record OperationResponse(
 {
     [JsonPropertyName("VolumeID")]
     public required string VolumeId { get; init; }
+
+    /// <summary>The time to which it applies the archive, <c>latest</c>, or "".</summary>
+    public required string To { get; init; }
 }
 
 /// <summary>What restic needs to read the backups of a volume by itself.</summary>

@@ -164,6 +164,7 @@ internal static class Catalogue
         new("operator snapshot list", "List scheduled backups", SnapshotCommands.MakeList),
         new("operator upgrade check", "Show the jobs and settings that an upgrade treats differently", UpgradeCheckCommand.Make),
         new("operator recover", "Bring back a whole region from its backups", RecoverCommand.Make),
+        new("operator decrypt-archive", "Decrypt the archived log of a database", DecryptArchiveCommand.Make),
         new("operator reset-backups", "Forget the backups that the target lacks", VolumeRestoreCommands.MakeReset),
         new("operator storage migrate", "Migrate the log of a single server from SQLite to Raft", SnapshotCommands.MakeMigrate),
         new("namespace list", "List namespaces", NamedThings.Namespaces.MakeList),

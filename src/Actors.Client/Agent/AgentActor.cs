@@ -151,6 +151,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
             if (mayRemove) volumes.Directories.RemoveExpired();
             volumes.Survey();
             empty.Find();
+            volumes.TrimSpools();
         });
         _volumeLook.PipeTo(Self, success: () => new VolumesChanged(), failure: e => new Status.Failure(e));
     }

@@ -110,7 +110,7 @@ internal sealed class ClientService(
             HostEnvironment = HostEnvironment(),
         };
         var host = new HostStatistics(data);
-        var streams = new StreamService(context, status, host);
+        var streams = new StreamService(context, new TaskImages(context, status), host);
         _metrics = new ClientMetrics(context, status, host);
         _system = ActorSystem.Create("client", ConfigurationFactory.ParseString($"""
             akka.scheduler.implementation = "{typeof(QuietScheduler).AssemblyQualifiedName}"

@@ -7,7 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Actors.Client.Allocations;
 using Actors.Client.Fingerprints;
-using Actors.Client.Hosting;
+using Actors.Client.Images;
 using Actors.Client.Reachability;
 using Actors.Client.Tasks;
 using Actors.Contracts;
@@ -21,13 +21,13 @@ namespace Actors.Client.Streams;
 
 /// <summary>Answers what callers of the servers ask this client: logs, files, usage, signals, restarts (<see cref="StreamMethods"/>).</summary>
 /// <param name="host">The machine's usage.</param>
-internal sealed class StreamService(ClientContext context, ClientStatus status, HostStatistics host)
+internal sealed class StreamService(ClientContext context, TaskImages images, HostStatistics host)
 {
     private static readonly TimeSpan AskWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan UsageWithin = TimeSpan.FromSeconds(5);
     private static readonly byte[] Nothing = "{}"u8.ToArray();
 
-    private readonly VolumeService _volumes = new(context);
+    private readonly VolumeService _volumes = new(context, images);
 
     public DateTimeOffset Now => context.Time.GetUtcNow();
 
@@ -121,7 +121,7 @@ internal sealed class StreamService(ClientContext context, ClientStatus status, 
 
     private async Task PullAsync(PullArguments arguments, AnswerWriter write, CancellationToken cancellationToken)
     {
-        var database = await ImagePuller.PullAsync(context, status.Node!, arguments, cancellationToken).ConfigureAwait(false);
+        var database = await images.PullAsync(arguments, cancellationToken).ConfigureAwait(false);
         await write(Encoding.UTF8.GetBytes($"{database}"), cancellationToken).ConfigureAwait(false);
     }
 
@@ -291,7 +291,8 @@ internal sealed class StreamService(ClientContext context, ClientStatus status, 
         }
         finally
         {
-            Agent.Tell(new Agent.VolumesChanged());
+            // The leader collects every few seconds.
+            if (method != VolumeMethods.CollectWal) Agent.Tell(new Agent.VolumesChanged());
         }
     }
 

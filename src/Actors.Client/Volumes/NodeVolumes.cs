@@ -68,6 +68,9 @@ internal sealed class NodeVolumes(
         }
     }
 
+    /// <summary>Blocks.</summary>
+    public void TrimSpools() => directories.TrimSpools(Volatile.Read(ref _made).Values);
+
     /// <summary>The directory of the generation that the servers mean.</summary>
     /// <exception cref="StreamException">This node has another generation, or none.</exception>
     public string CurrentPathOf(HostVolume volume) => Volatile.Read(ref _made).GetValueOrDefault(volume.Id) is { } own && own.Generation == volume.Generation

@@ -24,6 +24,10 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
 
     private string Stages => Path.Combine(root, "staged");
 
+    private string Spools => Path.Combine(root, "spools");
+
+    public WalSpool SpoolOf(string id, long generation) => new(Path.Combine(Spools, NameOf(id, generation)));
+
     public string PathOf(HostVolume volume) => volume.HostPath.Length > 0 ? volume.HostPath : Path.Combine(root, NameOf(volume.Id, volume.Generation));
 
     public string StageOf(HostVolume volume, long generation) => Path.Combine(Stages, NameOf(volume.Id, generation));
@@ -94,6 +98,17 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     public void RemoveExpired()
     {
         foreach (var path in Replaced.Folders().Concat(Folders(Stages)).Where(Replaced.IsExpired)) Remove(path);
+    }
+
+    /// <summary>Limits the spools of the volumes, and deletes those of earlier generations after their time.</summary>
+    public void TrimSpools(IEnumerable<HostVolume> volumes)
+    {
+        var current = volumes.Select(volume => NameOf(volume.Id, volume.Generation)).ToHashSet();
+        foreach (var path in Folders(Spools))
+        {
+            if (current.Contains(Path.GetFileName(path))) new WalSpool(path).Trim();
+            else if (Replaced.IsExpired(path)) Remove(path);
+        }
     }
 
     public static string[] Folders(string parent) => Directory.Exists(parent) ? Directory.GetDirectories(parent) : [];

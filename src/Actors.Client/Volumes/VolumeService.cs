@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Actors.Client.Images;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
 using Actors.Client.Volumes.Databases;
@@ -10,7 +11,7 @@ using Actors.Machine;
 namespace Actors.Client.Volumes;
 
 /// <summary>Answers <see cref="VolumeMethods"/>.</summary>
-internal sealed class VolumeService(ClientContext context)
+internal sealed class VolumeService(ClientContext context, TaskImages images)
 {
     private readonly VolumeCapture _capture = new(context, context.Freezer);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
@@ -33,6 +34,10 @@ internal sealed class VolumeService(ClientContext context)
             VolumeMethods.Activate => Task.WhenAll(volumes.Select(volume => context.Volumes.ActivateAsync(volume, cancellationToken))),
             VolumeMethods.Retire => Task.WhenAll(volumes.Select(volume => context.Volumes.RetireAsync(volume, cancellationToken))),
             VolumeMethods.Describe => DescribeAsync(volumes[0], write, cancellationToken),
+            VolumeMethods.CollectWal when work.Collection is { } collection =>
+                new WalHandover(context).AnswerAsync(volumes[0], collection, write, cancellationToken),
+            VolumeMethods.Replay when work.Delivery is { } delivery =>
+                new WalReplayer(images, StageOf(volumes[0]), volumes[0], delivery, cancellationToken).RunAsync(input, write),
             VolumeMethods.Discard => DiscardAsync(volumes),
             _ => throw new StreamException(400, $"this client has no method \"{method}\""),
         };
@@ -43,22 +48,28 @@ internal sealed class VolumeService(ClientContext context)
     private async Task DescribeAsync(HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)
     {
         var found = await Task.Run(() => DatabaseFiles.Find(context.Volumes.CurrentPathOf(volume)), cancellationToken).ConfigureAwait(false);
-        await write(Encoding.UTF8.GetBytes(string.Concat(found.Select(version => $"{version}\n"))), cancellationToken).ConfigureAwait(false);
+        await write(Encoding.UTF8.GetBytes(string.Concat(found.Select(database => $"{database.Version}\n"))), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
     {
+        var thawedAt = context.Time.GetUtcNow();
         var backups = new VolumeBackup[work.Volumes.Count];
         var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, backups.Length, options, async (i, _) =>
         {
             var volume = work.Volumes[i];
             var (id, bytes) = await new TreeBackup(ResticOf(work, i), _capture.FolderOf(volume), cancellationToken).SaveAsync().ConfigureAwait(false);
-            backups[i] = new VolumeBackup(id, OperationOf(volume).StartedAt, bytes, pause, VolumeCapture.IsDumped(volume));
+            backups[i] = new VolumeBackup(id, OperationOf(volume).StartedAt, bytes, pause, VolumeCapture.IsDumped(volume)) { Wal = FindBase(volume, thawedAt) };
         }).ConfigureAwait(false);
 
         await write(JsonSerializer.SerializeToUtf8Bytes(backups, StreamJson.Default.VolumeBackupArray), cancellationToken).ConfigureAwait(false);
     }
+
+    private WalBase? FindBase(HostVolume volume, DateTimeOffset thawedAt) =>
+        _directories.SpoolOf(volume.Id, volume.Generation).Exists && DatabaseFiles.FindLastSegment(_capture.ContentOf(volume)) is { } segment
+            ? new WalBase(segment.LineIn(volume.Generation), segment.Number, thawedAt)
+            : null;
 
     private async Task DownloadAsync(VolumeWork work, CancellationToken cancellationToken)
     {

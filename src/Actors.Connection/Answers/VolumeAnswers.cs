@@ -31,6 +31,7 @@ public sealed class ApiVolumeChange : ApiObject
 /// <summary>A volume with its backups, operations and problems.</summary>
 public sealed class ApiVolumeStatus : ApiVolume
 {
+    public IReadOnlyList<string> Archive => Texts("Archive");
     public string BackupProblem => Json.Text("BackupProblem");
     public IReadOnlyList<ApiVolumeCopy> Copies => List<ApiVolumeCopy>("Copies");
     public ApiVolumeData Data => Child<ApiVolumeData>("Data") ?? new();
@@ -74,6 +75,7 @@ public sealed class ApiVolumeOperation : ApiObject
 {
     public DateTimeOffset? EndedAt => Json.Time("EndedAt");
     public string Id => Json.Text("ID");
+    public bool IsAutomatic => Json.Flag("IsAutomatic");
     public string Kind => Json.Text("Kind");
     public string NodeId => Json.Text("NodeID");
     public string Problem => Json.Text("Problem");
@@ -87,6 +89,7 @@ public sealed class ApiVolumePlan : ApiObject
     public bool IsMachineOff => Json.Flag("IsMachineOff");
     public string OperationId => Json.Text("OperationID");
     public IReadOnlyList<string> Text => Texts("Text");
+    public string To => Json.Text("To");
     public string VolumeId => Json.Text("VolumeID");
 }
 

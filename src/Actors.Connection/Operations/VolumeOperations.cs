@@ -23,6 +23,9 @@ public sealed record VolumeDataRequest
     /// <summary>The ID of a backup, an age or a time; null: the newest backup.</summary>
     public string? At { get; init; }
 
+    /// <summary>An age or a time to which a restore takes a database from its archive, or <c>latest</c>.</summary>
+    public string? To { get; init; }
+
     /// <summary>The volume whose backup a restore takes; null: its own.</summary>
     public string? SourceId { get; init; }
 
@@ -118,6 +121,7 @@ public sealed class VolumeOperations(RegionClient client) : ApiArea(client)
             .With("only", request.IsAlone)
             .With("source_id", request.SourceId)
             .With("at", request.At)
+            .With("to", request.To)
             .With("max_pause", request.MaxPause)
             .With("machine_is_off", request.IsMachineOff)
             .With("dry_run", request.IsDryRun)

@@ -13,6 +13,19 @@ internal static class PostgresTasks
     public const string PasswordPending = "Password Pending";
     public const string PasswordSet = "Password Set";
     public const string PasswordFailed = "Password Not Set";
+    public const string PasswordKept = "Password Kept";
+
+    // The password never leaves the container.
+    private const string Login = """
+        set -e
+        export PGUSER="${POSTGRES_USER:-postgres}"
+        export PGPASSWORD="${POSTGRES_PASSWORD:-$([ -z "$POSTGRES_PASSWORD_FILE" ] || cat "$POSTGRES_PASSWORD_FILE")}"
+        sql() { psql -X -q -w -A -t -v ON_ERROR_STOP=1 "$@"; }
+
+        """;
+
+    /// <summary>The command for a script that uses the programs of the image as the superuser. It also has the function <c>sql</c>.</summary>
+    public static IReadOnlyList<string> Command(string script, params IEnumerable<string> arguments) => ["sh", "-c", Login + script, "sh", .. arguments];
 
     /// <summary>The mounts through which the servers of a group write their data.</summary>
     public static IEnumerable<VolumeWrite> WritesOf(TaskGroup group) => VolumeWriters.WritesOf(group)

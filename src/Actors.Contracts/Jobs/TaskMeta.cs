@@ -35,6 +35,9 @@ public static class TaskMeta
         text => text switch { null => TaskCompletion.Never, "required" => TaskCompletion.Required, _ => TaskCompletion.Allowed },
         value => value switch { TaskCompletion.Never => null, TaskCompletion.Required => "required", _ => "allowed" });
 
+    /// <summary>The node lets the task's PostgreSQL archive its log, and the region keeps that beside the backups.</summary>
+    public static TypedKey<bool> ContinuousBackup { get; } = new("continuous_backup", text => text == "true", isOn => isOn ? "true" : null);
+
     /// <summary>The number of restarts after which a deployment stops waiting for the task.</summary>
     public static TypedKey<int?> UnhealthyRestarts { get; } = TypedKey.Number("unhealthy_restarts");
 

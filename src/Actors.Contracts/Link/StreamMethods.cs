@@ -48,7 +48,7 @@ public static class StreamMethods
     /// <summary>Like <see cref="Exec"/>, but in a new container with the settings of the task.</summary>
     public const string ExecInNew = "alloc.exec-new";
 
-    /// <summary>Pulls the image of a task that is about to start (<see cref="PullArguments"/>): answered with the database that it has, or with nothing.</summary>
+    /// <summary>Pulls the image of a task that will start (<see cref="PullArguments"/>): answered with the database that it has, if any.</summary>
     public const string PullImage = "alloc.pull";
 
     /// <summary>Connects to a port of an allocation (<see cref="ForwardArguments"/>). The bytes travel in the frames of <see cref="Exec"/>.</summary>
@@ -265,11 +265,11 @@ public sealed record MonitorArguments
 public sealed record ForwardArguments(AllocationId AllocationId, string Port);
 
 /// <summary>Arguments of <see cref="StreamMethods.PullImage"/>.</summary>
-/// <param name="AllocationJson">The allocation that is about to be replaced, on this node or another one.</param>
-/// <param name="JobJson">Its version of the job.</param>
-/// <param name="TaskJson">One of its tasks, as its successor will have it.</param>
+/// <param name="JobJson">A version that the region has accepted. It gives the rights.</param>
+/// <param name="Group">One of its groups.</param>
+/// <param name="TaskJson">A task of that group, perhaps as a later version has it.</param>
 /// <param name="Region">The name of the region.</param>
-public sealed record PullArguments(string AllocationJson, string JobJson, string TaskJson, string Region);
+public sealed record PullArguments(string JobJson, string Group, string TaskJson, string Region);
 
 /// <summary>Arguments of <see cref="StreamMethods.Exec"/>.</summary>
 public sealed record ExecArguments
@@ -312,6 +312,7 @@ public sealed record ExecArguments
 [JsonSerializable(typeof(ExecArguments))]
 [JsonSerializable(typeof(VolumeArguments))]
 [JsonSerializable(typeof(VolumeWork))]
+[JsonSerializable(typeof(WalReport))]
 [JsonSerializable(typeof(VolumeBackup[]))]
 [JsonSerializable(typeof(MonitorArguments))]
 [JsonSerializable(typeof(NodeMetadataArguments))]

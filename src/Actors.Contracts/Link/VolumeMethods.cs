@@ -41,6 +41,12 @@ public static class VolumeMethods
     /// <summary>Names the databases whose files one volume has, such as <c>PostgreSQL 16</c>, with a line for each.</summary>
     public const string Describe = Prefix + "describe";
 
+    /// <summary>Hands over the oldest segment of the log that the database in one volume has archived: a <see cref="WalReport"/>.</summary>
+    public const string CollectWal = Prefix + "collect_wal";
+
+    /// <summary>Applies gzipped segments to one staged backup. The caller sends each after its length, which has four bytes.</summary>
+    public const string Replay = Prefix + "replay";
+
     /// <summary>Deletes what was staged.</summary>
     public const string Discard = Prefix + "discard";
 }
@@ -48,7 +54,14 @@ public static class VolumeMethods
 /// <summary>Arguments of <see cref="VolumeMethods"/>.</summary>
 /// <param name="Volumes">Each with its operation, if it has one.</param>
 /// <param name="Repositories">The repository of each volume, where the method needs it.</param>
-public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList<RepositoryAccess>? Repositories = null);
+public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList<RepositoryAccess>? Repositories = null)
+{
+    /// <summary>For <see cref="VolumeMethods.CollectWal"/>.</summary>
+    public WalCollection? Collection { get; init; }
+
+    /// <summary>For <see cref="VolumeMethods.Replay"/>.</summary>
+    public WalDelivery? Delivery { get; init; }
+}
 
 /// <summary>How restic reaches a repository through the HTTP API of an agent.</summary>
 /// <param name="Path">The path of its URL.</param>

@@ -68,6 +68,7 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(DeleteHostVolume))]
 [JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(VolumeCopy))]
+[JsonSerializable(typeof(WalSpan))]
 [JsonSerializable(typeof(AddHostVolume))]
 [JsonSerializable(typeof(ChangeVolumeData))]
 [JsonSerializable(typeof(VolumeDataChanged))]

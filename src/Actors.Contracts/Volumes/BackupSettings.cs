@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -19,6 +21,10 @@ public sealed record BackupSettings
 
     /// <summary>How long tasks may be frozen. Default: 5 seconds.</summary>
     public TimeSpan? MaxPause { get; init; }
+
+    /// <summary>Whether a deployment lets PostgreSQL archive its log. Default: as before, and for a new database it does if the region has a target.</summary>
+    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool? Continuous { get; init; }
 
     /// <summary>The task in which the commands run. Default: the first running one that mounts the volume.</summary>
     public string? Task { get; init; }

@@ -43,6 +43,10 @@ public sealed record VolumeData
     /// <summary>The record was made from what a node showed, because the region's state was older than the volume.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsAdopted { get; init; }
+
+    /// <summary>The archived log of its database; null: there is none.</summary>
+    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public WalArchive? Archive { get; init; }
 }
 
 /// <summary>A complete backup.</summary>
@@ -63,6 +67,10 @@ public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, 
     /// <summary>The target did not have it at the last check.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMissing { get; init; }
+
+    /// <summary>Null: it has no database whose log is archived.</summary>
+    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public WalBase? Wal { get; init; }
 }
 
 /// <summary>What can be done with the content of a volume.</summary>
@@ -108,6 +116,10 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     /// <summary>The <see cref="VolumeCopy"/> on <see cref="NodeId"/> that a restore takes instead of a backup, or null.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long? CopyGeneration { get; init; }
+
+    /// <summary>Null: it takes <see cref="Backup"/> as that is.</summary>
+    [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public WalReplay? Replay { get; init; }
 
     /// <summary>The region began it, and repeats it if it fails.</summary>
     public bool IsAutomatic { get; init; }

@@ -1,3 +1,5 @@
+using Actors.Contracts.Databases;
+
 namespace Actors.Deploy.Databases;
 
 /// <summary>What runs in the container of a database. Names are arguments, which <c>psql</c> quotes.</summary>
@@ -48,30 +50,30 @@ public static class PostgresCommands
 
     /// <summary>Prints a line for each database.</summary>
     public static IReadOnlyList<string> List { get; } =
-        PostgresServer.Command("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
+        PostgresTasks.Command("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
 
     // Through the variable, a name with "=" is not taken for a connection string.
     public static IReadOnlyList<string> Shell(string database, IEnumerable<string> arguments) =>
-        PostgresServer.Command("export PGDATABASE=\"$1\"; shift; exec psql \"$@\"", [database, .. arguments]);
+        PostgresTasks.Command("export PGDATABASE=\"$1\"; shift; exec psql \"$@\"", [database, .. arguments]);
 
-    public static IReadOnlyList<string> Dump(string database) => PostgresServer.Command("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
+    public static IReadOnlyList<string> Dump(string database) => PostgresTasks.Command("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
 
     /// <summary>Creates an empty database, and the roles that the server lacks. They cannot log in.</summary>
-    public static IReadOnlyList<string> Create(string database, IEnumerable<string> roles) => PostgresServer.Command(CreateScript, [database, .. roles]);
+    public static IReadOnlyList<string> Create(string database, IEnumerable<string> roles) => PostgresTasks.Command(CreateScript, [database, .. roles]);
 
     /// <summary>Reads SQL. The caller appends a line that prints <see cref="Loaded"/>, because <c>psql</c> ends with 0 if its input breaks off.</summary>
-    public static IReadOnlyList<string> LoadText(string database) => PostgresServer.Command("export PGDATABASE=\"$1\"; sql -o /dev/null", database);
+    public static IReadOnlyList<string> LoadText(string database) => PostgresTasks.Command("export PGDATABASE=\"$1\"; sql -o /dev/null", database);
 
     public static IReadOnlyList<string> LoadArchive(string database) =>
-        PostgresServer.Command($"PGDATABASE=\"$1\" pg_restore -w -d '' --exit-on-error --no-owner --no-acl; echo '{Loaded}'", database);
+        PostgresTasks.Command($"PGDATABASE=\"$1\" pg_restore -w -d '' --exit-on-error --no-owner --no-acl; echo '{Loaded}'", database);
 
-    public static IReadOnlyList<string> Analyze(string database) => PostgresServer.Command("export PGDATABASE=\"$1\"; sql -c ANALYZE", database);
+    public static IReadOnlyList<string> Analyze(string database) => PostgresTasks.Command("export PGDATABASE=\"$1\"; sql -c ANALYZE", database);
 
     /// <summary>Gives a loaded database the name of another one, which is kept under a third name.</summary>
-    public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => PostgresServer.Command(SwapScript, database, loaded, kept);
+    public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => PostgresTasks.Command(SwapScript, database, loaded, kept);
 
-    public static IReadOnlyList<string> Drop(string database) => PostgresServer.Command(DropScript, database);
+    public static IReadOnlyList<string> Drop(string database) => PostgresTasks.Command(DropScript, database);
 
     /// <summary>Does nothing if the first name is unknown, or the second is taken.</summary>
-    public static IReadOnlyList<string> Rename(string from, string to) => PostgresServer.Command(RenameScript, from, to);
+    public static IReadOnlyList<string> Rename(string from, string to) => PostgresTasks.Command(RenameScript, from, to);
 }

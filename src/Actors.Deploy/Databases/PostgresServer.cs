@@ -12,28 +12,19 @@ public enum PasswordState
     Pending,
     Set,
     Failed,
+
+    /// <summary>The image lacks the programs with which the node sets it.</summary>
+    Kept,
 }
 
 /// <summary>A task of a job that runs PostgreSQL on a volume.</summary>
 public sealed record PostgresServer(string Group, JobTask Task, string Volume)
 {
-    // The password never leaves the container.
-    private const string Login = """
-        set -e
-        export PGUSER="${POSTGRES_USER:-postgres}"
-        export PGPASSWORD="${POSTGRES_PASSWORD:-$([ -z "$POSTGRES_PASSWORD_FILE" ] || cat "$POSTGRES_PASSWORD_FILE")}"
-        sql() { psql -X -q -w -A -t -v ON_ERROR_STOP=1 "$@"; }
-
-        """;
-
     /// <summary>The database that the image has created at its first start, if the job names one.</summary>
     public string? Database => Task.Env.GetValueOrDefault("POSTGRES_DB");
 
     public static IReadOnlyList<PostgresServer> Of(Job job) =>
         [.. job.TaskGroups.SelectMany(PostgresTasks.WritesOf, (group, write) => new PostgresServer(group.Name, write.Task, write.Request.Source))];
-
-    /// <summary>The command for a script that uses the programs of the image as the superuser. It also has the function <c>sql</c>.</summary>
-    public static IReadOnlyList<string> Command(string script, params IEnumerable<string> arguments) => ["sh", "-c", Login + script, "sh", .. arguments];
 
     /// <summary>What the node last said about the password.</summary>
     public static (PasswordState State, string Message) PasswordOf(ApiTaskState task)
@@ -58,6 +49,7 @@ public sealed record PostgresServer(string Group, JobTask Task, string Volume)
         PostgresTasks.PasswordPending => PasswordState.Pending,
         PostgresTasks.PasswordSet => PasswordState.Set,
         PostgresTasks.PasswordFailed => PasswordState.Failed,
+        PostgresTasks.PasswordKept => PasswordState.Kept,
         _ => PasswordState.Untouched,
     };
 }

@@ -73,6 +73,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var volumes = await _target.Volumes.PlanAsync(release.Document.Job, release.CreatesVolume).ConfigureAwait(false);
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
+        job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
         var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
         await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, release.Backups)

@@ -1,6 +1,8 @@
 using Actors.Connection.Answers;
 using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
+using Actors.Deploy.Databases;
 using Actors.State.Jobs;
 
 namespace Actors.Deploy.Deploying;
@@ -49,6 +51,13 @@ internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
             user.ShowMarks(marked);
         if (!target.Options.SkipsMarks && (marked.Count == 0 || JobSchema.VolumesOf(plan.Document.Job).Except(marked).Any()))
             user.ShowNote(DescribeUnmarked(plan, marked));
+    }
+
+    /// <summary>The job with the archives of its databases.</summary>
+    public async Task<Job> PlanArchivesAsync(Job job, IReadOnlyDictionary<string, BackupSettings> backups)
+    {
+        if (PostgresServer.Of(job).Count == 0) return job;
+        return ArchivePlan.Apply(job, target.JobBefore, backups, (await FindAsync().ConfigureAwait(false))?.Archives == true, user.ShowNote);
     }
 
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>

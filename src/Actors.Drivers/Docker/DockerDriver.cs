@@ -24,9 +24,6 @@ public sealed partial class DockerDriver : ITaskDriver
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan RemoveRetry = TimeSpan.FromSeconds(1);
 
-    /// <summary>Migrations may run for this long before the task with a pulled image starts.</summary>
-    private static readonly TimeSpan KeptForStart = TimeSpan.FromMinutes(15);
-
     /// <summary>The engine starts several programs to report its version and settings, which is slow on a busy machine.</summary>
     private static readonly TimeSpan DescribeWithin = TimeSpan.FromMinutes(1);
 
@@ -98,6 +95,7 @@ public sealed partial class DockerDriver : ITaskDriver
         try
         {
             await EngineErrors.AskAsync("Cannot prepare the volumes", () => PrepareMountsAsync(task, container, cancellationToken)).ConfigureAwait(false);
+            await ExtendCommandAsync(task, container, image, cancellationToken).ConfigureAwait(false);
             created = await CreateAsync(container, (int)(config.Integer("container_exists_attempts") ?? _options.ContainerExistsAttempts), cancellationToken).ConfigureAwait(false);
             await EngineErrors.AskAsync(
                 "Failed to start container", () => _engine.Containers.StartContainerAsync(created, new ContainerStartParameters(), cancellationToken)).ConfigureAwait(false);
@@ -113,23 +111,6 @@ public sealed partial class DockerDriver : ITaskDriver
         }
 
         return Attach(task, created, ContainerSight.Watched, container, events);
-    }
-
-    /// <summary>Pulls the image of a task that is about to start. If it never does, the image is removed like any unused one.</summary>
-    /// <returns>The variables that the image sets, such as <c>PATH=/bin</c>.</returns>
-    /// <exception cref="DriverException">The image cannot be pulled.</exception>
-    public async Task<IReadOnlyList<string>> PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
-    {
-        var user = task with { Task = $"{task.Task}-next" };
-        var image = await _images.EnsureAsync(user, new ConfigReader(Schema.Canonical(task.Config)), events, cancellationToken).ConfigureAwait(false);
-        _ = ReleaseLaterAsync();
-        return [.. (await _images.FindAsync(image, cancellationToken).ConfigureAwait(false))?.Config?.Env ?? []];
-
-        async Task ReleaseLaterAsync()
-        {
-            await Task.Delay(KeptForStart, _time, CancellationToken.None).ConfigureAwait(false);
-            if (!_isDisposed) _collector.Release(image.ToString(), user.HostName, user.NodeId);
-        }
     }
 
     public Task<IDriverTask?> RecoverAsync(TaskConfig task, TaskHandle? handle, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>

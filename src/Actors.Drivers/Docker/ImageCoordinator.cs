@@ -97,17 +97,18 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     private bool IsRenewed(ImageReference image, ConfigReader config, ImageInspectResponse local, NodeId node) =>
         options.RenewsLatest && image.Tag == "latest" && config.Text("load") is not { Length: > 0 } && (image.Registry != "docker.io" || ImageOrigin.WasPulled(image, local, node));
 
-    public Task<ImageInspectResponse?> FindAsync(ImageReference image, CancellationToken cancellationToken) => EngineErrors.AskAsync($"could not look for image {image}", async () =>
-    {
-        try
+    public Task<ImageInspectResponse?> FindAsync(ImageReference image, CancellationToken cancellationToken) =>
+        EngineErrors.AskAsync($"could not look for image {image}", async () =>
         {
-            return await engine.Images.InspectImageAsync(image.ToString(), cancellationToken).ConfigureAwait(false);
-        }
-        catch (DockerApiException e) when (e.StatusCode == HttpStatusCode.NotFound)
-        {
-            return null;
-        }
-    });
+            try
+            {
+                return await engine.Images.InspectImageAsync(image.ToString(), cancellationToken).ConfigureAwait(false);
+            }
+            catch (DockerApiException e) when (e.StatusCode == HttpStatusCode.NotFound)
+            {
+                return null;
+            }
+        });
 
     private async Task LoadAsync(TaskConfig task, string archive, IProgress<DriverEvent> events, CancellationToken cancellationToken)
     {

@@ -13,7 +13,7 @@ internal sealed class OneOffContainer(DockerClient engine, string id, bool tty, 
     public Task<int> Exited => field ??= WaitAsync();
 
     /// <param name="original">The container of the task.</param>
-    public static async Task<IDriverExec> StartAsync(
+    public static Task<IDriverExec> StartAsync(
         DockerClient engine, TaskConfig task, CreateContainerParameters original, ExecRequest request, CancellationToken cancellationToken)
     {
         var wanted = new CreateContainerParameters
@@ -34,6 +34,11 @@ internal sealed class OneOffContainer(DockerClient engine, string id, bool tty, 
 
         // The ports of the node belong to the task's own container.
         wanted.HostConfig!.PortBindings = null!;
+        return StartAsync(engine, wanted, cancellationToken);
+    }
+
+    public static async Task<IDriverExec> StartAsync(DockerClient engine, CreateContainerParameters wanted, CancellationToken cancellationToken)
+    {
         var id = (await engine.Containers.CreateContainerAsync(wanted, CancellationToken.None).ConfigureAwait(false)).ID;
         MultiplexedStream? stream = null;
         try
@@ -41,7 +46,7 @@ internal sealed class OneOffContainer(DockerClient engine, string id, bool tty, 
             var all = new ContainerAttachParameters { Stream = true, Stdin = true, Stdout = true, Stderr = true };
             stream = await engine.Containers.AttachContainerAsync(id, all, cancellationToken).ConfigureAwait(false);
             await engine.Containers.StartContainerAsync(id, new ContainerStartParameters(), cancellationToken).ConfigureAwait(false);
-            return new OneOffContainer(engine, id, request.Tty, stream);
+            return new OneOffContainer(engine, id, wanted.Tty, stream);
         }
         catch
         {

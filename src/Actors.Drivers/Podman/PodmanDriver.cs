@@ -13,7 +13,7 @@ namespace Actors.Drivers.Podman;
 /// Runs tasks as containers of Podman, over the API of its socket. Podman speaks Docker's API beside its own: a task's
 /// keys are translated into a Docker task's, and what Docker has no key for is put into the container itself.
 /// </summary>
-public sealed class PodmanDriver : ITaskDriver, ILeftovers
+public sealed class PodmanDriver : ITaskDriver, ILeftovers, IImageDriver
 {
     /// <summary>The driver's name.</summary>
     public const string DriverName = "podman";
@@ -76,6 +76,12 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers
         _engine.RecoverAsync(Translate(task), handle, events, cancellationToken);
 
     public ValueTask DisposeAsync() => _engine.DisposeAsync();
+
+    Task<IReadOnlyList<string>> IImageDriver.PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
+        ((IImageDriver)_engine).PullAsync(Translate(task), events, cancellationToken);
+
+    Task<IDriverExec> IImageDriver.RunAsync(TaskConfig task, ImageScript script, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
+        ((IImageDriver)_engine).RunAsync(Translate(task), script, events, cancellationToken);
 
     async Task<IReadOnlySet<AllocationId>> ILeftovers.FindAsync(NodeId node, CancellationToken cancellationToken) =>
         new HashSet<AllocationId>([.. await ((ILeftovers)_engine).FindAsync(node, cancellationToken).ConfigureAwait(false), .. OrphanMonitors.Find()]);

@@ -47,6 +47,7 @@ internal static class HostVolumeDecoder
         KeepDaily = b.Integer("keep_daily"),
         KeepWeekly = b.Integer("keep_weekly"),
         MaxPause = b.Duration("max_pause"),
+        Continuous = b.Flag("continuous"),
         Task = b.Text("task") is { Length: > 0 } task ? task : null,
         Before = b.Texts("before"),
         After = b.Texts("after"),

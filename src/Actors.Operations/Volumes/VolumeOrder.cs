@@ -10,11 +10,17 @@ namespace Actors.Operations.Volumes;
 /// <summary>An operation that a person asks for.</summary>
 public sealed record VolumeOrder(VolumeOperationKind Kind)
 {
+    /// <summary>In <see cref="To"/>: all that the archive has.</summary>
+    public const string Latest = "latest";
+
     /// <summary>Null: the leader chooses.</summary>
     public string? NodeId { get; init; }
 
     /// <summary>A backup's ID, or an age or a time at which it was the newest; "": the newest.</summary>
     public string At { get; init; } = "";
+
+    /// <summary>An age or a time to which a restore takes the database from its archive; <see cref="Latest"/>; or "".</summary>
+    public string To { get; init; } = "";
 
     /// <summary>The volume whose backup is restored; null: the same one.</summary>
     public HostVolume? Source { get; init; }
@@ -32,7 +38,9 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
     /// <returns>The volumes with their operation; or none, and why it cannot be done.</returns>
     public (IReadOnlyList<HostVolume> Volumes, string Problem) Plan(RegionState region, HostVolume volume, Guid id, DateTimeOffset now)
     {
-        var members = Kind == VolumeOperationKind.Restore && (IsAlone || Source is not null) ? [volume] : VolumeDuties.Affected(region, volume, Kind);
+        // Other volumes cannot follow a database to a time between two backups.
+        var isAlone = IsAlone || Source is not null || To is not ("" or Latest);
+        var members = Kind == VolumeOperationKind.Restore && isAlone ? [volume] : VolumeDuties.Affected(region, volume, Kind);
         var operation = VolumeOperations.New(id, Kind, region.WithCompanions(volume), now) with
         {
             NodeId = Kind is VolumeOperationKind.Backup or VolumeOperationKind.Import ? volume.NodeId : NodeId,
@@ -81,6 +89,8 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
     private (IReadOnlyList<HostVolume> Volumes, string Problem) WithBackups(
         HostVolume volume, IReadOnlyList<HostVolume> members, VolumeOperation operation, DateTimeOffset now)
     {
+        if (To is not ("" or Latest)) return WithTime(volume, operation, now);
+        var replaysAll = To == Latest || Kind == VolumeOperationKind.Verify || (operation.IsMachineOff && At.Length == 0 && Source is null);
         var planned = new List<HostVolume>();
         var chosen = Kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify ? FindBackup(Source ?? volume, now) : null;
         if (chosen is null && At.Length > 0) return ([], NoSuchBackup(Source ?? volume));
@@ -88,10 +98,29 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
         {
             var backup = member.Id == volume.Id ? chosen : member.Data?.Backups.FirstOrDefault(other => other.At == chosen?.At);
             if (chosen is not null && backup is null) return ([], LacksPart(member, volume, "backup"));
-            planned.Add(member.With(operation with { Backup = backup }));
+            planned.Add(member.With(operation with { Backup = backup, Replay = replaysAll ? (Source ?? member).ReplayOfAll(backup) : null }));
         }
 
         return (planned, "");
+    }
+
+    private (IReadOnlyList<HostVolume> Volumes, string Problem) WithTime(HostVolume volume, VolumeOperation operation, DateTimeOffset now)
+    {
+        var source = Source ?? volume;
+        if (ReadTime(To, now) is not { } to || to > now)
+            return ([], $"Expected an age such as 5m, or a past time in UTC such as 14:02:31, but found \"{To}\". It is now {VolumeTexts.Time(now, null)}");
+        if (source.BaseFor(to) is { } backup) return ([volume.With(operation with { Backup = backup, Replay = new WalReplay(to) })], "");
+        return source.RestorableTimes() is [var first, ..]
+            ? ([], $"Volume {source.Name} can be restored to times from {VolumeTexts.Time(first.From, now)} on. For earlier backups, use -at")
+            : ([], $"Volume {source.Name} has no backup with an archive of PostgreSQL. Choose a backup with -at");
+    }
+
+    private static DateTimeOffset? ReadTime(string text, DateTimeOffset now)
+    {
+        if (GoDuration.TryParse(text, out var age)) return age < now - DateTimeOffset.UnixEpoch ? now - age : null;
+        if (TimeOnly.TryParseExact(text, ["H:mm", "H:mm:ss.FFFFFF"], CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
+            return new DateTimeOffset(DateOnly.FromDateTime(now.UtcDateTime), time, TimeSpan.Zero);
+        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment : null;
     }
 
     /// <param name="needed">The volumes that must have a copy too. Other companions are restored if they have one.</param>

@@ -83,6 +83,7 @@ public static class ServerHosting
             .AddSingleton<RegionBackup>()
             .AddSingleton<VolumeRecords>()
             .AddSingleton<BackupAudit>()
+            .AddSingleton<WalArchiver>()
             .AddSingleton<VolumeServices>()
             .AddSingleton(provider => new Lazy<VolumeServices>(provider.GetRequiredService<VolumeServices>))
             .AddHostedService<RecoveryStart>()

@@ -2,7 +2,7 @@ using System.Security.Cryptography;
 
 namespace Actors.Server.Storage;
 
-/// <summary>Checks files that are named after their SHA-256. A result is remembered while the file keeps its size and time.</summary>
+/// <summary>Checks files whose names end with their SHA-256. A result is remembered while the file keeps its size and time.</summary>
 internal sealed class HashChecks(TimeProvider time)
 {
     /// <summary>A disk can damage a file without changing its size or time, so no result holds for longer.</summary>
@@ -52,7 +52,7 @@ internal sealed class HashChecks(TimeProvider time)
         try
         {
             using var content = new FileStream(file.FullName, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, 1 << 16);
-            return Convert.ToHexStringLower(SHA256.HashData(content)) == file.Name;
+            return file.Name.EndsWith(Convert.ToHexStringLower(SHA256.HashData(content)), StringComparison.Ordinal);
         }
         catch (FileNotFoundException)
         {

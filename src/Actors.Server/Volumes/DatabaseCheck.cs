@@ -44,11 +44,12 @@ public static class DatabaseCheck
         var named = DatabaseVersion.OfTag(image);
 
         // A name such as postgres:17 keeps its format, so the deployment changes nothing about this.
-        var present = region.State.FindJob(id)?.Job.GroupNamed(group)?.Tasks.FirstOrDefault(other => other.Name == task.Name);
+        var job = region.State.FindJob(id)?.Job;
+        var present = job?.GroupNamed(group)?.Tasks.FirstOrDefault(other => other.Name == task.Name);
         if (named is not null && present is not null && ImagePulls.ImageOf(present) == image) return null;
         var program = named;
-        if (program is null && region.State.AllocationsOfJob(id).Where(allocation => allocation.TaskGroup == group).MaxBy(a => a.CreateIndex) is { } last)
-            program = await region.PullImageAsync(node, last, task, cancellationToken).ConfigureAwait(false);
+        if (program is null && present is not null)
+            program = await region.PullImageAsync(node, region.DescribeTask(job!, group, task), cancellationToken).ConfigureAwait(false);
         if (program is null) return null;
 
         // After an upgrade by hand, the files of the version before may still be there.

@@ -17,27 +17,23 @@ public static class ImagePulls
     /// <param name="next">The job that the successor will run; null: the same.</param>
     public static Task PullImagesAsync(this IRegion region, NodeId node, Allocation allocation, Job? next, CancellationToken cancellationToken)
     {
-        var job = region.State.FindJobVersion(allocation.JobId, allocation.JobVersion);
+        if (region.State.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job) return Task.CompletedTask;
         var pulls =
-            from task in (next ?? job)?.GroupNamed(allocation.TaskGroup)?.Tasks ?? []
-            join before in job?.GroupNamed(allocation.TaskGroup)?.Tasks ?? [] on (task.Name, task.Driver) equals (before.Name, before.Driver)
+            from task in (next ?? job).GroupNamed(allocation.TaskGroup)?.Tasks ?? []
+            join before in job.GroupNamed(allocation.TaskGroup)?.Tasks ?? [] on (task.Name, task.Driver) equals (before.Name, before.Driver)
             where ImageOf(task).Length > 0 && (node != allocation.NodeId || ImageOf(task) != ImageOf(before))
-            select region.PullImageAsync(node, allocation, task, cancellationToken);
+            select region.PullImageAsync(node, region.DescribeTask(job, allocation.TaskGroup, task), cancellationToken);
         return Task.WhenAll(pulls);
     }
 
     internal static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
 
+    internal static PullArguments DescribeTask(this IRegion region, Job job, string group, JobTask task) =>
+        new(JsonSerializer.Serialize(job, ContractsJson.Default.Job), group, JsonSerializer.Serialize(task, JobJson.Default.JobTask), region.Name);
+
     /// <returns>The database that the image has; null: none, or the node has not pulled it.</returns>
-    internal static async Task<DatabaseVersion?> PullImageAsync(
-        this IRegion region, NodeId node, Allocation allocation, JobTask task, CancellationToken cancellationToken)
+    internal static async Task<DatabaseVersion?> PullImageAsync(this IRegion region, NodeId node, PullArguments pull, CancellationToken cancellationToken)
     {
-        if (region.State.FindJobVersion(allocation.JobId, allocation.JobVersion) is not { } job) return null;
-        var pull = new PullArguments(
-            JsonSerializer.Serialize(allocation, ContractsJson.Default.Allocation),
-            JsonSerializer.Serialize(job, ContractsJson.Default.Job),
-            JsonSerializer.Serialize(task, JobJson.Default.JobTask),
-            region.Name);
         try
         {
             var arguments = JsonSerializer.SerializeToUtf8Bytes(pull, StreamJson.Default.PullArguments);

@@ -16,7 +16,7 @@ namespace Actors.Server.Volumes;
 /// <summary>What the leader's work on volumes needs of its host.</summary>
 internal sealed record VolumeServices(
     IRegion Region, VolumeRecords Records, BackupRepositories Repositories, BackupAudit Audit, RegionBackup RegionBackup,
-    TimeProvider Time, ILogger<VolumeServices> Log);
+    WalArchiver Archiver, TimeProvider Time, ILogger<VolumeServices> Log);
 
 /// <summary>
 /// Carries out one operation. New data is staged first, then the writers are stopped, and one event switches the generation. Whatever fails before
@@ -156,7 +156,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
 
     private async Task VerifyAsync()
     {
-        await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        await StageBackupsAsync().ConfigureAwait(false);
         await _region.AskAsync(Worker, VolumeMethods.Discard, new VolumeWork(_volumes), cancellationToken).ConfigureAwait(false);
         await ChangeAsync((_, volume, _) => volume.End(null, Now)).ConfigureAwait(false);
     }
@@ -164,7 +164,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
     // The files of an import were staged while they were uploaded.
     private async Task ReplaceAsync()
     {
-        if (Operation.Backup is not null) await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        if (Operation.Backup is not null) await StageBackupsAsync().ConfigureAwait(false);
         foreach (var volume in _volumes)
         {
             if (volume.Data!.Operation!.CopyGeneration is not { } copy) continue;
@@ -174,6 +174,22 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
         if (Operation.IsHeld) await WaitWhileHeldAsync().ConfigureAwait(false);
         await StopWritersAsync().ConfigureAwait(false);
         await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private async Task StageBackupsAsync()
+    {
+        // A gap is found before anything is fetched.
+        var replays = new List<(HostVolume Volume, HostVolume Source, IReadOnlyList<WalFile> Files)>();
+        foreach (var volume in _volumes.Where(volume => volume.Data!.Operation!.Replay is not null))
+        {
+            var source = _region.State.Operator.HostVolumes.GetValueOrDefault(volume.Data!.Operation!.SourceId ?? volume.Id)
+                ?? throw new VolumeException("The volume with the archive was deleted");
+            replays.Add((volume, source, await services.Archiver.SelectAsync(source, volume.Data.Operation, cancellationToken).ConfigureAwait(false)));
+        }
+
+        await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        foreach (var (volume, source, files) in replays.Where(replay => replay.Files.Count > 0))
+            await services.Archiver.ReplayAsync(Worker, volume, source, files, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task WaitWhileHeldAsync()
@@ -252,7 +268,17 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
         }
     }
 
-    private Task SwitchAsync() => ChangeAsync((state, volume, operation) => VolumeDuties.Interruption(state, volume, operation) is { } problem
+    // With the last segments of the earlier data, a restore to a time can also undo this operation.
+    private async Task SwitchAsync()
+    {
+        var earlier = Operation.IsMachineOff ? [] : _volumes.Where(volume => volume.CurrentSpan() is not null).ToList();
+        await RecordSwitchAsync().ConfigureAwait(false);
+        using var deadline = new CancellationTokenSource(CleanWithin, services.Time);
+        foreach (var volume in earlier)
+            await ((Task)services.Archiver.TryCollectAsync(volume, flushes: false, deadline.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private Task RecordSwitchAsync() => ChangeAsync((state, volume, operation) => VolumeDuties.Interruption(state, volume, operation) is { } problem
         ? throw new VolumeException(problem)
         : volume.SwitchTo(state.FindNode(Worker)!, operation.Generation).End(null, Now));
 

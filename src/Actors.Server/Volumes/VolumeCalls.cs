@@ -35,17 +35,20 @@ public static class VolumeCalls
     }
 
     /// <summary>Ends the input, and waits for the whole answer.</summary>
-    public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken)
+    public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken) =>
+        (await call.FinishAsync(MaxAnswerBytes, cancellationToken).ConfigureAwait(false)).ToArray();
+
+    internal static async Task<ReadOnlyMemory<byte>> FinishAsync(this IClientCall call, int maxBytes, CancellationToken cancellationToken)
     {
         await call.CompleteAsync(cancellationToken).ConfigureAwait(false);
         var answer = new ArrayBufferWriter<byte>();
         await foreach (var piece in call.ReadAllAsync(cancellationToken).ConfigureAwait(false))
         {
-            if (answer.WrittenCount + piece.Length > MaxAnswerBytes) throw new VolumeException($"The node's answer is larger than {MaxAnswerBytes} bytes");
+            if (answer.WrittenCount + piece.Length > maxBytes) throw new VolumeException($"The node's answer is larger than {maxBytes} bytes");
             answer.Write(piece.Span);
         }
 
-        return answer.WrittenSpan.ToArray();
+        return answer.WrittenMemory;
     }
 
     /// <returns>False: the call has ended, and its answer tells why.</returns>

@@ -19,6 +19,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
 
     private const string RegionKey = "region";
     private const string AuditKey = "audit";
+    private const string ArchiveKey = "archive ";
 
     private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
@@ -69,6 +70,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             if (!state.Operator.HostVolumes.IsEmpty) LookAtVolumes(state);
             if (services.Region.Supports(VolumeCopy.Feature)) Adopt(state);
             LookAtRegion(state);
+            if (services.Region.HasBackupTarget && services.Region.Supports(WalArchive.Feature)) LookAtArchives(state);
         }
     }
 
@@ -79,6 +81,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
         { Key: AuditKey, Problem: null } when !State.Operator.HostVolumes.Values.Any(volume => BackupInventory.CountMissing(volume) > 0) => AuditInterval,
         { Key: AuditKey } or { Key: RegionKey, Problem: not null } => StepWithin,
         { Problem: not null } => LookInterval,
+        _ when finished.Key.StartsWith(ArchiveKey, StringComparison.Ordinal) => LookInterval / 2,
         _ => Gather,
     };
 
@@ -174,6 +177,25 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
         catch (KeyringException e)
         {
             Start(RegionKey, "back up the region", StepWithin, _ => Task.FromException(e));
+        }
+    }
+
+    // One piece of work for each volume, so that a comparison with the target never hides a segment that is just being stored.
+    private void LookAtArchives(RegionState state)
+    {
+        foreach (var volume in state.Operator.HostVolumes.Values)
+        {
+            var (key, tidied) = (ArchiveKey + volume.Id, $"tidied {volume.Id}");
+            var isCollected = state.IsCollected(volume);
+            if (volume.Data?.Archive is not null && !_resting.ContainsKey(tidied))
+            {
+                if (Start(key, $"tidy the archive of volume {volume.Name}", AuditInterval, token => services.Archiver.TidyAsync(volume, isCollected, token)))
+                    _resting[tidied] = Now + AuditInterval;
+            }
+            else if (isCollected && state.NodeOf(volume) is { Status: NodeStatus.Ready })
+            {
+                Start(key, $"archive the log of volume {volume.Name}", AuditInterval, token => services.Archiver.CollectAsync(volume, token));
+            }
         }
     }
 

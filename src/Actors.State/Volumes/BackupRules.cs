@@ -38,8 +38,12 @@ public static class BackupRules
     public static string DescribeSchedule(HostVolume volume) => $"Every {GoDuration.Format(volume.Backup?.Interval ?? Day)}, "
         + $"keeping {volume.Backup?.KeepDaily ?? DaysKept} daily and {volume.Backup?.KeepWeekly ?? WeeksKept} weekly backups";
 
-    public static bool IsBackupDue(HostVolume volume, DateTimeOffset now) =>
-        volume.WantsBackups() && (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed ? RetryAt(failed) : DueAt(volume, now)) <= now;
+    public static bool IsBackupDue(HostVolume volume, DateTimeOffset now)
+    {
+        if (!volume.WantsBackups()) return false;
+        if (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed) return RetryAt(failed) <= now;
+        return DueAt(volume, now) <= now || volume.LacksBase();
+    }
 
     public static bool IsVerificationDue(HostVolume volume, DateTimeOffset now) =>
         volume.WantsBackups() && volume.LastBackup() is not null && now >= volume.Last(VolumeOperationKind.Verify) switch
@@ -74,6 +78,7 @@ public static class BackupRules
         if (!hasTarget) return "No backups are made. Set server.backups.target in the configuration of the servers";
         if (volume.Last(VolumeOperationKind.Backup)?.Problem is { } failure) return $"The last backup failed. {failure}";
         if (volume.Last(VolumeOperationKind.Verify)?.Problem is { } damage) return $"The last verification failed. {damage}";
+        if (ArchiveRules.Problem(volume, now) is { } behind) return behind;
         return now > DueAt(volume, now) + Grace ? $"A backup is overdue. {VolumeTexts.LastBackup(volume, now)}" : null;
     }
 

@@ -1,4 +1,5 @@
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 
@@ -67,10 +68,13 @@ public static class HostVolumes
     public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume, NodeId node) =>
         region.AllocationsOfNode(node).Where(a => !a.ClientTerminal && a.JobId.Namespace == volume.Namespace && Uses(region, a, volume.Name));
 
-    /// <summary>The allocations whose volumes are being moved to a node.</summary>
-    public static IEnumerable<Allocation> ClaimsMovingTo(this RegionState region, NodeId node) => region.Operator.HostVolumes.Values
-        .Where(volume => volume.Data?.Operation is { Kind: VolumeOperationKind.Move } move && move.NodeId == node.ToString())
-        .SelectMany(region.ClaimsOf);
+    /// <summary>The jobs whose images a node needs for its work on volumes: those that come with a move, and those whose log it replays.</summary>
+    public static IEnumerable<Job> JobsWorkedFor(this RegionState region, NodeId node) =>
+        from volume in region.Operator.HostVolumes.Values
+        let operation = volume.Data?.Operation
+        where operation is { Kind: VolumeOperationKind.Move } or { Replay: not null } && operation.NodeId == node.ToString()
+        from user in region.UsersOf(region.Operator.HostVolumes.GetValueOrDefault(operation.SourceId ?? volume.Id, volume))
+        select user.Job;
 
     /// <summary>A volume's node, or null when there is none any more.</summary>
     public static Node? NodeOf(this RegionState region, HostVolume volume) => NodeId.TryParse(volume.NodeId, out var node) ? region.FindNode(node) : null;

@@ -34,7 +34,12 @@ public static class VolumeDuties
     {
         var operation = VolumeOperations.New(id, kind, volumes, now) with { IsAutomatic = true, IsMachineOff = kind == VolumeOperationKind.Restore };
         var readsBackup = kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify;
-        return [.. volumes.Select(volume => volume.With(operation with { Backup = readsBackup ? volume.LastBackup() : null }))];
+        return
+        [
+            .. from volume in volumes
+               let backup = readsBackup ? volume.LastBackup() : null
+               select volume.With(operation with { Backup = backup, Replay = volume.ReplayOfAll(backup) }),
+        ];
     }
 
     /// <summary>Why a running operation must end; null: it continues.</summary>

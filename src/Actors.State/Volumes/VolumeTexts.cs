@@ -14,8 +14,27 @@ public static class VolumeTexts
     /// <param name="now">Null: without the backup's age.</param>
     public static string LastBackup(HostVolume volume, DateTimeOffset? now)
     {
+        if (ArchiveEnd(volume) is { } end) return $"Its last backup and its archive have the rows until {Time(end, now)}";
         if (volume.LastBackup() is { } last) return $"Its last backup is from {Time(last.At, now)}";
         return BackupInventory.CountMissing(volume) > 0 ? "The target lacks its backups" : "It has no backup";
+    }
+
+    /// <summary>The lines about the archive of a volume's database; none if it has no archive.</summary>
+    public static IReadOnlyList<string> DescribeArchive(RegionState region, HostVolume volume, DateTimeOffset now)
+    {
+        if (volume.Data?.Archive is not { } archive) return [];
+        var times = volume.RestorableTimes().Select(span => $"It can be restored to any second from {Time(span.From, null)} to {Time(span.Until, now)}");
+        var lag = archive.FailingSince is { } since ? $"The archive is behind since {Time(since, now)}"
+            : region.IsCollected(volume) ? "Later commits reach the archive within about a minute"
+            : "Later commits are not archived";
+        return [.. times, lag];
+    }
+
+    /// <summary>Until when a restore after the loss of its node would have the rows, if that is later than the last backup.</summary>
+    public static DateTimeOffset? ArchiveEnd(HostVolume volume)
+    {
+        if (volume.LastBackup() is not { Wal: { } start } last || volume.ReplayOfAll(last) is null) return null;
+        return volume.Data!.Archive?.Spans.FirstOrDefault(span => span.Line == start.Line && span.First <= start.Segment && start.Segment <= span.Last)?.Until;
     }
 
     public static string Time(DateTimeOffset at, DateTimeOffset? now)
@@ -36,6 +55,8 @@ public static class VolumeTexts
         var (first, operation) = (volumes[0], volumes[0].Data!.Operation!);
         List<string> lines = [$"Volumes: {string.Join(", ", volumes.Select(volume => volume.Name))}"];
         if (operation.Backup is { } backup) lines.Add($"Backup:  {backup.Id} from {Time(backup.At, now)}");
+        if (operation.Replay is { To: { } to }) lines.Add($"Archive: the commits until {Time(to, now)}");
+        else if (operation.Replay is not null && ArchiveEnd(first) is { } end) lines.Add($"Archive: all its commits, until {Time(end, now)}");
         if (region.CopiesOf(first).FirstOrDefault(found => found.Copy.Generation == operation.CopyGeneration) is { } copy)
             lines.Add($"Copy:    {copy.Copy.Path} on node {copy.Node.Name}{(copy.Copy.At is { } at ? $" from {Time(at, now)}" : "")}");
 

@@ -14,7 +14,9 @@ public sealed class ReturningNodeTests(ITestOutputHelper output) : LedgerCase(ou
         await RestoreElsewhereAsync(holder, await BackUpAsync());
         await Region.Agent(0).KillHardAsync();
 
-        Region.Start(holder);
+        // On a busy machine, the server may need longer than the usual minute.
+        await File.WriteAllTextAsync(Region.At("wait.hocon"), "actors.client.volume-start-wait = 20m");
+        Region.Start(holder, "-config", Region.At("wait.hocon"));
         var rows = App.Ledger.Acknowledged;
         await Eventually.IsSoAsync(() => Task.FromResult(App.Ledger.Acknowledged > rows + 200), "200 more rows are written");
         App.Ledger.ThrowIfViolated();

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using Actors.Journey.Fixtures;
-using Actors.Testing;
 using Xunit.Abstractions;
 
 namespace Actors.Long.Tests.Deployments;

@@ -1,5 +1,4 @@
 using Actors.Journey.Fixtures;
-using Actors.Testing;
 using Xunit.Abstractions;
 
 namespace Actors.Long.Tests.Deployments;

@@ -58,7 +58,7 @@ public sealed class TutorialTests(ITestOutputHelper output) : FreshMachinesCase(
     private async Task<WebApplication> ProvideImagesAsync()
     {
         await Programs.RunAsync("bash", Programs.Script("tutorial-images"), Server.PathOf("/opt"));
-        await Server.RunAsync("""docker import -c 'CMD ["/bin/sh", "-e", "/start"]' /opt/postgres.tar postgres:17""");
+        await Server.RunAsync("""docker import -c 'ENTRYPOINT ["start-postgres"]' -c 'CMD ["postgres"]' /opt/postgres.tar postgres:17""");
 
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();

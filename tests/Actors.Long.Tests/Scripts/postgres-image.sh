@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # postgres-image.sh BIN FOLDER ENGINE...: gives each engine the image postgres:<major version>, made of the PostgreSQL whose programs are in BIN.
-# Like the official image, it starts as root, creates a database only in an empty folder, trusts its socket, and stops at SIGINT.
+# Like the official image, it starts as root, creates a database only in an empty folder and with a temporary server,
+# trusts its socket, and stops at SIGINT.
 set -euo pipefail
 bin=$1 root=$2
 shift 2
@@ -13,8 +14,8 @@ data=/var/lib/postgresql/data
 mkdir -p "$root"/{bin,etc,var/lib/postgresql}
 install -d -m 1777 "$root/tmp" "$root/var/run/postgresql"
 cp /bin/busybox "$root/bin/"
-for program in sh sleep su cat mkdir chmod chown; do ln -s busybox "$root/bin/$program"; done
-programs=("$bin"/{postgres,initdb,psql,pg_isready,pg_dump,pg_restore})
+for program in sh sleep su id cat mkdir chmod chown gzip sync touch mv rm; do ln -s busybox "$root/bin/$program"; done
+programs=("$bin"/{postgres,initdb,psql,pg_isready,pg_dump,pg_restore,pgbench})
 ln -s "${programs[@]}" "$root/bin/"
 cp -rL --parents "${programs[@]}" "${bin%/bin}"/lib/{plpgsql,dict_snowball}.so "$share"/{postgres.bki,*.sql,*.sample,sql_features.txt} \
   "$share"/{extension/plpgsql*,timezonesets,tsearch_data} "$root"
@@ -26,21 +27,33 @@ printf '%s\n' root:x:0: postgres:x:999: >"$root/etc/group"
 
 cat >"$root/bin/start-postgres" <<'START'
 #!/bin/sh -e
-mkdir -p "$PGDATA"
-chown postgres "$PGDATA"
-chmod 700 "$PGDATA"
-if [ ! -s "$PGDATA/PG_VERSION" ]; then
-  echo "$POSTGRES_PASSWORD" >/tmp/password
-  su postgres -c "initdb --no-sync -E UTF8 --username ${POSTGRES_USER:-postgres} --pwfile /tmp/password $POSTGRES_INITDB_ARGS"
-  [ -z "$POSTGRES_DB" ] || echo "CREATE DATABASE \"$POSTGRES_DB\"" | su postgres -c "postgres --single template1"
-  echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
+case $1 in -*) set -- postgres "$@" ;; esac
+[ "$1" = postgres ] || exec "$@"
+if [ "$(id -u)" = 0 ]; then
+  mkdir -p "$PGDATA"
+  chown postgres "$PGDATA"
+  chmod 700 "$PGDATA"
+  exec su -c 'exec "$0" "$@"' -- postgres "$0" "$@"
 fi
-exec su postgres -c "exec postgres -c listen_addresses=0.0.0.0"
+if [ ! -s "$PGDATA/PG_VERSION" ]; then
+  export PGUSER=${POSTGRES_USER:-postgres} PGPASSWORD=$POSTGRES_PASSWORD
+  echo "$PGPASSWORD" >/tmp/password
+  initdb --no-sync -E UTF8 --username "$PGUSER" --pwfile /tmp/password $POSTGRES_INITDB_ARGS
+  echo "host all all all ${POSTGRES_HOST_AUTH_METHOD:-scram-sha-256}" >>"$PGDATA/pg_hba.conf"
+  echo "listen_addresses = '0.0.0.0'" >>"$PGDATA/postgresql.conf"
+  "$@" -c listen_addresses= &
+  until pg_isready --quiet; do sleep 0.2; done
+  [ -z "$POSTGRES_DB" ] || psql -d template1 -c "CREATE DATABASE \"$POSTGRES_DB\""
+  kill -TERM $!
+  wait $!
+fi
+exec "$@"
 START
 chmod +x "$root/bin/start-postgres"
 
 # "docker import" sets no stop signal.
 for engine; do
-  tar -C "$root" -c . | docker -H "$engine" import -c "ENV PATH=/bin PGDATA=$data PG_MAJOR=$major" -c 'CMD ["start-postgres"]' - "postgres-files:$major"
-  printf 'FROM postgres-files:%s\nSTOPSIGNAL SIGINT\n' "$major" | docker -H "$engine" build --quiet --tag "postgres:$major" -
+  tar -C "$root" -c . | docker -H "$engine" import -c "ENV PATH=/bin PGDATA=$data PG_MAJOR=$major" - "postgres-files:$major"
+  printf '%s\n' "FROM postgres-files:$major" 'ENTRYPOINT ["start-postgres"]' 'CMD ["postgres"]' 'STOPSIGNAL SIGINT' |
+    docker -H "$engine" build --quiet --tag "postgres:$major" -
 done

@@ -2,11 +2,12 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
+using Actors.Testing;
 using Actors.Web.Tests.Hosting;
 
 namespace Actors.Web.Tests.Pages;
 
-public sealed class UndoPageTests
+public sealed class UndoPageTests(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string Job = """
         {"Job": {"ID": "web", "Name": "web", "Type": "service", "Datacenters": ["*"], "TaskGroups": [{"Name": "g", "Tasks": [
@@ -17,9 +18,7 @@ public sealed class UndoPageTests
     public async Task The_page_says_what_becomes_of_the_data_and_orders_only_the_undo_that_it_showed()
     {
         await using var host = await WebHost.StartAsync();
-        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First"));
-        await PutAsync(host, "job/web/stable", """{"JobID": "web", "JobVersion": 0, "Stable": true}""");
-        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First;2_Drop=drops the column <b>.Text"));
+        await DropColumnAsync(host);
 
         Assert.NotNull((await host.GetAsync("jobs/web")).QuerySelector("a[href$='/undo']"));
         var page = await host.GetAsync("jobs/web/undo");
@@ -34,6 +33,20 @@ public sealed class UndoPageTests
     }
 
     [Fact]
+    public async Task A_browser_orders_the_undo()
+    {
+        await using var host = await WebHost.StartAsync();
+        await DropColumnAsync(host);
+        await using var tab = await browser.OpenAsync(new Uri(host.Address, "jobs/web/undo"));
+
+        await tab.SeesAsync("drops the column <b>.Text");
+        await tab.Page.ClickAsync("form[action$='/undo'] button");
+
+        await Eventually.BecomesAsync(() => ReadStepAsync(host), step => step == "Registering", "the undo is ordered");
+        Assert.Empty(tab.Problems);
+    }
+
+    [Fact]
     public async Task A_revert_warns_that_the_database_is_newer()
     {
         await using var host = await WebHost.StartAsync();
@@ -43,6 +56,13 @@ public sealed class UndoPageTests
         var answer = await PutAsync(host, "job/web/revert", """{"JobID": "web", "JobVersion": 0}""");
 
         Assert.Contains("The database is newer than version 0", answer, StringComparison.Ordinal);
+    }
+
+    private static async Task DropColumnAsync(WebHost host)
+    {
+        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First"));
+        await PutAsync(host, "job/web/stable", """{"JobID": "web", "JobVersion": 0, "Stable": true}""");
+        await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First;2_Drop=drops the column <b>.Text"));
     }
 
     private static async Task<string?> ReadStepAsync(WebHost host) =>

@@ -43,7 +43,8 @@ internal static class DatabaseCommands
         try
         {
             using var target = new AtomicFile(session.File, AtomicFileOptions.OwnerOnly);
-            var (code, said) = await ExchangeAsync(session, PostgresCommands.Dump(database), new ExecStreams(Input: null, target.Content)).ConfigureAwait(false);
+            var streams = new ExecStreams(Input: null, target.Content);
+            var (code, said) = await ExchangeAsync(session, PostgresCommands.Dump(database), streams).ConfigureAwait(false);
             if (code != 0) throw new CommandFailedException($"Cannot dump {database}: {said.Trim()}");
             target.Commit();
         }

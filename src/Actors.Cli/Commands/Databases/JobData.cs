@@ -82,7 +82,7 @@ internal sealed class JobData(Invocation invocation, ProjectJob job, Job definit
         {
             if (await FindAsync(server).ConfigureAwait(false) is not { } running) return;
             var (state, message) = PostgresServer.PasswordOf(running.TaskStates.Find(server.Task.Name)!);
-            if (state is PasswordState.Untouched or PasswordState.Set) return;
+            if (state is PasswordState.Untouched or PasswordState.Set or PasswordState.Kept) return;
             if (state == PasswordState.Pending && Stopwatch.GetElapsedTime(begun) < StartLimit) continue;
             throw new CommandFailedException($"{server.Task.Name}: {message.TrimEnd('.')}. "
                 + $"To set it by hand, type \\password in: pbm exec {job.Argument} {server.Task.Name} psql -U <user>");

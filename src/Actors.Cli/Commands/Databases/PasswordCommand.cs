@@ -37,6 +37,7 @@ internal sealed class PasswordCommand(DatabaseSession session)
         var changed = items.Keys.Where(key => key == item || key == $"{item}_uri").ToList();
         var password = ImageServices.CreatePassword();
         changed.ForEach(key => items[key] = password);
+        await session.RunAsync("find the programs that set the password", ["sh", "-ec", "pg_isready -V; psql -V"]).ConfigureAwait(false);
         Confirmation.Demand(session.Invocation, $"Change {item} of {_path}, and restart the tasks that use it?");
 
         await _job.Api.Ingress.PauseAsync(_job.Id, _job.Namespace, _cancellation).ConfigureAwait(false);
@@ -45,7 +46,8 @@ internal sealed class PasswordCommand(DatabaseSession session)
             await Task.Delay(QuietTime, _cancellation).ConfigureAwait(false);
             var users = await ListUsersAsync(changed).ConfigureAwait(false);
             await _job.Api.Variables.WriteAsync(_path, items, variable.ModifyIndex, _job.Namespace, _cancellation).ConfigureAwait(false);
-            Output.Say(session.Invocation.Cli, $"Changed {item}. Requests wait for the restart of {string.Join(", ", users.Select(user => user.Task).Distinct())}");
+            var tasks = string.Join(", ", users.Select(user => user.Task).Distinct());
+            Output.Say(session.Invocation.Cli, $"Changed {item}. Requests wait for the restart of {tasks}");
             await WaitAsync("the tasks have not restarted", () => HaveRestartedAsync(users, changed)).ConfigureAwait(false);
             await WaitAsync($"the node of {session.Name} has not set it", HasPasswordAsync).ConfigureAwait(false);
             await WaitAsync("the services are not healthy", AreHealthyAsync).ConfigureAwait(false);

@@ -40,7 +40,8 @@ internal static class VolumeDataView
         var unlisted = volume.Data.UnlistedBackups is > 0 and var count
             ? $"\nThe target has {count} more that the region does not list. To read them with restic: pbm volume repository {volume.Id}"
             : "";
-        var text = $"{Copies(invocation, volume)}\n{Output.Heading(invocation, "Backups")}\n{schedule}{table}{unlisted}";
+        var archive = volume.Archive.Count == 0 ? "" : $"\n\n{Output.Heading(invocation, "Archive")}\n{string.Join('\n', volume.Archive)}";
+        var text = $"{Copies(invocation, volume)}\n{Output.Heading(invocation, "Backups")}\n{schedule}{table}{unlisted}{archive}";
         var ended = volume.Data.Ended.Select(operation => Output.Row(
             operation.Kind, Times.Show(operation.EndedAt, clock), operation.Problem is "" ? "Complete" : operation.Problem)).ToList();
         return ended.Count == 0 ? text

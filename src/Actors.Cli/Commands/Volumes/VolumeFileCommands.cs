@@ -44,6 +44,7 @@ internal static class VolumeFileCommands
         var file = invocation.Cli.FullPath(invocation.Arguments[1]);
         if (!File.Exists(file)) throw new CommandFailedException($"{file} is not a file. To make an archive of a folder: tar -cf files.tar -C <folder> .");
         Confirmation.Demand(invocation, $"Replace all files of volume {session.Name}?");
+        await session.WaitForAutomaticBackupAsync().ConfigureAwait(false);
         await using var archive = File.OpenRead(file);
         var begun = await session.Api.Volumes.ImportAsync(session.Volume, archive, invocation.Cancellation).ConfigureAwait(false);
         await session.FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);

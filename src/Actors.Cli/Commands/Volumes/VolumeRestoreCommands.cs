@@ -11,9 +11,11 @@ internal static class VolumeRestoreCommands
         "<volume>",
         "Replace the files of a volume by a backup, and restart the groups that use it. The replaced files are kept for 7 days. "
         + "The exit code is 0 if the services on the volume then work.\n\n"
-        + "If the volume's node does not answer, another node gets the volume. Switch the old machine off first.",
+        + "If the volume's node does not answer, another node gets the volume, with all that the archive of its database has. "
+        + "Switch the old machine off first.",
         [
             VolumeOperationCommands.At,
+            Flag.Text("to", "time", "Return PostgreSQL to this second from its archive: a time in UTC such as 14:02:31, or an age such as 5m."),
             Flag.Text("copy", "number", "Take this copy instead of a backup. pbm volume status lists the copies that nodes have."),
             Flag.Text("node", "node", "Node that gets the data. Default: the volume's node, or a suitable one."),
             Flag.Text("as", "name", "Create a new volume with this name and without backups, and leave the original as it is."),
@@ -52,6 +54,8 @@ internal static class VolumeRestoreCommands
         var flags = session.Invocation.Flags;
         if (flags.Has("copy") && (flags.Has("at") || flags.Has("node") || flags.Has("as")))
             throw new UsageException("-copy cannot be combined with -at, -node or -as. The volume moves to the node that has the copy");
+        if (flags.Has("to") && (flags.Has("at") || flags.Has("copy")))
+            throw new UsageException("-to cannot be combined with -at or -copy");
         return flags.Text("as") is { } name ? RestoreAsNewAsync(session, name) : ReplaceAsync(session);
     }
 
@@ -59,24 +63,36 @@ internal static class VolumeRestoreCommands
     {
         var flags = session.Invocation.Flags;
         var copy = flags.Text("copy");
-        var source = copy is null ? "backup" : "copy";
         var request = copy is null ? VolumeDataRequest.Restore : VolumeDataRequest.RestoreCopy(copy);
         request = request with { NodeId = await session.FindNodeAsync().ConfigureAwait(false), IsAlone = flags.IsOn("only") };
-        var plan = await session.RequestAsync(request with { At = flags.Text("at"), IsMachineOff = true, IsDryRun = true }).ConfigureAwait(false);
+        var plan = await PlanAsync(session, request with { IsMachineOff = true }).ConfigureAwait(false);
         session.Describe(plan);
         var isOff = plan.IsMachineOff;
+        var source = plan.To.Length > 0 ? "time" : copy is null ? "backup" : "copy";
         Confirmation.Demand(session.Invocation, $"{(isOff ? "Is the machine off, and do" : "Do")} you want to lose the changes since that {source}?");
 
         // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
-        var begun = await session.RequestAsync(request with { At = plan.BackupId, IsMachineOff = isOff }).ConfigureAwait(false);
-        await session.FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
+        var confirmed = request with { At = flags.Has("to") ? null : plan.BackupId, To = plan.To, IsMachineOff = isOff };
+        await session.FollowReplacementAsync((await session.RequestAsync(confirmed).ConfigureAwait(false)).OperationId).ConfigureAwait(false);
+    }
+
+    // Servers of earlier releases ignore the time, and would take the newest backup.
+    private static async Task<ApiVolumePlan> PlanAsync(VolumeSession session, VolumeDataRequest request)
+    {
+        var flags = session.Invocation.Flags;
+        var plan = await session.RequestAsync(request with { At = flags.Text("at"), To = flags.Text("to"), IsDryRun = true }).ConfigureAwait(false);
+        return flags.Has("to") && plan.To.Length == 0
+            ? throw new CommandFailedException($"Volume {session.Name} has no archive, or the servers run an earlier release. Choose a backup with -at.")
+            : plan;
     }
 
     private static async Task RestoreAsNewAsync(VolumeSession session, string name)
     {
         var (api, invocation) = (session.Api, session.Invocation);
         var node = await session.FindNodeAsync().ConfigureAwait(false);
-        var request = VolumeDataRequest.RestoreAs(name) with { NodeId = node, At = invocation.Flags.Text("at") };
+        var inPlace = VolumeDataRequest.Restore with { IsMachineOff = true };
+        var to = invocation.Flags.Has("to") ? (await PlanAsync(session, inPlace).ConfigureAwait(false)).To : null;
+        var request = VolumeDataRequest.RestoreAs(name) with { NodeId = node, At = invocation.Flags.Text("at"), To = to };
         var begun = await session.RequestAsync(request).ConfigureAwait(false);
         session.Describe(begun);
         invocation.Cli.Out.WriteLine($"Volume {name} is not backed up. To change that, give it a backup block: pbm volume create -id {name} <file>");

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Databases;
 using Actors.Cli.Commands.Deploy;
@@ -10,6 +11,7 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan OfferedWithin = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan BackupWithin = TimeSpan.FromMinutes(2);
 
     private DateTimeOffset? _switchedAt;
 
@@ -39,7 +41,29 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
     public async Task<string?> FindNodeAsync() =>
         Invocation.Flags.Text("node") is { } node ? await Lookup.IdAsync(Api, ThingKind.Node, node, Invocation.Cancellation).ConfigureAwait(false) : null;
 
-    public Task<ApiVolumePlan> RequestAsync(VolumeDataRequest request) => Api.Volumes.BeginAsync(Volume, request, Invocation.Cancellation);
+    public async Task<ApiVolumePlan> RequestAsync(VolumeDataRequest request)
+    {
+        try
+        {
+            return await Api.Volumes.BeginAsync(Volume, request, Invocation.Cancellation).ConfigureAwait(false);
+        }
+        catch (ApiException e) when (e.IsConflict)
+        {
+            await WaitForAutomaticBackupAsync().ConfigureAwait(false);
+            return await Api.Volumes.BeginAsync(Volume, request, Invocation.Cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>The region backs up a database right after it has got other data, when a person may already want something else.</summary>
+    public async Task WaitForAutomaticBackupAsync()
+    {
+        for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < BackupWithin;)
+        {
+            var found = await Api.Volumes.ListStatusAsync(Volume.Namespace, Invocation.Cancellation, Volume.Id).ConfigureAwait(false);
+            if (found is not [{ Data.Operation: { IsAutomatic: true, Kind: "Backup" }, Archive.Count: > 0 }]) return;
+            await Task.Delay(JobData.Pause, Invocation.Cancellation).ConfigureAwait(false);
+        }
+    }
 
     public async Task RunAsync(VolumeDataRequest request)
     {

@@ -3,9 +3,13 @@ using Actors.Client.Allocations.Hooks;
 using Actors.Client.Dns;
 using Actors.Client.Images;
 using Actors.Client.Vault;
+using Actors.Client.Volumes.Databases;
 using Actors.Client.Volumes.Seeding;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Databases;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Drivers;
 using Actors.Drivers.Config;
@@ -83,6 +87,14 @@ internal sealed class TaskStart
     /// <summary>A variable of the task, or what its node is known by (<c>attr.*</c>, <c>meta.*</c>, <c>node.*</c>); null: there is neither.</summary>
     public string? Find(string name) => Environment.GetValueOrDefault(name) ?? _node.GetValueOrDefault(name);
 
+    /// <summary>The volume in which the task's container keeps the files of PostgreSQL, or null.</summary>
+    public HostVolumeInfo? FindPostgresVolume()
+    {
+        if (Driver.Capabilities.Isolation != FileSystemIsolation.Image || Origin.Task.VolumeMounts.Count == 0) return null;
+        var write = PostgresTasks.WritesOf(Origin.Group).FirstOrDefault(found => found.Task.Name == Origin.Task.Name);
+        return write is null ? null : Client.Volumes.Shown.GetValueOrDefault(write.Request.Source);
+    }
+
     /// <summary>What the driver gets.</summary>
     /// <exception cref="InvalidTaskException">The configuration names an invalid image.</exception>
     public TaskConfig ToConfig()
@@ -126,7 +138,13 @@ internal sealed class TaskStart
             Origin.Task.LogConfig?.Disabled ?? Origin.Task.LogConfig?.Enabled == false),
         Mounts = [.. Mounts],
         PrepareMounts = new ContainerVolumes(this) is { IsNeeded: true } volumes ? volumes.PrepareAsync : null,
+        ExtendCommand = FindSpool() is { } spool ? spool.Extend : null,
     };
+
+    /// <summary>Null: the task is not asked to archive the log of a database.</summary>
+    public WalSpool? FindSpool() => TaskMeta.ContinuousBackup.Read(Origin.Task.Meta) && FindPostgresVolume() is { Id: { } id } volume
+        ? Client.Volumes.Directories.SpoolOf(id, volume.Generation)
+        : null;
 
     private TaskNetwork? Network()
     {

@@ -6,7 +6,7 @@ namespace Actors.Client.Volumes.Copying;
 /// <summary>Runs work on files on a thread of its own, so that heartbeats never wait for a disk.</summary>
 internal static class BlockingWork
 {
-    private const int BufferSize = 64 * 1024;
+    public const int BufferSize = 64 * 1024;
 
     public static Task RunAsync(Action work) => Task.Factory.StartNew(work, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -4,25 +4,65 @@ using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
 
-/// <summary>Finds the databases in a volume. Images keep them in its root, in a folder such as <c>pgdata</c>, or in <c>18/docker</c>.</summary>
+/// <summary>
+/// Finds the databases in a volume. Images keep them in its root, in a folder such as <c>pgdata</c>, or in <c>18/docker</c>. No link is followed, and
+/// all methods block.
+/// </summary>
 internal static class DatabaseFiles
 {
     private const int MostFolders = 100;
     private const int MaxBytes = 16 * 1024;
 
-    /// <summary>Blocks.</summary>
-    public static IReadOnlyList<DatabaseVersion> Find(string volume)
+    public static IReadOnlyList<(string Folder, DatabaseVersion Version)> Find(string volume)
     {
-        if (Read(volume, volume) is { } own) return [own];
-        var folders = Directory.EnumerateDirectories(volume).Take(MostFolders).SelectMany(folder => (string[])[folder, Path.Combine(folder, "docker")]);
-        return [.. folders.Select(folder => Read(volume, folder)).OfType<DatabaseVersion>().Distinct()];
+        if (ReadVersion(volume, volume) is { } own) return [(volume, own)];
+        return
+        [
+            .. from child in Directory.EnumerateDirectories(volume).Take(MostFolders)
+               from folder in (string[])[child, Path.Combine(child, "docker")]
+               let version = ReadVersion(volume, folder)
+               where version is not null
+               select (folder, version),
+        ];
     }
 
-    private static DatabaseVersion? Read(string volume, string folder) => DatabaseVersion.OfFolder(name =>
+    /// <returns>The data directory of the latest PostgreSQL, or null.</returns>
+    public static string? FindPostgres(string volume) => Find(volume).Where(found => found.Version.Product == DatabaseVersion.Postgres)
+        .OrderByDescending(found => found.Version.Major).Select(found => found.Folder).FirstOrDefault();
+
+    /// <summary>The segment of the log that PostgreSQL has written last.</summary>
+    /// <returns>Null: the volume has no such database, or not all of it.</returns>
+    public static WalSegment? FindLastSegment(string volume)
     {
-        using var file = PlainFiles.OpenToRead(volume, Path.Combine(folder, name));
+        if (FindPostgres(volume) is not { } data || NamesIn(volume, Path.Combine(data, "pg_tblspc")).Count > 0) return null;
+        var log = Path.Combine(data, "pg_wal");
+        return NamesIn(volume, log).Where(WalSegment.IsName).OrderDescending(StringComparer.Ordinal)
+            .Select(name => WalSegment.Read(name, ReadStart(volume, Path.Combine(log, name), WalSegment.HeaderBytes)))
+            .FirstOrDefault(segment => segment is not null);
+    }
+
+    /// <summary>When the oldest segment was closed that PostgreSQL has not archived yet, or null.</summary>
+    public static DateTimeOffset? FindBacklog(string volume)
+    {
+        using var status = FindPostgres(volume) is { } data ? HeldDirectory.Open(volume, Path.Combine(data, "pg_wal", "archive_status"), out _) : null;
+        var waiting = status is null ? [] : new DirectoryInfo(status.Path).EnumerateFiles("*.ready").Where(file => file.Exists);
+        return waiting.Min(file => (DateTimeOffset?)file.LastWriteTimeUtc);
+    }
+
+    private static List<string> NamesIn(string volume, string folder)
+    {
+        using var held = HeldDirectory.Open(volume, folder, out _);
+        return held is null ? [] : [.. Directory.EnumerateFileSystemEntries(held.Path).Select(path => Path.GetFileName(path))];
+    }
+
+    private static DatabaseVersion? ReadVersion(string volume, string folder) =>
+        DatabaseVersion.OfFolder(name => ReadStart(volume, Path.Combine(folder, name), MaxBytes) is { } bytes ? Encoding.UTF8.GetString(bytes) : null);
+
+    private static byte[]? ReadStart(string volume, string path, int length)
+    {
+        using var file = PlainFiles.OpenToRead(volume, path);
         if (file is null) return null;
-        var bytes = new byte[MaxBytes];
-        return Encoding.UTF8.GetString(bytes, 0, RandomAccess.Read(file, bytes, 0));
-    });
+        var bytes = new byte[length];
+        return bytes[..RandomAccess.Read(file, bytes, 0)];
+    }
 }

@@ -6,7 +6,7 @@ namespace Actors.Deploy.Compose;
 /// <summary>Reads <c>x-backup</c> of a named volume.</summary>
 internal static class BackupExtension
 {
-    private static readonly string[] Keys = ["enabled", "interval", "keep_daily", "keep_weekly", "max_pause", "task", "before", "after", "dump"];
+    private static readonly string[] Keys = ["enabled", "interval", "keep_daily", "keep_weekly", "max_pause", "continuous", "task", "before", "after", "dump"];
 
     public static BackupSettings? Read(ComposeReader reader, YamlValue volume)
     {
@@ -18,6 +18,7 @@ internal static class BackupExtension
             KeepDaily = reader.Number(written["keep_daily"]),
             KeepWeekly = reader.Number(written["keep_weekly"]),
             MaxPause = reader.Duration(written["max_pause"]),
+            Continuous = reader.Flag(written["continuous"]),
             Task = reader.Text(written["task"]),
             Before = [.. Command("before")],
             After = [.. Command("after")],

@@ -80,7 +80,8 @@ public sealed class BackupRepositories
         await _keyring.CheckMasterAsync(_region, cancellationToken).ConfigureAwait(false);
         var access = AccessFor(repository, LeaderOf(term));
         var restic = Restic.OfOwnAgent(OwnAddress(), access.Path, access.Credentials, access.Password);
-        var files = (await Store.ListAsync(repository, cancellationToken).ConfigureAwait(false)).Select(file => file.Name).ToList();
+        var listed = await Store.ListAsync(repository, cancellationToken).ConfigureAwait(false);
+        var files = listed.Select(file => file.Name).Where(name => RepositoryPath.Parse(name)?.Kind != RepositoryPath.Wal).ToList();
         if (files.Contains(repository + RepositoryPath.Config)) return restic;
         if (hadBackups && !Store.IsComplete) throw new IOException("The earlier backups are on no server that answers. Start the others, or remove them");
         if (files.Exists(name => RepositoryPath.Parse(name) is { Kind: not "keys" }))

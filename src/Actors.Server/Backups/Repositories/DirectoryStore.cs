@@ -111,7 +111,7 @@ internal sealed class DirectoryStore(string root, TimeProvider time) : IReposito
             }
 
             var sha256 = Convert.ToHexStringLower(hash.GetHashAndReset());
-            if (!RepositoryPath.IsConfig(name) && Path.GetFileName(name) != sha256)
+            if (!RepositoryPath.IsConfig(name) && !name.EndsWith(sha256, StringComparison.Ordinal))
                 throw new IOException($"The file {name} is damaged: its content has another hash");
             file.Position = 0;
             await use(file, sha256).ConfigureAwait(false);

@@ -14,6 +14,9 @@ internal sealed partial record RepositoryPath(string Repository, string Kind, st
 
     public const string Config = "config";
 
+    /// <summary>The folder of <see cref="WalFile"/>s. Restic does not know it.</summary>
+    public const string Wal = "wal";
+
     /// <summary>The parameter with which a server asks another one to leave damaged files out of a list. Earlier releases ignore it.</summary>
     public const string OnlyIntact = "intact";
 
@@ -37,7 +40,8 @@ internal sealed partial record RepositoryPath(string Repository, string Kind, st
         : null;
 
     [GeneratedRegex(@"^(?<repository>(volumes|regions)/[0-9a-fA-F-]{16,36}/)"
-        + @"((?<kind>config)|(?<kind>data|index|keys|locks|snapshots)/(([0-9a-f]{2}/)?(?<hash>[0-9a-f]{64}))?)?\z")]
+        + @"((?<kind>config)|(?<kind>data|index|keys|locks|snapshots)/(([0-9a-f]{2}/)?(?<hash>[0-9a-f]{64}))?"
+        + @"|(?<kind>wal)/(?<hash>[0-9a-f-]{1,100}-[0-9a-f]{64})?)?\z")]
     private static partial Regex Pattern();
 }
 

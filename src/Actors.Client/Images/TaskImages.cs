@@ -1,0 +1,68 @@
+using System.Text.Json;
+using Actors.Client.Allocations.Hooks;
+using Actors.Client.Hosting;
+using Actors.Client.Streams;
+using Actors.Client.Tasks;
+using Actors.Client.Tasks.Hooks;
+using Actors.Contracts;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Databases;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
+using Actors.Contracts.Serialization;
+using Actors.Drivers;
+using Akka.Actor;
+
+namespace Actors.Client.Images;
+
+/// <summary>Uses the image of a task that has no allocation here, with the settings and rights of its job.</summary>
+internal sealed class TaskImages(ClientContext context, ClientStatus status)
+{
+    /// <returns>The database that the image has, or null.</returns>
+    /// <exception cref="StreamException">The job may not use the image, or it cannot be pulled.</exception>
+    public Task<DatabaseVersion?> PullAsync(PullArguments task, CancellationToken cancellationToken) => UseAsync(task, async (driver, start) =>
+        driver is null
+            ? null
+            : DatabaseVersion.OfImage(await driver.PullAsync(start.ToCheckedConfig(), start.Control.Driver, cancellationToken).ConfigureAwait(false)));
+
+    /// <exception cref="StreamException">The job may not use the image, or the script cannot be started.</exception>
+    public Task<IDriverExec> RunAsync(PullArguments task, ImageScript script, CancellationToken cancellationToken) => UseAsync(task, (driver, start) =>
+        driver?.RunAsync(start.ToCheckedConfig(), script, start.Control.Driver, cancellationToken)
+        ?? throw new StreamException(400, $"Task {start.Origin.Task.Name} has no image that this node can pull"));
+
+    private async Task<T> UseAsync<T>(PullArguments task, Func<IImageDriver?, TaskStart, Task<T>> use)
+    {
+        try
+        {
+            var start = Begin(task);
+            return await use(start.Origin.Task.Config.ContainsKey("load") ? null : start.Driver as IImageDriver, start).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is InvalidTaskException or DriverException or JsonException or FormatException)
+        {
+            throw new StreamException(400, e.Message);
+        }
+    }
+
+    private TaskStart Begin(PullArguments task)
+    {
+        var job = JsonSerializer.Deserialize(task.JobJson, ContractsJson.Default.Job)!;
+        var next = JsonSerializer.Deserialize(task.TaskJson, JobJson.Default.JobTask)!;
+        var group = job.TaskGroups.FirstOrDefault(candidate => candidate.Name == task.Group);
+        var present = group?.Tasks.FirstOrDefault(candidate => candidate.Name == next.Name)
+            ?? throw new InvalidTaskException($"Job {job.Id} has no task {next.Name} in group {task.Group}");
+        var node = status.Node!;
+        var placeholder = new Allocation
+        {
+            Id = new AllocationId(Guid.NewGuid()),
+            EvaluationId = default,
+            JobId = new JobId(job.Namespace, job.Id),
+            JobVersion = job.Version,
+            TaskGroup = task.Group,
+            NameIndex = 0,
+            NodeId = node.Id,
+            Resources = new AllocatedResources(new Dictionary<string, AllocatedTaskResources>(), DiskMb: 0, []),
+        };
+        var scope = new AllocationScope(context, placeholder, job, group, node, task.Region);
+        return TaskStart.Begin(new TaskOrigin(scope, present with { Config = next.Config }), new TaskControl(ActorRefs.Nobody));
+    }
+}

@@ -1,0 +1,91 @@
+using Actors.Contracts.Databases;
+using Actors.Drivers;
+using Actors.Machine;
+
+namespace Actors.Client.Volumes.Databases;
+
+/// <summary>A gzipped segment that waits for the leader.</summary>
+internal sealed record SpooledSegment(string File, WalSegment Segment, DateTimeOffset ClosedAt, FileStream Content);
+
+/// <summary>
+/// The folder in which one generation of a database leaves the closed segments of its log. It is beside the volume, so that backups do not contain it,
+/// and it outlives the task. All methods block.
+/// </summary>
+internal sealed class WalSpool(string folder)
+{
+    public const string Inside = "/actors-wal";
+    public const string Suffix = ".gz";
+
+    private const UnixFileMode ForAll = (UnixFileMode)0b111_111_111;
+    private const int ShareOfDisk = 10;
+
+    // PostgreSQL keeps every segment until this succeeds. An image without gzip must not fill its disk. The time of the file is that of the last commit.
+    private const string ArchiveCommand = $"command -v gzip >/dev/null || exit 0; f={Inside}/%f; "
+        + $"gzip -1 -n <%p >$f.part && touch -r %p $f.part && sync $f.part && mv $f.part $f{Suffix} && sync {Inside}";
+
+    private static readonly string[] Settings = ["-c", "archive_mode=on", "-c", "archive_timeout=60", "-c", $"archive_command={ArchiveCommand}"];
+
+    public bool Exists => Directory.Exists(folder);
+
+    /// <summary>Whether a command is that of a server without an archive of its own. The official image puts <c>postgres</c> before options.</summary>
+    public static bool CanArchive(IReadOnlyList<string> command) =>
+        command is [var first, ..] && (first.StartsWith('-') || Path.GetFileName(first) == "postgres")
+        && !command.Any(word => word.Contains("archive_", StringComparison.Ordinal) || word.Contains("wal_level=minimal", StringComparison.Ordinal));
+
+    /// <summary>Lets a server archive into this spool.</summary>
+    /// <returns>Null: it cannot.</returns>
+    public CommandExtension? Extend(IReadOnlyList<string> command)
+    {
+        if (!CanArchive(command)) return null;
+
+        // The user of the image is not known. Other users of the machine do not get through the parent.
+        PrivateFiles.CreateDirectory(Path.GetDirectoryName(folder)!);
+        ThisMachine.Files.SetMode(Directory.CreateDirectory(folder).FullName, ForAll);
+        return new CommandExtension(Settings, new TaskMount(folder, Inside, ReadOnly: false));
+    }
+
+    /// <summary>Deletes what is no segment, such as the history of a timeline, which every backup has.</summary>
+    /// <returns>Null: none waits.</returns>
+    public SpooledSegment? OpenOldest()
+    {
+        foreach (var file in List())
+        {
+            if (Open(file.Name) is { } found) return found;
+            file.Delete();
+        }
+
+        return null;
+    }
+
+    public void Delete(string file)
+    {
+        if (Exists && file == Path.GetFileName(file) && file.EndsWith(Suffix, StringComparison.Ordinal)) File.Delete(Path.Combine(folder, file));
+    }
+
+    /// <summary>Drops the oldest segments beyond a tenth of the disk. The database matters more than its archive.</summary>
+    public void Trim() => Trim(new DriveInfo(folder).TotalSize / ShareOfDisk);
+
+    internal void Trim(long maxBytes)
+    {
+        var bytes = 0L;
+        foreach (var file in Enumerable.Reverse(List()))
+        {
+            bytes += file.Length;
+            if (bytes > maxBytes) file.Delete();
+        }
+    }
+
+    private List<FileInfo> List() => Exists
+        ? [.. new DirectoryInfo(folder).EnumerateFiles($"*{Suffix}").Where(file => file.Exists).OrderBy(file => file.Name, StringComparer.Ordinal)]
+        : [];
+
+    private SpooledSegment? Open(string file)
+    {
+        if (PlainFiles.OpenToRead(Path.Combine(folder, file)) is not { } handle) return null;
+        var content = new FileStream(handle, FileAccess.Read);
+        if (WalSegment.Read(file[..^Suffix.Length], WalSegment.ReadHeader(content)) is { } segment)
+            return new SpooledSegment(file, segment, File.GetLastWriteTimeUtc(handle), content);
+        content.Dispose();
+        return null;
+    }
+}

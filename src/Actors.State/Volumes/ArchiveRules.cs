@@ -1,0 +1,166 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Databases;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
+
+namespace Actors.State.Volumes;
+
+/// <summary>A segment that the target has.</summary>
+/// <param name="Line">See <see cref="WalSpan.Line"/>.</param>
+public sealed record ArchivedSegment(string Line, long Number, DateTimeOffset ClosedAt);
+
+/// <summary>The task that runs PostgreSQL on a volume.</summary>
+/// <param name="Folder">Where it mounts the volume.</param>
+public sealed record VolumeServer(Job Job, string Group, JobTask Task, string Folder);
+
+/// <summary>Decides what the archived log of a database can restore, and what it keeps.</summary>
+public static class ArchiveRules
+{
+    /// <summary>A problem that passes sooner costs no more than the minute in which a segment is closed.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(1);
+
+    /// <summary>A new backup closes a gap at once, but somebody should learn of it.</summary>
+    private static readonly TimeSpan GapShownFor = TimeSpan.FromHours(1);
+
+    private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
+
+    public static VolumeServer? ServerOf(this RegionState region, HostVolume volume) => (
+        from user in region.UsersOf(volume)
+        from write in PostgresTasks.WritesOf(user.Group)
+        where write.Request.Source == volume.Name
+        orderby user.Job.Stop == true
+        select new VolumeServer(user.Job, user.Group.Name, write.Task, write.Folder)).FirstOrDefault();
+
+    /// <summary>Whether the leader asks the volume's node for segments.</summary>
+    public static bool IsCollected(this RegionState region, HostVolume volume) => volume.WantsBackups()
+        && (volume.Backup?.Continuous == true || (region.ServerOf(volume) is { } server && TaskMeta.ContinuousBackup.Read(server.Task.Meta)));
+
+    /// <summary>The span with the newest segment of the volume's present data, or null.</summary>
+    public static WalSpan? CurrentSpan(this HostVolume volume) =>
+        volume.Data?.Archive?.Spans.LastOrDefault(span => WalSegment.IsOfGeneration(span.Line, volume.Generation));
+
+    /// <summary>Whether the archive goes on, but no backup leads into it: after the first segment, a restore, a move or a gap.</summary>
+    public static bool LacksBase(this HostVolume volume)
+    {
+        if (volume.CurrentSpan() is not { } span) return false;
+        if (volume.LastBackup() is not { } last) return true;
+
+        // A dump is no base, and neither is a database whose files are in several volumes. Another backup would not help.
+        if (last.Wal is not { } start) return last.At < span.Since;
+        return start.Line == span.Line ? start.Segment < span.First : start.ThawedAt < span.Since;
+    }
+
+    /// <summary>The times to which the volume can be restored, the oldest first.</summary>
+    public static IReadOnlyList<(DateTimeOffset From, DateTimeOffset Until)> RestorableTimes(this HostVolume volume) =>
+    [
+        .. from span in volume.Data?.Archive?.Spans ?? []
+           let first = volume.Data!.Backups.LastOrDefault(backup => !backup.IsMissing && Continues(span, backup.Wal))
+           where first is not null && first.Wal!.ThawedAt <= span.Until
+           select (first.Wal!.ThawedAt, span.Until),
+    ];
+
+    /// <summary>The newest backup from which the archive can lead to a time, or null.</summary>
+    public static VolumeBackup? BaseFor(this HostVolume volume, DateTimeOffset to) =>
+        volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing && backup.Wal?.ThawedAt <= to);
+
+    /// <summary>How a restore gets the latest rows of a volume whose node is gone; null: a person has replaced the data since that backup.</summary>
+    public static WalReplay? ReplayOfAll(this HostVolume volume, VolumeBackup? backup)
+    {
+        var replaced = volume.Data?.Ended.Where(ended => ended is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import, Problem: null });
+        return backup?.Wal is null || replaced?.Max(ended => ended.EndedAt) > backup.At ? null : new WalReplay(To: null);
+    }
+
+    /// <summary>Adds a segment that was just stored.</summary>
+    public static HostVolume Add(HostVolume volume, ArchivedSegment segment, DateTimeOffset now)
+    {
+        var spans = (volume.Data?.Archive?.Spans ?? []).Append(SpanOf(segment));
+        return WithProblem(WithSpans(volume, spans, now), problem: null, now);
+    }
+
+    /// <summary>Replaces what the region knows by what the target has.</summary>
+    public static HostVolume Compare(HostVolume volume, IEnumerable<ArchivedSegment> stored, DateTimeOffset now) =>
+        WithSpans(volume, stored.Select(SpanOf), now);
+
+    /// <param name="problem">Null: segments reach the target.</param>
+    public static HostVolume WithProblem(HostVolume volume, string? problem, DateTimeOffset now)
+    {
+        var archive = volume.Data?.Archive ?? new WalArchive();
+
+        // The first reason stays, so that an outage is one write to the log.
+        if (problem is null == archive.Problem is null) return volume;
+        return With(volume, archive with { Problem = problem, FailingSince = problem is null ? null : now });
+    }
+
+    /// <summary>Whether a segment may be deleted. Those after the newest backup never are.</summary>
+    public static bool IsExpired(HostVolume volume, ArchivedSegment segment, DateTimeOffset now) =>
+        now - segment.ClosedAt > KeptFor && !(volume.LastBackup()?.Wal is { } newest && newest.Line == segment.Line && segment.Number >= newest.Segment);
+
+    /// <summary>The segments that a replay needs, in their order.</summary>
+    /// <param name="stopsAtGap">Without a time, take those before a gap instead of failing.</param>
+    /// <returns>The segments, perhaps none; or why they do not suffice.</returns>
+    public static (IReadOnlyList<ArchivedSegment> Segments, string? Problem) Select(
+        IEnumerable<ArchivedSegment> stored, WalBase start, DateTimeOffset? to, bool stopsAtGap)
+    {
+        // A machine that was reset to a snapshot of its disk writes segments again.
+        var later = stored.Where(segment => segment.Line == start.Line && segment.Number >= start.Segment)
+            .OrderBy(segment => segment.Number).ThenByDescending(segment => segment.ClosedAt).DistinctBy(segment => segment.Number).ToList();
+        var whole = later.TakeWhile((segment, index) => segment.Number == start.Segment + index).ToList();
+
+        // A record that begins in one segment may end in the next.
+        if (whole.FindIndex(segment => segment.ClosedAt >= to) is >= 0 and var last) return ([.. whole.Take(last + 2)], null);
+        var end = VolumeTexts.Time(whole.Select(segment => segment.ClosedAt).Append(start.ThawedAt).Max(), now: null);
+        if (whole.Count < later.Count && (to is not null || !stopsAtGap))
+        {
+            var resumed = VolumeTexts.Time(later[whole.Count].ClosedAt, now: null);
+            return ([], $"The archive has a gap between {end} and {resumed}. Choose a time before it with -to, or a backup with -at");
+        }
+
+        return to is null ? (whole, null) : ([], $"The archive of that backup ends at {end}. Choose an earlier time with -to, or a backup with -at");
+    }
+
+    /// <returns>Null: nothing is wrong, or there is no archive.</returns>
+    public static string? Problem(HostVolume volume, DateTimeOffset now) => volume.Data?.Archive switch
+    {
+        { Problem: { } problem, FailingSince: { } since } when now - since > Patience =>
+            $"The archive of its database is behind since {VolumeTexts.Time(since, now: null)}. {problem}",
+        { GapFoundAt: { } found } when now - found < GapShownFor || volume.LacksBase() =>
+            "The archive of its database has a gap, and no restore can pass it. A new backup begins after it",
+        _ => null,
+    };
+
+    private static WalSpan SpanOf(ArchivedSegment segment) => new(segment.Line, segment.Number, segment.Number, segment.ClosedAt, segment.ClosedAt);
+
+    // The segment that a backup has seen last may still be open.
+    private static bool Continues(WalSpan span, WalBase? start) => start?.Line == span.Line && start.Segment >= span.First && start.Segment <= span.Last + 1;
+
+    private static HostVolume WithSpans(HostVolume volume, IEnumerable<WalSpan> parts, DateTimeOffset now)
+    {
+        var archive = volume.Data?.Archive ?? new WalArchive();
+        var spans = Join(parts);
+        var bases = (volume.Data?.Backups ?? []).Select(backup => backup.Wal).OfType<WalBase>();
+
+        // Segments that have expired leave no gap.
+        var hasNewGap = bases.Any(start => now - start.ThawedAt < KeptFor && IsCutOff(spans, start) && !IsCutOff(archive.Spans, start));
+        return With(volume, archive with { Spans = spans, GapFoundAt = hasNewGap ? now : archive.GapFoundAt });
+    }
+
+    private static bool IsCutOff(IEnumerable<WalSpan> spans, WalBase start) => spans.Any(span => span.Line == start.Line && span.First > start.Segment);
+
+    private static EquatableList<WalSpan> Join(IEnumerable<WalSpan> parts)
+    {
+        var joined = new List<WalSpan>();
+        foreach (var part in parts.OrderBy(part => part.Line, StringComparer.Ordinal).ThenBy(part => part.First))
+        {
+            if (joined is not [.., var last] || last.Line != part.Line || part.First > last.Last + 1) joined.Add(part);
+            else if (part.Last > last.Last) joined[^1] = last with { Last = part.Last, Until = part.Until };
+        }
+
+        return [.. joined.OrderBy(span => span.Until)];
+    }
+
+    private static HostVolume With(HostVolume volume, WalArchive archive)
+    {
+        var kept = archive is { Spans.Count: 0, Problem: null } ? null : archive;
+        return kept == volume.Data?.Archive ? volume : volume with { Data = (volume.Data ?? new VolumeData()) with { Archive = kept } };
+    }
+}

@@ -1,0 +1,97 @@
+using Actors.Contracts.Volumes;
+using Actors.State.Volumes;
+using Xunit;
+
+namespace Actors.State.Tests;
+
+/// <summary>Segment n is closed in minute n.</summary>
+public sealed class ArchiveRuleSpecs
+{
+    private const string Line = "0-0000000000000001-00000001";
+
+    private static readonly DateTimeOffset Start = new(2026, 1, 5, 3, 0, 0, TimeSpan.Zero);
+    private static readonly WalBase Base = new(Line, 2, Minute(1.5));
+    private static readonly VolumeBackup Backup = new("a", Minute(1.4), 1, TimeSpan.Zero, IsDump: false) { Wal = Base };
+    private static readonly HostVolume Saved = new() { Name = "db", Data = new() { Backups = [Backup] } };
+
+    [Theory]
+    [InlineData("1 2 3 4 5", 2.5, "2 3 4")]
+    [InlineData("1 2 3 4 5", 5.0, "2 3 4 5")]
+    [InlineData("1 2 3 4 5", null, "2 3 4 5")]
+    [InlineData("2 3 5", 2.5, "2 3")]
+    [InlineData("1", null, "")]
+    [InlineData("2 3 5", 3.5, "The archive has a gap between 2026-01-05 03:03:00 UTC and 2026-01-05 03:05:00 UTC")]
+    [InlineData("2 3 5", null, "The archive has a gap between 2026-01-05 03:03:00 UTC and 2026-01-05 03:05:00 UTC")]
+    [InlineData("3 4", 3.5, "The archive has a gap between 2026-01-05 03:01:30 UTC and 2026-01-05 03:03:00 UTC")]
+    [InlineData("2 3", 3.5, "The archive of that backup ends at 2026-01-05 03:03:00 UTC")]
+    public void A_replay_gets_its_segments_or_the_reason(string stored, double? to, string expected)
+    {
+        var (segments, problem) = ArchiveRules.Select(Segments(stored), Base, to is { } minute ? Minute(minute) : null, stopsAtGap: false);
+
+        Assert.Equal(expected, problem?.Split(". ")[0] ?? string.Join(' ', segments.Select(segment => segment.Number)));
+    }
+
+    [Fact]
+    public void A_recovery_takes_what_is_before_a_gap_and_nothing_of_another_history()
+    {
+        var stored = Segments("2 3 5").Append(new ArchivedSegment("1-0000000000000001-00000001", 4, Minute(4)));
+
+        Assert.Equal(Segments("2 3"), ArchiveRules.Select(stored, Base, to: null, stopsAtGap: true).Segments);
+    }
+
+    [Fact]
+    public void A_whole_archive_restores_from_the_thaw_to_its_last_segment()
+    {
+        var volume = Archived("1 2 3");
+
+        Assert.Equal([(Minute(1.5), Minute(3))], volume.RestorableTimes());
+        Assert.Equal((null, Backup), (volume.BaseFor(Minute(1.45)), volume.BaseFor(Minute(1.5))));
+        Assert.False(BackupRules.IsBackupDue(volume, Minute(4)));
+        Assert.Null(BackupRules.Problem(volume, hasTarget: true, Minute(4)));
+    }
+
+    [Fact]
+    public void A_gap_is_a_problem_and_asks_for_a_backup()
+    {
+        HostVolume[] volumes = [Archived("1 2 4"), ArchiveRules.Compare(Archived("1 2 3 4"), Segments("1 2 4"), Minute(5))];
+
+        Assert.All(volumes, volume => Assert.Contains("has a gap", BackupRules.Problem(volume, hasTarget: true, Minute(5)), StringComparison.Ordinal));
+        Assert.All(volumes, volume => Assert.True(BackupRules.IsBackupDue(volume, Minute(5))));
+        Assert.All(volumes, volume => Assert.Equal([(Minute(1.5), Minute(2))], volume.RestorableTimes()));
+    }
+
+    [Fact]
+    public void Other_data_gets_a_backup_with_its_first_segment()
+    {
+        var restored = Archived("1 2") with { Generation = 1 };
+
+        Assert.False(restored.LacksBase());
+        Assert.True(ArchiveRules.Add(restored, new ArchivedSegment("1-0000000000000001-00000002", 3, Minute(3)), Minute(3)).LacksBase());
+    }
+
+    [Fact]
+    public void An_outage_is_one_change_and_a_problem_after_a_minute()
+    {
+        var failing = ArchiveRules.WithProblem(Archived("1 2"), "No bucket", Minute(3));
+
+        Assert.Same(failing, ArchiveRules.WithProblem(failing, "Still none", Minute(4)));
+        Assert.Null(ArchiveRules.Problem(failing, Minute(4)));
+        Assert.EndsWith("03:03:00 UTC. No bucket", ArchiveRules.Problem(failing, Minute(5)), StringComparison.Ordinal);
+        Assert.Null(ArchiveRules.Problem(ArchiveRules.Add(failing, Segments("3")[0], Minute(5)), Minute(5)));
+    }
+
+    [Fact]
+    public void Segments_expire_after_a_week_unless_they_follow_the_newest_backup()
+    {
+        Assert.DoesNotContain(Segments("1 2 3"), segment => ArchiveRules.IsExpired(Saved, segment, Start.AddDays(7)));
+        Assert.Equal(Segments("1"), Segments("1 2 3").Where(segment => ArchiveRules.IsExpired(Saved, segment, Start.AddDays(8))));
+    }
+
+    private static DateTimeOffset Minute(double minute) => Start.AddMinutes(minute);
+
+    private static List<ArchivedSegment> Segments(string numbers) =>
+        [.. numbers.Split(' ').Select(long.Parse).Select(number => new ArchivedSegment(Line, number, Minute(number)))];
+
+    private static HostVolume Archived(string numbers) =>
+        Segments(numbers).Aggregate(Saved, (volume, segment) => ArchiveRules.Add(volume, segment, segment.ClosedAt));
+}
