@@ -48,7 +48,7 @@ public partial class ContainerRegion : IAsyncLifetime
         _engines = new HostEngines(_hosts);
         for (var machine = 0; machine < Machines; machine++)
         {
-            var target = HasBackups ? $"actors.server.backups.target = \"{Backups(machine)}\"" : "";
+            var target = HasBackups ? $"actors.server.backups.target = \"{BackupTarget(machine)}\"" : "";
             await File.WriteAllTextAsync(_folder.At($"agent-{machine}.hocon"), $"{Settings}\n{target}");
             StartAgent(machine);
         }
@@ -91,8 +91,7 @@ public partial class ContainerRegion : IAsyncLifetime
         await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} kill");
     }
 
-    /// <summary>The target of one server.</summary>
-    public string Backups(int machine) => _folder.At($"backups-{machine}");
+    public string BackupTarget(int machine) => _folder.At($"backups-{machine}");
 
     /// <summary>The data directory of one agent.</summary>
     public string Data(int machine) => _folder.At($"agent-{machine}");

@@ -68,7 +68,7 @@ internal sealed class NodeVolumes(
         }
     }
 
-    /// <summary>Blocks.</summary>
+    /// <summary>Limits the disk space of archived logs that wait on this node. It blocks.</summary>
     public void TrimSpools() => directories.TrimSpools(Volatile.Read(ref _made).Values);
 
     /// <summary>The directory of the generation that the servers mean.</summary>

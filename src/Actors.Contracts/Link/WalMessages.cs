@@ -23,10 +23,10 @@ public sealed record WalReport
     /// <summary>See <see cref="Volumes.WalSpan.Line"/>.</summary>
     public string Line { get; init; } = "";
 
-    /// <summary>The number of its segment.</summary>
+    /// <summary>The position of that segment in its line.</summary>
     public long Number { get; init; }
 
-    /// <summary>When that was closed.</summary>
+    /// <summary>When PostgreSQL closed that segment. No commit in it is later.</summary>
     public DateTimeOffset ClosedAt { get; init; }
 }
 

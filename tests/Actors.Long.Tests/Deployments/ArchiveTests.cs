@@ -103,7 +103,7 @@ public sealed class ArchiveTests(BaseImage dotnet, ReleaseRegion region, ITestOu
         return before;
     }
 
-    private string SegmentsOf(JsonNode volume, int machine) => Path.Combine(Region.Backups(machine), "volumes", (string)volume["ID"]!, "wal");
+    private string SegmentsOf(JsonNode volume, int machine) => Path.Combine(Region.BackupTarget(machine), "volumes", (string)volume["ID"]!, "wal");
 
     private Task ChangeTargetAsync(JsonNode volume, string attribute) =>
         BaseImage.RunAsync("chattr", [attribute, .. Enumerable.Range(0, ContainerRegion.Machines).Select(machine => SegmentsOf(volume, machine))]);

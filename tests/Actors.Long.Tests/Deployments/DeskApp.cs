@@ -82,7 +82,6 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
         _folder.Dispose();
     }
 
-    /// <summary>Writes the first version.</summary>
     public async Task CreateAsync()
     {
         await region.ImportPostgresAsync();

@@ -20,7 +20,7 @@ internal sealed class KnownPasswords(string folder)
 
     public void Remember(string volumeId, string password) => Write(volumeId, Hash(volumeId, password));
 
-    /// <summary>The volume gets other files.</summary>
+    /// <summary>Call it when a volume gets other files, whose database may have another password.</summary>
     public void Replace(string volumeId, VolumeOperationKind? cause)
     {
         if (cause is VolumeOperationKind.Restore or VolumeOperationKind.Import) Write(volumeId, Unknown);
