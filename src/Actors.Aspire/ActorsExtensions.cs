@@ -89,6 +89,12 @@ public static class ActorsExtensions
         return builder.WithAnnotation(new BackupAnnotation(settings));
     }
 
+    /// <summary>Keeps a standby of a PostgreSQL server on another node, which takes over when the server's machine dies.</summary>
+    /// <typeparam name="T">The type of the resource.</typeparam>
+    /// <param name="builder">A server with a data volume, in a region with three servers.</param>
+    public static IResourceBuilder<T> WithActorsStandby<T>(this IResourceBuilder<T> builder) where T : IComputeResource =>
+        builder.WithAnnotation(new StandbyAnnotation());
+
     /// <summary>Changes the task group of a resource, for what Aspire cannot express: constraints, scaling, the update strategy.</summary>
     /// <typeparam name="T">The type of the resource.</typeparam>
     /// <param name="builder">The resource.</param>

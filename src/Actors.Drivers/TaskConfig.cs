@@ -42,8 +42,8 @@ public sealed record TaskConfig
     /// <summary>Called by container drivers once they have the image. Its result replaces <see cref="Mounts"/>.</summary>
     internal Func<TaskConfig, Docker.ImageFiles, CancellationToken, Task<IReadOnlyList<TaskMount>>>? PrepareMounts { get; init; }
 
-    /// <summary>Called by container drivers with the command that the task or its image has. Null from it: that stays as it is.</summary>
-    internal Func<IReadOnlyList<string>, CommandExtension?>? ExtendCommand { get; init; }
+    /// <summary>Called by container drivers with the command that the task or its image has.</summary>
+    internal Func<ContainerCommand, IReadOnlyList<CommandExtension>>? ExtendCommand { get; init; }
 
     /// <summary>The environment.</summary>
     public IReadOnlyDictionary<string, string> Env { get; init; } = new Dictionary<string, string>();

@@ -123,6 +123,9 @@ public sealed record ServiceSettings
     /// <summary>How the volumes that it writes are <see href="volumes.md#settings">backed up</see>.</summary>
     public BackupSettings? Backup { get; init; }
 
+    /// <summary>Whether a PostgreSQL has a <see href="databases.md#a-standby">standby</see> that takes over when its machine dies.</summary>
+    public bool? Standby { get; init; }
+
     /// <summary>The image of a service that is not built, such as a <see href="dotnet.md#databases">database</see>.</summary>
     public string Image { get; init; } = "";
 
@@ -165,6 +168,7 @@ public sealed record ServiceSettings
         Run = Or(other.Run, Run),
         Volume = Or(other.Volume, Volume),
         Backup = other.Backup ?? Backup,
+        Standby = other.Standby ?? Standby,
         Image = Or(other.Image, Image),
         Connection = Or(other.Connection, Connection),
     };

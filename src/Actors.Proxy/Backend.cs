@@ -12,9 +12,9 @@ namespace Actors.Proxy;
 /// <summary>An instance of a service.</summary>
 internal sealed class Target(ServiceRegistration registration, ProxySettings settings)
 {
+    private readonly CancellationTokenSource _left = new();
     private long _failedAt = long.MinValue / 2;
     private HttpMessageInvoker? _client;
-    private bool _hasLeft;
     private bool _keepsNone;
     private int _open;
 
@@ -43,13 +43,15 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
     /// <summary>Sends requests to this instance only: when it leaves, its connections are closed, by which its node knows that it can be stopped.</summary>
     public HttpMessageInvoker Client => LazyInitializer.EnsureInitialized(ref _client, () => NewClient(isKept: true));
 
-    public bool HasLeft => Volatile.Read(ref _hasLeft);
+    public bool HasLeft => _left.IsCancellationRequested;
+
+    public CancellationToken Left => _left.Token;
 
     public void Begin() => Interlocked.Increment(ref _open);
 
     public void End()
     {
-        if (Interlocked.Decrement(ref _open) == 0 && Volatile.Read(ref _hasLeft)) Interlocked.Exchange(ref _client, null)?.Dispose();
+        if (Interlocked.Decrement(ref _open) == 0 && HasLeft) Interlocked.Exchange(ref _client, null)?.Dispose();
     }
 
     /// <summary>The instance ends each connection after one answer, without saying so: a request on a kept one would get lost.</summary>
@@ -62,7 +64,7 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
     public void Leave()
     {
         Begin();
-        Volatile.Write(ref _hasLeft, true);
+        _left.Cancel();
         End();
     }
 

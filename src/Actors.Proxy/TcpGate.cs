@@ -114,6 +114,7 @@ internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
             try
             {
                 KeepAlive(instance);
+                await using var watch = target.Left.Register(() => _ = SilentInstances.WatchAsync(instance));
                 if (header is not null) await instance.SendAsync(header).ConfigureAwait(false);
                 if (rule.Protocol == InstanceProtocol.TcpWithHeader) await instance.SendAsync(Header(caller ?? (IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!)).ConfigureAwait(false);
                 await Task.WhenAll(CopyAsync(connection, instance), CopyAsync(instance, connection)).ConfigureAwait(false);

@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;
 using Actors.Server.Releases;
+using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
@@ -66,7 +67,8 @@ internal static class ReleaseEndpoints
     {
         var state = await request.ReadOnceAsync();
         var model = ReleaseModel.Of(RecordsOf(request).Read(state, request.JobId), state.FindJob(request.JobId));
-        await request.WriteJsonAsync(model with { Archives = request.Region.HasBackupTarget && request.Region.Supports(WalArchive.Feature) }, state.Index);
+        var archives = request.Region.HasBackupTarget && request.Region.Supports(WalArchive.Feature);
+        await request.WriteJsonAsync(model with { Archives = archives, Standbys = request.Region.HasServersForStandbys() }, state.Index);
     }
 
     private static async Task BeginAsync(ApiRequest request)

@@ -37,6 +37,9 @@ internal sealed record ReleaseModel
     /// <summary>The region can archive the log of a database.</summary>
     public bool Archives { get; init; }
 
+    /// <summary>The region can keep the standby of a database.</summary>
+    public bool Standbys { get; init; }
+
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>
     public required string SchemaNote { get; init; }
 

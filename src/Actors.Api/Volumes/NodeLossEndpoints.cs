@@ -23,9 +23,12 @@ internal static class NodeLossEndpoints
         var (state, now) = (await request.ReadOnceAsync(), request.Time.GetUtcNow());
         var node = state.FindNode(request.IdAs<NodeId>()) ?? throw ApiException.NotFound("node not found");
         var allocations = NodeLoss.Of(state, node, now).Where(lost => request.Sees(lost.Allocation.JobId.Namespace)).ToList();
+        var visible = state.Operator.HostVolumes.Values.Where(volume => request.Sees(volume.Namespace)).ToList();
         List<string> data =
         [
-            .. state.VolumesOn(node.Id).Where(volume => request.Sees(volume.Namespace)).Select(volume => Describe(state, volume, now)),
+            .. from volume in visible
+               where volume.NodeId == node.Id.ToString() && volume.SyncedStandby() is null
+               select Describe(state, volume, now),
             .. node.HostVolumes.Where(volume => volume.Value is { Id: null, ReadOnly: false })
                 .Select(volume => $"Volume {volume.Key} is in the node's configuration, so the region has no backup of it."),
         ];
@@ -33,6 +36,7 @@ internal static class NodeLossEndpoints
         List<string> lines =
         [
             .. allocations.Select(Describe).DefaultIfEmpty("No service or batch job would stop."),
+            .. visible.Select(volume => DescribeStandby(state, volume, node)).OfType<string>(),
             .. data.DefaultIfEmpty("No volume would be lost."),
             servers,
         ];
@@ -52,6 +56,14 @@ internal static class NodeLossEndpoints
         if (volume.LastBackup() is not { } last) return $"Volume {volume.Name} would lose all its data, because it has no backup.";
         var loss = VolumeTexts.ArchiveEnd(volume) is { } end ? VolumeTexts.Time(end, now) : $"its backup of {VolumeTexts.Time(last.At, now)}";
         return string.Join(". ", [$"Volume {volume.Name} would lose the changes since {loss}", .. VolumeTexts.DescribeArchive(state, volume, now)]) + ".";
+    }
+
+    private static string? DescribeStandby(RegionState state, HostVolume volume, Node lost)
+    {
+        if (state.StandbyNodeOf(volume) is not { } follower) return null;
+        if (follower.Id == lost.Id) return $"Volume {volume.Name} would lose its standby. Commits would wait for about 10 s, and then have one copy.";
+        var takesOver = volume.NodeId == lost.Id.ToString() && volume.SyncedStandby() is not null;
+        return takesOver ? $"The standby of volume {volume.Name} on node {follower.Name} would take over with all commits." : null;
     }
 
     private static (bool HasMajority, string Text) JudgeServers(IReadOnlyList<ServerMember> members, Node node)

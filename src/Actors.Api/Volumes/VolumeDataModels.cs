@@ -35,6 +35,9 @@ internal sealed record VolumeDataModel
     /// <summary>What the archived log of its database can restore, for people.</summary>
     public required IReadOnlyList<string> Archive { get; init; }
 
+    /// <summary>Which node leads its database, and how many copies a commit has; "": it has no standby.</summary>
+    public required string Standby { get; init; }
+
     public required VolumeData Data { get; init; }
 
     /// <summary>What is being done with it, or "".</summary>
@@ -64,6 +67,7 @@ internal sealed record VolumeDataModel
         WantsBackups = volume.WantsBackups(),
         Schedule = hasTarget && volume.WantsBackups() ? BackupRules.DescribeSchedule(volume) : "",
         Archive = VolumeTexts.DescribeArchive(state, volume, now),
+        Standby = StandbyTexts.Describe(state, volume, now) ?? "",
         Data = volume.Data ?? new VolumeData(),
         Progress = VolumeTexts.Progress(state, volume) ?? "",
         Obstacle = VolumeTexts.WhyUnusable(state, volume, now) ?? "",

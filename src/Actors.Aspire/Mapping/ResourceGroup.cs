@@ -3,6 +3,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy;
+using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Model;
 using Aspire.Hosting;
@@ -47,7 +48,11 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             Ports = isOneOff ? [] : _ports.ToModel(job.Settings.Name, job.NextHttpPort),
             Hostnames = [_ports.Host],
             Volumes = [.. _volumes.Select(ToRequest).DistinctBy(volume => volume.Name)],
-            Settings = new() { Backup = resource.Annotations.OfType<BackupAnnotation>().LastOrDefault()?.Settings },
+            Settings = new()
+            {
+                Backup = resource.Annotations.OfType<BackupAnnotation>().LastOrDefault()?.Settings,
+                Standby = resource.HasAnnotationOfType<StandbyAnnotation>(),
+            },
             Customize = group => resource.Annotations.OfType<GroupAnnotation>().Aggregate(group, (changed, annotation) => annotation.Change(changed)),
         };
         if (resource.HasAnnotationOfType<ContainerRuntimeArgsCallbackAnnotation>())
@@ -76,8 +81,10 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             // Service discovery prefers HTTPS, and requires that the URL has the scheme of its name.
             var isDiscovery = name.StartsWith("services__", StringComparison.Ordinal) && job.Values.IsTerminated(value);
             var renamed = isDiscovery ? name.Replace("__https__", "__http__", StringComparison.Ordinal) : name;
-            if (renamed == name || !variables.ContainsKey(renamed))
-                _values.Set(renamed, await (IsForServers(name) ? job.Values : job.PublicValues).RenderAsync(value).ConfigureAwait(false));
+            if (renamed != name && variables.ContainsKey(renamed))
+                continue;
+            var parts = await (IsForServers(name) ? job.Values : job.PublicValues).RenderAsync(value).ConfigureAwait(false);
+            _values.Set(renamed, resource is ProjectResource && LeadsToStandby(value) ? [.. parts, new(StandbyCheck.ConnectionOption)] : parts);
         }
 
         var arguments = new CommandLineArgsCallbackContext([], resource, cancellation) { ExecutionContext = job.Execution };
@@ -86,6 +93,9 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
         foreach (var argument in arguments.Args)
             _values.AddArgument(await job.PublicValues.RenderAsync(argument).ConfigureAwait(false));
     }
+
+    private static bool LeadsToStandby(object? value) => value is ConnectionStringReference reference
+        && ((reference.Resource as IResourceWithParent)?.Parent ?? reference.Resource).HasAnnotationOfType<StandbyAnnotation>();
 
     // The program itself connects to these, and to the addresses of its own endpoints. Others may reach a browser.
     private static bool IsForServers(string variable) =>

@@ -69,6 +69,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         if (_host is null || (waitForDrivers && Node is null && _drivers.Count < expectedDrivers)) return false;
         var missing = volumes.Missing;
         NodeKeys.MissingVolumes.Write(_own, [.. missing]);
+        NodeKeys.Standbys.Write(_own, volumes.Standbys);
         NodeKeys.EmptyVolumes.Write(_own, EmptyVolumes.Ids);
         var attributes = _host.Attributes.Concat(_cloud).Concat(_network).Concat(_ingress).Concat(_own);
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();

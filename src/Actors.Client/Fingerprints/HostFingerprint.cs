@@ -41,6 +41,7 @@ internal static class HostFingerprint
         attributes["nomad.service_discovery"] = "true";
         NodeKeys.CreatesVolumes.Write(attributes, true);
         NodeKeys.TransfersVolumes.Write(attributes, ThisMachine.HasNamespaces);
+        NodeKeys.KeepsDatabases.Write(attributes, ThisMachine.HasNamespaces);
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }
 

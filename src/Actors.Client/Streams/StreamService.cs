@@ -285,14 +285,15 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
 
     private async Task VolumeDataAsync(string method, VolumeWork work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
     {
+        var standbys = context.Volumes.Standbys;
         try
         {
             await _volumes.AnswerAsync(method, work, input, write, cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            // The leader collects every few seconds.
-            if (method != VolumeMethods.CollectWal) Agent.Tell(new Agent.VolumesChanged());
+            var isRegular = method is VolumeMethods.CollectWal or VolumeMethods.LeadStandby or VolumeMethods.FollowPrimary;
+            if (!isRegular || !standbys.SequenceEqual(context.Volumes.Standbys)) Agent.Tell(new Agent.VolumesChanged());
         }
     }
 

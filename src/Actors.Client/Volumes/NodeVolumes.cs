@@ -57,7 +57,10 @@ internal sealed class NodeVolumes(
     /// <summary>The data that was beside the volumes at the last look.</summary>
     public IReadOnlyList<VolumeCopy> Copies { get; private set; } = [];
 
-    /// <summary>Renews <see cref="Missing"/> and <see cref="Copies"/>. Blocks.</summary>
+    /// <summary>The standbys at the last look. See <see cref="NodeKeys.Standbys"/>.</summary>
+    public IReadOnlyList<string> Standbys { get; private set; } = [];
+
+    /// <summary>Renews <see cref="Missing"/>, <see cref="Copies"/> and <see cref="Standbys"/>. Blocks.</summary>
     public void Survey()
     {
         lock (_surveying)
@@ -65,8 +68,13 @@ internal sealed class NodeVolumes(
             var made = Volatile.Read(ref _made).Values;
             Missing = [.. made.Where(v => !Directory.Exists(directories.PathOf(v))).Select(v => v.Id).Order(StringComparer.Ordinal)];
             Copies = [.. FindCopies().OrderByDescending(copy => (copy.IsKept, copy.Generation, copy.VolumeId)).Take(MostCopiesShown)];
+            Standbys = [.. directories.FindStandbys().Order(StringComparer.Ordinal)];
         }
     }
+
+    /// <summary>Whether this node has data of a volume with a generation or a later one, as the volume or as a copy.</summary>
+    public bool HasGenerationSince(string id, long generation) =>
+        Volatile.Read(ref _made).GetValueOrDefault(id)?.Generation >= generation || Copies.Any(copy => copy.VolumeId == id && copy.Generation >= generation);
 
     /// <summary>Limits the disk space of archived logs that wait on this node. It blocks.</summary>
     public void TrimSpools() => directories.TrimSpools(Volatile.Read(ref _made).Values);
@@ -97,7 +105,7 @@ internal sealed class NodeVolumes(
             if (own?.Generation > volume.Generation) throw new StreamException(409, $"This node has later data of volume {volume.Name}");
             if (own is not null) ThrowIfUsed(own);
             directories.Install(volume);
-            if (own is not null) SetAside(own);
+            if (own is not null) SetAside(own, volume);
         },
         cancellationToken);
 
@@ -107,7 +115,7 @@ internal sealed class NodeVolumes(
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
         if (!_made.TryGetValue(volume.Id, out var own) || own.Generation >= volume.Generation) return;
         ThrowIfUsed(own);
-        await OnDiskAsync(() => SetAside(own), cancellationToken).ConfigureAwait(false);
+        await OnDiskAsync(() => SetAside(own, volume), cancellationToken).ConfigureAwait(false);
         await ForgetAsync(own.Id).ConfigureAwait(false);
     }
 
@@ -193,8 +201,12 @@ internal sealed class NodeVolumes(
 
     private static bool IsSealed(HostVolume own) => own.Data?.Operation is not null;
 
-    // Without a seal, tasks may have written to it after the servers had given the volume other data.
-    private void SetAside(HostVolume own) => directories.SetAside(own.Id, own.Generation, isKept: !IsSealed(own));
+    // Without a seal, tasks may have written to it after the servers had given the volume other data. But not if each commit waited for that data.
+    private void SetAside(HostVolume own, HostVolume next)
+    {
+        var wasFollowed = directories.PrimaryOf(own.Id, own.Generation).Mode.Awaited == next.Generation;
+        directories.SetAside(own.Id, own.Generation, isKept: !IsSealed(own) && !wasFollowed);
+    }
 
     private List<VolumeCopy> FindCopies() => directories.FindCopies([.. Volatile.Read(ref _made).Values.Select(directories.PathOf)]);
 

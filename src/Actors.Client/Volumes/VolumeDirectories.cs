@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using Actors.Client.Volumes.Databases;
 using Actors.Contracts.Volumes;
@@ -14,6 +15,8 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     private const UnixFileMode Passable =
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
+    private readonly ConcurrentDictionary<string, Primary> _primaries = new();
+
     private ReplacedData Replaced { get; } = new(Path.Combine(root, "replaced"), time);
 
     public string Root => root;
@@ -26,7 +29,18 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
 
     private string Spools => Path.Combine(root, "spools");
 
+    private string Primaries => Path.Combine(root, "primaries");
+
+    private string Standbys => Path.Combine(root, "standbys");
+
     public WalSpool SpoolOf(string id, long generation) => new(Path.Combine(Spools, NameOf(id, generation)));
+
+    public Primary PrimaryOf(string id, long generation) =>
+        _primaries.GetOrAdd(Path.Combine(Primaries, NameOf(id, generation)), folder => new Primary(new PrimarySettings(folder), time));
+
+    public StandbyFiles StandbyOf(string id, long generation) => new(Path.Combine(Standbys, NameOf(id, generation)));
+
+    public IEnumerable<string> FindStandbys() => Folders(Standbys).Select(path => Path.GetFileName(path));
 
     public string PathOf(HostVolume volume) => volume.HostPath.Length > 0 ? volume.HostPath : Path.Combine(root, NameOf(volume.Id, volume.Generation));
 
@@ -72,6 +86,10 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         ThisMachine.Files.FlushDirectory(root);
     }
 
+    /// <summary>Moves a directory that was never the volume's to <see cref="Replaced"/>, as a copy with the volume's generation.</summary>
+    /// <param name="at">The time of its data.</param>
+    public void AddCopy(HostVolume volume, string directory, DateTime at) => Replaced.Add(NameOf(volume.Id, volume.Generation), directory, isKept: false, at);
+
     /// <summary>Lets a copy be deleted after some days.</summary>
     public void Discard(VolumeCopy copy)
     {
@@ -100,7 +118,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         foreach (var path in Replaced.Folders().Concat(Folders(Stages)).Where(Replaced.IsExpired)) Remove(path);
     }
 
-    /// <summary>Limits the spools of the volumes, and deletes those of earlier generations after their time.</summary>
+    /// <summary>Limits the spools of the volumes, and deletes the spools and settings of earlier generations after their time.</summary>
     public void TrimSpools(IEnumerable<HostVolume> volumes)
     {
         var current = volumes.Select(volume => NameOf(volume.Id, volume.Generation)).ToHashSet();
@@ -109,6 +127,8 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
             if (current.Contains(Path.GetFileName(path))) new WalSpool(path).Trim();
             else if (Replaced.IsExpired(path)) Remove(path);
         }
+
+        foreach (var path in Folders(Primaries).Where(path => !current.Contains(Path.GetFileName(path)) && Replaced.IsExpired(path))) Remove(path);
     }
 
     public static string[] Folders(string parent) => Directory.Exists(parent) ? Directory.GetDirectories(parent) : [];

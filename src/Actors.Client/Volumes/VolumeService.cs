@@ -14,6 +14,7 @@ namespace Actors.Client.Volumes;
 internal sealed class VolumeService(ClientContext context, TaskImages images)
 {
     private readonly VolumeCapture _capture = new(context, context.Freezer);
+    private readonly StandbyService _standbys = new(context, images);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
 
     public Task AnswerAsync(string method, VolumeWork work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
@@ -38,6 +39,11 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
                 new WalHandover(context).AnswerAsync(volumes[0], collection, write, cancellationToken),
             VolumeMethods.Replay when work.Delivery is { } delivery =>
                 new WalReplayer(images, StageOf(volumes[0]), volumes[0], delivery, cancellationToken).RunAsync(input, write),
+            VolumeMethods.LeadStandby when work.Order is { } order => _standbys.LeadAsync(volumes[0], order, write, cancellationToken),
+            VolumeMethods.FollowPrimary when work.Order is { } order => _standbys.FollowAsync(volumes[0], order, write, cancellationToken),
+            VolumeMethods.CheckStandby => _standbys.CheckAsync(volumes[0]),
+            VolumeMethods.DetachStandby => _standbys.EndAsync(volumes[0], keepsFiles: true, cancellationToken),
+            VolumeMethods.DeleteStandby => _standbys.EndAsync(volumes[0], keepsFiles: false, cancellationToken),
             VolumeMethods.Discard => DiscardAsync(volumes),
             _ => throw new StreamException(400, $"this client has no method \"{method}\""),
         };

@@ -3,6 +3,7 @@ namespace Actors.Connection.Answers;
 public sealed class ApiRelease : ApiObject
 {
     public bool Archives => Json.Flag("Archives");
+    public bool Standbys => Json.Flag("Standbys");
     public string Finding => Json.Text("Finding");
     public bool IsMarking => Json.Flag("IsMarking");
     public IReadOnlyList<string> MarkedVolumes => Texts("MarkedVolumes");

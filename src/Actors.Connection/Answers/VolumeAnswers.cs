@@ -41,6 +41,7 @@ public sealed class ApiVolumeStatus : ApiVolume
     public string Obstacle => Json.Text("Obstacle");
     public string Progress => Json.Text("Progress");
     public string Schedule => Json.Text("Schedule");
+    public string Standby => Json.Text("Standby");
     public bool WantsBackups => Json.Flag("WantsBackups");
 }
 

@@ -15,6 +15,8 @@ internal static class PostgresTasks
     public const string PasswordFailed = "Password Not Set";
     public const string PasswordKept = "Password Kept";
 
+    private const int UsualPort = 5432;
+
     // The password never leaves the container.
     private const string Login = """
         set -e
@@ -32,6 +34,10 @@ internal static class PostgresTasks
         .Where(write => write.Writer == ImageKind.Database && IsPostgres(write))
         .OrderByDescending(write => IsDataFolder(write.Folder))
         .DistinctBy(write => write.Task.Name);
+
+    /// <summary>Whether a port of the node leads to a server, directly or through the port to which it is mapped.</summary>
+    public static bool ListensOn(JobTask task, int value, int to) =>
+        (to > 0 ? to : value) == (int.TryParse(task.Env.GetValueOrDefault("PGPORT"), out var port) ? port : UsualPort);
 
     private static bool IsPostgres(VolumeWrite write) => IsDataFolder(write.Folder)
         || write.Task.Env.ContainsKey("PGDATA")

@@ -38,6 +38,9 @@ public static class TaskMeta
     /// <summary>The node lets the task's PostgreSQL archive its log, and the region keeps that beside the backups.</summary>
     public static TypedKey<bool> ContinuousBackup { get; } = new("continuous_backup", text => text == "true", isOn => isOn ? "true" : null);
 
+    /// <summary>The region keeps a standby of the task's PostgreSQL on another node.</summary>
+    public static TypedKey<bool> Standby { get; } = new("postgres_standby", text => text == "true", isOn => isOn ? "true" : null);
+
     /// <summary>The number of restarts after which a deployment stops waiting for the task.</summary>
     public static TypedKey<int?> UnhealthyRestarts { get; } = TypedKey.Number("unhealthy_restarts");
 

@@ -312,6 +312,8 @@ public sealed record ExecArguments
 [JsonSerializable(typeof(ExecArguments))]
 [JsonSerializable(typeof(VolumeArguments))]
 [JsonSerializable(typeof(VolumeWork))]
+[JsonSerializable(typeof(PrimaryReport))]
+[JsonSerializable(typeof(FollowerReport))]
 [JsonSerializable(typeof(WalReport))]
 [JsonSerializable(typeof(VolumeBackup[]))]
 [JsonSerializable(typeof(MonitorArguments))]

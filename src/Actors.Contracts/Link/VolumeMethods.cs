@@ -47,6 +47,21 @@ public static class VolumeMethods
     /// <summary>Applies gzipped segments to one staged backup. The caller sends each after its length, which has four bytes.</summary>
     public const string Replay = Prefix + "replay";
 
+    /// <summary>Tells the primary in one volume whether its commits wait for the standby: a <see cref="PrimaryReport"/>.</summary>
+    public const string LeadStandby = Prefix + "lead_standby";
+
+    /// <summary>Keeps the standby of one volume running: a <see cref="FollowerReport"/>.</summary>
+    public const string FollowPrimary = Prefix + "follow_primary";
+
+    /// <summary>409 if one volume has data that a standby does not get.</summary>
+    public const string CheckStandby = Prefix + "check_standby";
+
+    /// <summary>Stops the standby with the volume's generation for good, and makes a <see cref="VolumeCopy"/> of its files; 404 without them.</summary>
+    public const string DetachStandby = Prefix + "detach_standby";
+
+    /// <summary>Stops the standby with the volume's generation, and deletes its files.</summary>
+    public const string DeleteStandby = Prefix + "delete_standby";
+
     /// <summary>Deletes what was staged.</summary>
     public const string Discard = Prefix + "discard";
 }
@@ -61,6 +76,9 @@ public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList
 
     /// <summary>For <see cref="VolumeMethods.Replay"/>.</summary>
     public WalDelivery? Delivery { get; init; }
+
+    /// <summary>For <see cref="VolumeMethods.LeadStandby"/> and <see cref="VolumeMethods.FollowPrimary"/>.</summary>
+    public StandbyOrder? Order { get; init; }
 }
 
 /// <summary>How restic reaches a repository through the HTTP API of an agent.</summary>

@@ -30,6 +30,12 @@ public static class NodeKeys
     /// <inheritdoc cref="VolumeData.NodeAttribute"/>
     public static TypedKey<bool> TransfersVolumes { get; } = TypedKey.Flag(VolumeData.NodeAttribute);
 
+    /// <summary>The node can run the standby of a database, and convert its files.</summary>
+    public static TypedKey<bool> KeepsDatabases { get; } = TypedKey.Flag("plugins.host_volume.mkdir.databases");
+
+    /// <summary>The standbys of which the node has files, each as the ID of its volume, a dot and its generation.</summary>
+    public static TypedKey<IReadOnlyList<string>> Standbys { get; } = TypedKey.List("unique.storage.standbys");
+
     /// <summary>The node has the plugin of host volumes, with the version that Nomad gives its own.</summary>
     public static TypedKey<bool> CreatesVolumes { get; } = TypedKey.Flag(HostVolume.MkdirAttribute, "0.0.1");
 

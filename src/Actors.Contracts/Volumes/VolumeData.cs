@@ -47,6 +47,10 @@ public sealed record VolumeData
     /// <summary>The archived log of its database; null: there is none.</summary>
     [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalArchive? Archive { get; init; }
+
+    /// <summary>Null: its database has none, and needs none.</summary>
+    [Feature(Standby.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public Standby? Standby { get; init; }
 }
 
 /// <summary>A complete backup.</summary>

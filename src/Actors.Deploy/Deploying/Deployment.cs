@@ -70,6 +70,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private async Task<DeploymentPlan> PlanAsync(Release release)
     {
         await _guard.CheckAsync().ConfigureAwait(false);
+        await _releases.CheckStandbysAsync(release.Document.Job).ConfigureAwait(false);
         var volumes = await _target.Volumes.PlanAsync(release.Document.Job, release.CreatesVolume).ConfigureAwait(false);
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);

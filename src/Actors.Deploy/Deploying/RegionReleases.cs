@@ -60,6 +60,13 @@ internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
         return ArchivePlan.Apply(job, target.JobBefore, backups, (await FindAsync().ConfigureAwait(false))?.Archives == true, user.ShowNote);
     }
 
+    /// <exception cref="DeployException">A database cannot have the standby that it asks for.</exception>
+    public async Task CheckStandbysAsync(Job job)
+    {
+        if (!StandbyCheck.IsWanted(job)) return;
+        StandbyCheck.Run(job, StandbyCheck.IsWanted(target.JobBefore) || (await FindAsync().ConfigureAwait(false))?.Standbys == true);
+    }
+
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>
     public async Task<string> ReadSchemaNoteAsync() => (await FindAsync().ConfigureAwait(false))?.SchemaNote ?? "";
 

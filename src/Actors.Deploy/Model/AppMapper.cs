@@ -147,6 +147,8 @@ public static class AppMapper
             task = ServiceJob.WithImage(task, build, program.Executable);
         if (program.IsMain)
             task = Schedules.AddTo(task, service);
+        if (program.IsMain && service.Settings.Standby == true)
+            task = task with { Meta = TaskMeta.Standby.With(task.Meta, true) };
         if (!service.RunsOnce || !program.IsMain)
             return [task];
 

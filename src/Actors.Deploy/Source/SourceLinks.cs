@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
@@ -99,6 +100,8 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var (host, port) = AddressOf(image);
         var format = database.Connection.Replace("{host}", host).Replace("{port}", $"{port}")
             .Replace("{name}", ImageServices.DatabaseName(image, target).Replace("%", "%%")).Replace("{password}", "%s");
+        if (image.Settings.Standby == true)
+            format += StandbyCheck.ConnectionOption;
         var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image.Name))})";
         var isOnly = images.Count(other => other.Database is not null) == 1;
         var names = image.Settings.Connection.Length == 0 && isOnly ? NamesOf(image).Concat(OnlyServerConnection(caller.Main, images)) : NamesOf(image);

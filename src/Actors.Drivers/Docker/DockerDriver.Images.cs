@@ -32,7 +32,7 @@ public sealed partial class DockerDriver : IImageDriver
             StdinOnce = true,
             HostConfig = new HostConfig
             {
-                NetworkMode = "none",
+                NetworkMode = script.UsesHostNetwork ? "host" : "none",
                 CapDrop = ["ALL"],
                 SecurityOpt = ["no-new-privileges"],
                 Binds = [.. script.Mounts.Select(ContainerSpec.BindOf)],
@@ -42,6 +42,9 @@ public sealed partial class DockerDriver : IImageDriver
         return await EngineErrors.AskAsync("Cannot start a new container", () => OneOffContainer.StartAsync(_engine, container, cancellationToken))
             .ConfigureAwait(false);
     }
+
+    // A container that is being removed has no processes any more.
+    Task IImageDriver.EndScriptAsync(string name, CancellationToken cancellationToken) => RemoveAsync(name, cancellationToken);
 
     private async Task<ImageReference> KeepImageAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
     {
@@ -59,12 +62,14 @@ public sealed partial class DockerDriver : IImageDriver
     private async Task ExtendCommandAsync(TaskConfig task, CreateContainerParameters container, ImageReference image, CancellationToken cancellationToken)
     {
         if (task.ExtendCommand is not { } extend) return;
+        var inspected = (await _images.FindAsync(image, cancellationToken).ConfigureAwait(false))?.Config;
 
         // An entrypoint of the task drops the command of the image.
-        var inspected = container.Entrypoint is null ? await _images.FindAsync(image, cancellationToken).ConfigureAwait(false) : null;
-        List<string> command = [.. container.Cmd ?? inspected?.Config?.Cmd ?? []];
-        if (extend(command) is not { } extension) return;
-        container.Cmd = [.. command, .. extension.Arguments];
-        container.HostConfig!.Binds!.Add(ContainerSpec.BindOf(extension.Mount));
+        List<string> words = [.. container.Cmd ?? (container.Entrypoint is null ? inspected?.Cmd : null) ?? []];
+        foreach (var extension in extend(new ContainerCommand(words, [.. inspected?.Env ?? [], .. container.Env ?? []])))
+        {
+            container.Cmd = words = [.. words, .. extension.Arguments];
+            container.HostConfig!.Binds!.Add(ContainerSpec.BindOf(extension.Mount));
+        }
     }
 }

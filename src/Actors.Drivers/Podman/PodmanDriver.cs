@@ -83,6 +83,8 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers, IImageDriver
     Task<IDriverExec> IImageDriver.RunAsync(TaskConfig task, ImageScript script, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
         ((IImageDriver)_engine).RunAsync(Translate(task), script, events, cancellationToken);
 
+    Task IImageDriver.EndScriptAsync(string name, CancellationToken cancellationToken) => ((IImageDriver)_engine).EndScriptAsync(name, cancellationToken);
+
     async Task<IReadOnlySet<AllocationId>> ILeftovers.FindAsync(NodeId node, CancellationToken cancellationToken) =>
         new HashSet<AllocationId>([.. await ((ILeftovers)_engine).FindAsync(node, cancellationToken).ConfigureAwait(false), .. OrphanMonitors.Find()]);
 

@@ -46,6 +46,7 @@ internal static class DeployDecoder
         Run = OneOf(b, "run", ServiceSettings.Always, ServiceSettings.Once),
         Volume = Volume(b),
         Backup = b.One("backup", null, Backup),
+        Standby = b.Flag("standby"),
         Image = b.Text("image"),
         Connection = VariableName(b, "connection", b.Text("connection")),
     };

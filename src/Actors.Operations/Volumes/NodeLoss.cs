@@ -37,6 +37,7 @@ public static class NodeLoss
     private static string? Obstacle(RegionState state, TrialPlacement trial, Job job, Allocation lost)
     {
         var user = new VolumeUser(job, job.TaskGroups.First(group => group.Name == lost.TaskGroup), lost.NameIndex);
+        if (state.OwnedBy(user).Any(volume => volume.SyncedStandby() is not null)) return null;
         if (state.HomeOf(user) == lost.NodeId) return $"It would wait for volume {string.Join(", ", user.Sources)}";
         if (user.Group.Disconnect?.Replace == false) return "Its disconnect block forbids a replacement";
         return trial.Place(job, lost.TaskGroup, new PlacementSlot(lost.NameIndex));

@@ -11,25 +11,54 @@ namespace Actors.Operations.Volumes;
 public static class VolumeDestination
 {
     private const int ShownReasons = 3;
+    private const string Architecture = "cpu.arch";
 
     /// <returns>The node; or null and why none will do.</returns>
-    public static (Node? Node, string Why) Choose(RegionState region, IReadOnlyList<HostVolume> volumes, VolumeOperation operation, DateTimeOffset now)
+    public static (Node? Node, string Why) Choose(RegionState region, IReadOnlyList<HostVolume> volumes, VolumeOperation operation, DateTimeOffset now) =>
+        Choose(region, volumes, operation, now, refuse: null);
+
+    /// <summary>Chooses as for a move, which a standby is.</summary>
+    /// <returns>The place; or null and why no node will do.</returns>
+    public static (StandbyPlace? Place, string Why) ChooseForStandby(RegionState region, HostVolume volume, DateTimeOffset now)
+    {
+        var move = VolumeOperations.New(Guid.Empty, VolumeOperationKind.Move, [volume], now);
+        var architecture = region.NodeOf(volume)?.Attributes.GetValueOrDefault(Architecture);
+        var (node, why) = Choose(region, [volume], move, now, candidate => candidate.Attributes.GetValueOrDefault(Architecture) == architecture
+            ? VolumeOperations.WhyKeepsNoDatabases(candidate)
+            : $"Node {candidate.Name} has another kind of processor");
+        return node is null ? (null, why) : (WithRoom(region, volume, new StandbyPlace(node.Id.ToString(), move.Generation, 0, 0)), "");
+    }
+
+    /// <summary>A standby's place with what the users of its volume ask for now.</summary>
+    public static StandbyPlace WithRoom(RegionState region, HostVolume volume, StandbyPlace place)
+    {
+        var wanted = region.UsersOf(volume).Where(user => user.Job.Type == JobTypes.Service)
+            .SelectMany(user => user.Group.Tasks).Select(task => task.Resources).ToList();
+        return place with { CpuMhz = wanted.Sum(resources => resources?.CpuMhz ?? 0), MemoryMb = wanted.Sum(resources => resources?.MemoryMb ?? 0) };
+    }
+
+    /// <param name="refuse">A further reason against a node, or null.</param>
+    private static (Node? Node, string Why) Choose(
+        RegionState region, IReadOnlyList<HostVolume> volumes, VolumeOperation operation, DateTimeOffset now, Func<Node, string?>? refuse)
     {
         var (first, kind) = (volumes[0], operation.Kind);
         var home = region.NodeOf(first) is { Status: NodeStatus.Ready } ready ? ready : null;
         var staysHome = kind is not (VolumeOperationKind.Move or VolumeOperationKind.Verify) && (operation.NodeId ?? first.NodeId) == first.NodeId;
         if (staysHome && home is not null) return (home, "");
 
+        var prepared = kind == VolumeOperationKind.Move ? first.SyncedStandby()?.NodeId : null;
         var candidates = region.Nodes
             .Where(node => operation.NodeId is { } named ? node.Id.ToString() == named : node.Id.ToString() != first.NodeId && node.NodePool == first.NodePool)
-            .OrderBy(node => !node.AcceptsAllocations).ThenBy(node => node.HostVolumes.Count).ThenBy(node => node.Id);
+            .OrderBy(node => !node.AcceptsAllocations).ThenBy(node => node.Id.ToString() != prepared)
+            .ThenBy(node => node.HostVolumes.Count).ThenBy(node => node.Id);
         var users = volumes.SelectMany(region.UsersOf).DistinctBy(user => user.Name)
             .Where(user => kind != VolumeOperationKind.Verify && user.Job is { Type: JobTypes.Service, Stop: not true }).ToList();
         var trial = new Lazy<TrialPlacement>(() => new TrialPlacement(region, now));
         var reasons = new List<string>();
         foreach (var node in candidates)
         {
-            if ((Unsuitable(region, node, volumes, kind) ?? Misfit(trial, region, node, volumes, users)) is not { } reason) return (node, "");
+            var reason = Unsuitable(region, node, volumes, kind) ?? refuse?.Invoke(node) ?? Misfit(trial, region, node, volumes, users);
+            if (reason is null) return (node, "");
             reasons.Add(reason);
         }
 
@@ -58,7 +87,7 @@ public static class VolumeDestination
         // Companions without a backup are created again after a restore, and must not prevent it.
         var offered = node.HostVolumes.ToDictionary();
         foreach (var volume in region.WithCompanions(volumes[0])) offered[volume.Name] = new HostVolumeInfo("", ReadOnly: false);
-        trial.Value.Table.Upsert(node with { HostVolumes = offered });
+        trial.Value.Table.Upsert(region.WithoutStandbyRoom(node, except: volumes[0].Id) with { HostVolumes = offered });
         foreach (var user in users)
         {
             if (trial.Value.Place(user.Job, user.Group.Name, new PlacementSlot(user.NameIndex, RequiredNode: node.Id)) is { } why)

@@ -3,8 +3,8 @@ using Actors.State.Volumes;
 namespace Actors.Server.Alerts;
 
 /// <summary>
-/// Backups that failed, are overdue, or cannot be restored, and copies of volumes that wait for a person. A region without a target is shown by its
-/// status, and raises no alert.
+/// Backups that failed, are overdue, or cannot be restored, standbys that are behind, and copies of volumes that wait for a person. A region without a
+/// target is shown by its status, and raises no alert.
 /// </summary>
 internal static class BackupAlerts
 {
@@ -15,6 +15,13 @@ internal static class BackupAlerts
             if (VolumeCopies.Problem(facts.State, volume) is not { } problem) continue;
             var title = $"The data of volume {volume.Name}{AlertRules.In(volume.Namespace)} needs a decision";
             yield return Of($"data {volume.Id}", new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, $"{problem}."));
+        }
+
+        foreach (var volume in facts.State.Operator.HostVolumes.Values)
+        {
+            if (StandbyTexts.Problem(facts.State, volume, facts.Now) is not { } problem) continue;
+            var title = $"The database in volume {volume.Name}{AlertRules.In(volume.Namespace)} has only one copy";
+            yield return Of($"standby {volume.Id}", new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, $"{problem}."));
         }
 
         if (!facts.HasBackupTarget) yield break;

@@ -7,6 +7,7 @@ using Actors.Machine;
 using Actors.Operations.Volumes;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
+using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Volumes;
 using Microsoft.Extensions.Logging;
@@ -16,7 +17,7 @@ namespace Actors.Server.Volumes;
 /// <summary>What the leader's work on volumes needs of its host.</summary>
 internal sealed record VolumeServices(
     IRegion Region, VolumeRecords Records, BackupRepositories Repositories, BackupAudit Audit, RegionBackup RegionBackup,
-    WalArchiver Archiver, TimeProvider Time, ILogger<VolumeServices> Log);
+    WalArchiver Archiver, Keyring Keyring, TimeProvider Time, ILogger<VolumeServices> Log);
 
 /// <summary>
 /// Carries out one operation. New data is staged first, then the writers are stopped, and one event switches the generation. Whatever fails before
@@ -202,6 +203,30 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
     private async Task MoveAsync()
     {
         await PullImagesAsync().ConfigureAwait(false);
+        var standby = await FindStandbyAsync().ConfigureAwait(false);
+        await (standby is null ? TransferAsync() : SwitchOverAsync(standby)).ConfigureAwait(false);
+    }
+
+    /// <returns>Null: the destination has no standby with all the data of the volumes.</returns>
+    private async Task<StandbyPlace?> FindStandbyAsync()
+    {
+        if (_volumes is not [var volume] || volume.SyncedStandby() is not { } place || place.NodeId != Operation.NodeId) return null;
+        return await TryAskSourceAsync(VolumeMethods.CheckStandby).ConfigureAwait(false) ? place : null;
+    }
+
+    // The phase of a standby does not change while the operation is exclusive.
+    private async Task SwitchOverAsync(StandbyPlace place)
+    {
+        await StopWritersAsync().ConfigureAwait(false);
+        await ChangeAsync((_, volume, operation) => volume.SyncedStandby()?.Generation == place.Generation
+            ? volume.With(operation.From(place))
+            : throw new VolumeException("The standby has fallen behind meanwhile")).ConfigureAwait(false);
+        await _region.DetachStandbyAsync(_volumes[0], place, cancellationToken).ConfigureAwait(false);
+        await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private async Task TransferAsync()
+    {
         var work = new VolumeWork(_volumes);
         await using var receiver = await _region.OpenAsync(Worker, VolumeMethods.Receive, work, cancellationToken).ConfigureAwait(false);
         await using var sender = await _region.OpenAsync(Source, VolumeMethods.Send, work, cancellationToken).ConfigureAwait(false);
@@ -247,19 +272,21 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
             var claims = _volumes.SelectMany(state.ClaimsOf).DistinctBy(claim => claim.Id).ToList();
             foreach (var claim in claims.Where(claim => claim is { ServerTerminal: false, StopRequested: false }))
                 await services.Records.StopAsync(claim, cancellationToken).ConfigureAwait(false);
-            if (Operation.IsMachineOff || (claims.Count == 0 && await TrySealAsync().ConfigureAwait(false))) return;
+
+            // Only the node knows that nothing runs: a plan from before may be on its way to it.
+            if (Operation.IsMachineOff || (claims.Count == 0 && await TryAskSourceAsync(VolumeMethods.Seal).ConfigureAwait(false))) return;
             await _region.Replica.WaitForChangeAsync(WatchTarget.Allocations, state.Index, LookInterval, cancellationToken).ConfigureAwait(false);
         }
 
         throw new VolumeException($"The allocations that use volume {Names} did not stop within {StopWithin.TotalMinutes} minutes");
     }
 
-    // Only the node knows that nothing runs: a plan from before may be on its way to it.
-    private async Task<bool> TrySealAsync()
+    /// <returns>False: the node has answered with a conflict.</returns>
+    private async Task<bool> TryAskSourceAsync(string method)
     {
         try
         {
-            await _region.AskAsync(Source, VolumeMethods.Seal, new VolumeWork(_volumes), cancellationToken).ConfigureAwait(false);
+            await _region.AskAsync(Source, method, new VolumeWork(_volumes), cancellationToken).ConfigureAwait(false);
             return true;
         }
         catch (ClientCallException e) when (e.Status == 409)

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
+using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes;
 
@@ -33,6 +34,14 @@ public static class VolumeCalls
         await using var call = await region.CallClientAsync(node, method, arguments, cancellationToken).ConfigureAwait(false);
         await call.FinishAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Whether the region has enough servers, all of a release that has standbys.</summary>
+    public static bool HasServersForStandbys(this IRegion region) =>
+        region.Supports(Standby.Feature) && region.Members.Count(server => server.Status != "left") >= Standbys.FewestServers;
+
+    /// <inheritdoc cref="VolumeMethods.DetachStandby"/>
+    internal static Task DetachStandbyAsync(this IRegion region, HostVolume volume, StandbyPlace place, CancellationToken cancellationToken) => region.AskAsync(
+        NodeId.Parse(place.NodeId), VolumeMethods.DetachStandby, new VolumeWork([volume with { Generation = place.Generation }]), cancellationToken);
 
     /// <summary>Ends the input, and waits for the whole answer.</summary>
     public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken) =>

@@ -71,6 +71,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             if (services.Region.Supports(VolumeCopy.Feature)) Adopt(state);
             LookAtRegion(state);
             if (services.Region.HasBackupTarget && services.Region.Supports(WalArchive.Feature)) LookAtArchives(state);
+            if (services.Region.Supports(Standby.Feature)) LookAtStandbys(state);
         }
     }
 
@@ -196,6 +197,22 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             {
                 Start(key, $"archive the log of volume {volume.Name}", AuditInterval, token => services.Archiver.CollectAsync(volume, token));
             }
+        }
+    }
+
+    private void LookAtStandbys(RegionState state)
+    {
+        foreach (var volume in state.Operator.HostVolumes.Values.Where(volume => volume.Data?.Standby is not null || state.WantsStandby(volume)))
+        {
+            var description = $"keep the standby of volume {volume.Name}";
+            Start($"standby {volume.Id}", description, Timeout.InfiniteTimeSpan, token => new StandbyRun(services, volume.Id, Term.Number, token).RunAsync());
+        }
+
+        foreach (var (node, files, mayMatter) in Standbys.Strays(state))
+        {
+            var (key, method) = ($"stray {files.Id} {files.Generation}", mayMatter ? VolumeMethods.DetachStandby : VolumeMethods.DeleteStandby);
+            var description = $"end a standby of volume {files.Name} on node {node.Name}";
+            Start(key, description, AuditInterval, token => services.Region.AskAsync(node.Id, method, new VolumeWork([files]), token));
         }
     }
 

@@ -151,9 +151,9 @@ internal sealed partial class RegionDraft(RegionState before, StateChanges chang
         operators = operators.Apply(happened, index);
 
         // Who waits for a change of a node waits for one of its volumes, too.
-        foreach (var volume in volumes)
+        foreach (var id in volumes.SelectMany(volume => (string?[])[volume?.NodeId, volume?.Data?.Standby?.Place?.NodeId]))
         {
-            if (!NodeId.TryParse(volume?.NodeId, out var node)) continue;
+            if (!NodeId.TryParse(id, out var node)) continue;
             nodesIndex = index;
             changes.ChangedNodes.Add(node);
         }

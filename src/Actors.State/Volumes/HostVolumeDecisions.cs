@@ -42,8 +42,11 @@ internal static class HostVolumeDecisions
         region.Operator.HostVolumes.GetValueOrDefault(command.Id) is not { } volume
             ? Decision.Refuse(RefusalKind.NotFound, $"no such volume: {command.Id}")
             : InUse(region, volume, "delete") ?? Decision.Of(
-                // A node that is away may still have an earlier generation.
-                new HostVolumeDeleted(command.Id, command.Context.RequestId, now) { IsLeft = command.IsLeft || volume.Generation > 0 },
+                // A node that is away may still have an earlier generation, or a standby.
+                new HostVolumeDeleted(command.Id, command.Context.RequestId, now)
+                {
+                    IsLeft = command.IsLeft || volume.Generation > 0 || volume.Data?.Standby is not null,
+                },
                 index => new CommandAccepted(index));
 
     /// <summary>Stores a step of an operation, unless one of its volumes has changed since it was read.</summary>

@@ -41,9 +41,10 @@ public static class HostVolumes
             : !region.Operator.LeftVolumes.Contains(shown.Id);
     }
 
-    /// <summary>A node as the scheduler sees it: without the volumes on which no allocation may start.</summary>
-    public static Node WithUsableVolumes(this RegionState region, Node node)
+    /// <summary>A node as the scheduler sees it: without the volumes on which no allocation may start, and the room of standbys.</summary>
+    public static Node WithUsableVolumes(this RegionState region, Node whole)
     {
+        var node = region.WithoutStandbyRoom(whole);
         if (node.HostVolumes.Count == 0 || node.HostVolumes.Values.All(IsUsable)) return node;
         return node with { HostVolumes = node.HostVolumes.Where(volume => IsUsable(volume.Value)).ToDictionary() };
 
@@ -68,12 +69,14 @@ public static class HostVolumes
     public static IEnumerable<Allocation> ClaimsOf(this RegionState region, HostVolume volume, NodeId node) =>
         region.AllocationsOfNode(node).Where(a => !a.ClientTerminal && a.JobId.Namespace == volume.Namespace && Uses(region, a, volume.Name));
 
-    /// <summary>The jobs whose images a node needs for its work on volumes: those that come with a move, and those whose log it replays.</summary>
+    /// <summary>The jobs whose images a node needs for its work on volumes: those that come with a move, and those whose files it opens.</summary>
     public static IEnumerable<Job> JobsWorkedFor(this RegionState region, NodeId node) =>
         from volume in region.Operator.HostVolumes.Values
         let operation = volume.Data?.Operation
-        where operation is { Kind: VolumeOperationKind.Move } or { Replay: not null } && operation.NodeId == node.ToString()
-        from user in region.UsersOf(region.Operator.HostVolumes.GetValueOrDefault(operation.SourceId ?? volume.Id, volume))
+        let works = operation is { Kind: VolumeOperationKind.Move } or { Replay: not null } && operation.NodeId == node.ToString()
+        where works || volume.Data?.Standby?.Place?.NodeId == node.ToString()
+        let source = works ? operation!.SourceId : null
+        from user in region.UsersOf(region.Operator.HostVolumes.GetValueOrDefault(source ?? volume.Id, volume))
         select user.Job;
 
     /// <summary>A volume's node, or null when there is none any more.</summary>

@@ -86,6 +86,10 @@ public static class VolumeDuties
         if (node.AcceptsAllocations || volume.HostPath.Length > 0 || volume.Data is not { Owners.Count: > 0 }) return false;
         var failed = volume.Last(VolumeOperationKind.Move) is { Problem: not null } last ? last : null;
 
+        // A node is closed before it reboots. With a standby, that costs only a restart.
+        if (volume.SyncedStandby() is not null && region.StandbyNodeOf(volume) is { AcceptsAllocations: true } && !region.IsIdle(volume))
+            return failed is null || BackupRules.RetryAt(failed) <= now;
+
         // A move that fails after it has stopped the group leaves an empty node, and so ends the drain.
         var isDue = node.Drain is { } drain
             ? drain.Deadline != TimeSpan.Zero && (failed is null || failed.EndedAt < drain.StartedAt || BackupRules.RetryAt(failed) <= now)

@@ -48,6 +48,10 @@ public static class VolumeOperations
         ? null
         : $"Node {node.Name} runs a release that cannot back up, restore or move volumes. Upgrade it";
 
+    public static string? WhyKeepsNoDatabases(Node node) => NodeKeys.KeepsDatabases.Read(node.Attributes)
+        ? null
+        : $"Node {node.Name} runs a release that has no standbys and no upgrades of databases. Upgrade it";
+
     /// <summary>Why an operation cannot be carried out; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume, VolumeOperation operation)
     {
@@ -95,13 +99,13 @@ public static class VolumeOperations
         return volume with { Data = volume.Data with { Operation = null, Ended = [ended, .. volume.Data.Ended.Where(old => old.Kind != ended.Kind)] } };
     }
 
-    /// <summary>Makes a directory of a node the volume's data. No other is mounted or backed up afterwards.</summary>
+    /// <summary>Makes a directory of a node the volume's data. No other is mounted, backed up or followed by a standby afterwards.</summary>
     public static HostVolume SwitchTo(this HostVolume volume, Node node, long generation) => volume with
     {
         NodeId = node.Id.ToString(),
         NodePool = node.NodePool,
         Generation = generation,
-        Data = volume.Data is { } data ? data with { LaterGeneration = 0 } : null,
+        Data = volume.Data is { } data ? data with { LaterGeneration = 0, Standby = null } : null,
     };
 
     private static VolumeOperation NotRepeated(VolumeOperation ended) =>

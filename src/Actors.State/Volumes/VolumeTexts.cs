@@ -89,6 +89,7 @@ public static class VolumeTexts
         var (node, name) = (region.NodeOf(volume), region.NodeNameOf(volume));
         if (volume.Data?.Operation is { IsExclusive: true } or { Kind: VolumeOperationKind.Move } or { IsMachineOff: true }) return Progress(region, volume);
         if (volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
+        if (volume.Data?.Standby is { Phase: StandbyPhase.TakingOver }) return StandbyTexts.Describe(region, volume, now);
         if (node is not { Status: NodeStatus.Ready })
         {
             var status = node is null ? "was removed" : Absence(node);

@@ -19,7 +19,14 @@ public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
     ]);
 
     public static IEnumerable<Need> NeedsOf(RegionState state, PageAccess may, bool hasTarget, DateTimeOffset now) =>
-        DecisionsOf(state, may).Concat(BackupNeedsOf(state, may, hasTarget, now));
+        DecisionsOf(state, may).Concat(StandbyNeedsOf(state, may, now)).Concat(BackupNeedsOf(state, may, hasTarget, now));
+
+    private static IEnumerable<Need> StandbyNeedsOf(RegionState state, PageAccess may, DateTimeOffset now) =>
+        from volume in state.Operator.HostVolumes.Values
+        where may.SeesVolumes(volume.Namespace)
+        let problem = StandbyTexts.Problem(state, volume, now)
+        where problem is not null
+        select new Need(NeedKind.NoBackup, "One copy", Tone.Wait, volume.Name, "storage/volumes", "has no standby in sync", $"{problem}.", []);
 
     private static IEnumerable<Need> DecisionsOf(RegionState state, PageAccess may) =>
         from volume in state.Operator.HostVolumes.Values
@@ -43,6 +50,7 @@ public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
         return new VolumeRow(volume.Id, volume.Name, volume.Namespace, state.StatusOf(volume), node?.Id, node?.Name ?? "", volume.HostPath, users)
         {
             Backup = volume.LastBackup() is { } last ? VolumeTexts.Time(last.At, now: null) : volume.WantsBackups() ? "None" : "Off",
+            Standby = StandbyTexts.Describe(state, volume, now: null) ?? "",
             Remark = VolumeTexts.Progress(state, volume) ?? VolumeTexts.WhyUnusable(state, volume, now)
                 ?? VolumeCopies.Problem(state, volume) ?? BackupRules.Problem(volume, hasTarget, now) ?? "",
         };
@@ -53,6 +61,9 @@ public sealed record VolumesModel(IReadOnlyList<VolumeRow> Rows)
 public sealed record VolumeRow(string Id, string Name, string Namespace, string Status, NodeId? Node, string NodeName, string Path, int? Users)
 {
     public string Backup { get; init; } = "Off";
+
+    /// <summary>Which node leads its database, and how many copies a commit has; "": it has no standby.</summary>
+    public string Standby { get; init; } = "";
 
     /// <summary>What is being done with it or is wrong with it, or "".</summary>
     public string Remark { get; init; } = "";

@@ -62,6 +62,12 @@ internal static class JobStatusCommand
         var health = await JobHealthView.OfJobAsync(api, id, ns, invocation.Cancellation).ConfigureAwait(false);
         await output.WriteLineAsync(Facts(job, health.StatusOf(job, summary), ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: false)).ConfigureAwait(false);
+        if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta[TaskMeta.Standby] is not ""))
+        {
+            var volumes = await api.Volumes.ListStatusAsync(ns, invocation.Cancellation).ConfigureAwait(false);
+            await ShowStandbysAsync(invocation, volumes.Where(volume => volume.Jobs.Contains(id))).ConfigureAwait(false);
+        }
+
         if (invocation.Flags.IsOn("short"))
             return 0;
         if (job.Periodic is not null || IsParameterized(job))
@@ -76,6 +82,9 @@ internal static class JobStatusCommand
         if (string.Join('\n', lines) is { Length: > 0 } text)
             await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Health")}\n{text}").ConfigureAwait(false);
     }
+
+    private static Task ShowStandbysAsync(Invocation invocation, IEnumerable<ApiVolumeStatus> volumes) =>
+        VolumeDataView.Standbys(invocation, volumes) is { } section ? invocation.Cli.Out.WriteLineAsync(section) : Task.CompletedTask;
 
     // A parent has no allocations of its own: what it launched takes their place.
     private static async Task ShowChildrenAsync(Invocation invocation, ApiClient api, ApiJob job, ApiJobSummary summary, string ns)
@@ -146,7 +155,9 @@ internal static class JobStatusCommand
             ? "No running jobs"
             : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
-        VolumeDataView.WarnOfProblems(invocation.Cli, await api.Volumes.ListStatusAsync(null, invocation.Cancellation).ConfigureAwait(false));
+        var volumes = await api.Volumes.ListStatusAsync(null, invocation.Cancellation).ConfigureAwait(false);
+        await ShowStandbysAsync(invocation, volumes).ConfigureAwait(false);
+        VolumeDataView.WarnOfProblems(invocation.Cli, volumes);
         await OtherNamespaces.MentionAsync(invocation, api, (all, cancellation) => api.Jobs.ListAsync(all, cancellation), "jobs").ConfigureAwait(false);
         return 0;
     }

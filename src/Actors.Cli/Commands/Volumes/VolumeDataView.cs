@@ -21,6 +21,13 @@ internal static class VolumeDataView
             cli.Error.WriteLine($"\nWarning for volume {string.Join(", ", alike)}: {alike.Key}.");
     }
 
+    /// <returns>A section that begins with an empty line; null: none of the volumes has a standby.</returns>
+    public static string? Standbys(Invocation invocation, IEnumerable<ApiVolumeStatus> volumes)
+    {
+        var lines = volumes.Where(volume => volume.Standby is not "").Select(volume => $"{volume.Name}: {volume.Standby}.").ToList();
+        return lines.Count == 0 ? null : $"\n{Output.Heading(invocation, "Standbys")}\n{string.Join('\n', lines)}";
+    }
+
     public static void Warn(CliContext cli, IReadOnlyList<ApiVolumeStatus> volumes)
     {
         var texts = volumes.SelectMany(volume => (string[])[volume.Progress, volume.Obstacle]).Except(volumes.Select(volume => volume.DataProblem));
@@ -41,7 +48,8 @@ internal static class VolumeDataView
             ? $"\nThe target has {count} more that the region does not list. To read them with restic: pbm volume repository {volume.Id}"
             : "";
         var archive = volume.Archive.Count == 0 ? "" : $"\n\n{Output.Heading(invocation, "Archive")}\n{string.Join('\n', volume.Archive)}";
-        var text = $"{Copies(invocation, volume)}\n{Output.Heading(invocation, "Backups")}\n{schedule}{table}{unlisted}{archive}";
+        var standby = volume.Standby is "" ? "" : $"\n{Output.Heading(invocation, "Standby")}\n{volume.Standby}.\n";
+        var text = $"{standby}{Copies(invocation, volume)}\n{Output.Heading(invocation, "Backups")}\n{schedule}{table}{unlisted}{archive}";
         var ended = volume.Data.Ended.Select(operation => Output.Row(
             operation.Kind, Times.Show(operation.EndedAt, clock), operation.Problem is "" ? "Complete" : operation.Problem)).ToList();
         return ended.Count == 0 ? text

@@ -138,13 +138,21 @@ internal sealed class TaskStart
             Origin.Task.LogConfig?.Disabled ?? Origin.Task.LogConfig?.Enabled == false),
         Mounts = [.. Mounts],
         PrepareMounts = new ContainerVolumes(this) is { IsNeeded: true } volumes ? volumes.PrepareAsync : null,
-        ExtendCommand = FindSpool() is { } spool ? spool.Extend : null,
+        ExtendCommand = FindSpool() is null && FindPrimary() is null ? null : ExtendCommand,
     };
+
+    /// <summary>Null: the task is not asked to lead a standby.</summary>
+    public Primary? FindPrimary() => TaskMeta.Standby.Read(Origin.Task.Meta) && FindPostgresVolume() is { Id: { } id } volume
+        ? Client.Volumes.Directories.PrimaryOf(id, volume.Generation)
+        : null;
 
     /// <summary>Null: the task is not asked to archive the log of a database.</summary>
     public WalSpool? FindSpool() => TaskMeta.ContinuousBackup.Read(Origin.Task.Meta) && FindPostgresVolume() is { Id: { } id } volume
         ? Client.Volumes.Directories.SpoolOf(id, volume.Generation)
         : null;
+
+    private IReadOnlyList<CommandExtension> ExtendCommand(ContainerCommand command) =>
+        [.. new[] { FindSpool()?.Extend(command.Words), FindPrimary()?.Settings.Extend(command) }.OfType<CommandExtension>()];
 
     private TaskNetwork? Network()
     {

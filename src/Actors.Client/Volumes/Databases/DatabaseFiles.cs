@@ -1,5 +1,7 @@
+using System.IO.Enumeration;
 using System.Text;
 using Actors.Contracts.Databases;
+using Actors.Contracts.Link;
 using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
@@ -29,6 +31,32 @@ internal static class DatabaseFiles
     /// <returns>The data directory of the latest PostgreSQL, or null.</returns>
     public static string? FindPostgres(string volume) => Find(volume).Where(found => found.Version.Product == DatabaseVersion.Postgres)
         .OrderByDescending(found => found.Version.Major).Select(found => found.Folder).FirstOrDefault();
+
+    /// <summary>Whether a command starts PostgreSQL. The official image puts <c>postgres</c> before options.</summary>
+    public static bool IsServer(IReadOnlyList<string> command) =>
+        command is [var first, ..] && (first.StartsWith('-') || Path.GetFileName(first) == "postgres");
+
+    /// <returns>Null: the volume has no PostgreSQL.</returns>
+    public static DatabaseLayout? FindLayout(string volume, string platform) =>
+        FindPostgres(volume) is { } data && ThisMachine.Files.OwnersOf(data) is var (user, group)
+            ? new DatabaseLayout(Path.GetRelativePath(volume, data), user, group, platform)
+            : null;
+
+    /// <summary>A file outside of the data directory of PostgreSQL, relative to the volume; null: there is none. Hidden ones do not count.</summary>
+    public static string? FindOtherFile(string volume, string data)
+    {
+        var plain = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.Hidden | FileAttributes.ReparsePoint };
+        var files = new FileSystemEnumerable<string>(volume, (ref entry) => entry.ToFullPath(), plain)
+        {
+            ShouldIncludePredicate = (ref entry) => !entry.IsDirectory,
+            ShouldRecursePredicate = (ref entry) => entry.ToFullPath() != data,
+        };
+        return data != volume && files.FirstOrDefault() is { } other ? Path.GetRelativePath(volume, other) : null;
+    }
+
+    /// <summary>Whether a database has tables whose rows are not in its log.</summary>
+    public static bool HasUnloggedTables(string volume, string data) => NamesIn(volume, Path.Combine(data, "base"))
+        .Any(database => NamesIn(volume, Path.Combine(data, "base", database)).Exists(file => file.EndsWith("_init", StringComparison.Ordinal)));
 
     /// <summary>The segment of the log that PostgreSQL has written last.</summary>
     /// <returns>Null: the volume has no such database, or not all of it.</returns>

@@ -1,4 +1,6 @@
+using System.Runtime.CompilerServices;
 using System.Text;
+using Actors.Contracts.Link;
 using Actors.Drivers;
 
 namespace Actors.Client.Volumes.Databases;
@@ -7,6 +9,7 @@ namespace Actors.Client.Volumes.Databases;
 internal static class TaskScripts
 {
     private const int ShownCharacters = 300;
+    private const int LongestLine = 64 * 1024;
 
     /// <returns>Why it failed, or null.</returns>
     public static async Task<string?> TryRunAsync(IDriverTask task, IReadOnlyList<string> command, string input, TimeSpan within, CancellationToken stop)
@@ -34,6 +37,19 @@ internal static class TaskScripts
 
     /// <param name="problem">A result of <see cref="TryRunAsync"/>.</param>
     public static bool LacksProgram(string? problem) => problem?.EndsWith("(exit code 127)", StringComparison.Ordinal) == true;
+
+    /// <summary>The lines that a command writes, each with whether it is an error.</summary>
+    /// <exception cref="FormatException">A line is too long.</exception>
+    public static async IAsyncEnumerable<(bool IsError, string Line)> ReadLinesAsync(IDriverExec exec, [EnumeratorCancellation] CancellationToken stop)
+    {
+        var output = new LineSplitter(LongestLine);
+        var errors = new LineSplitter(LongestLine);
+        await foreach (var piece in exec.ReadAsync(stop).ConfigureAwait(false))
+        {
+            foreach (var line in (piece.IsError ? errors : output).Add(piece.Data))
+                yield return (piece.IsError, Encoding.UTF8.GetString(line, 0, Math.Min(line.Length, ShownCharacters)));
+        }
+    }
 
     /// <summary>Reads all that a command writes, and returns the last characters of it.</summary>
     public static async Task<string> ReadEndAsync(IDriverExec exec, int characters, CancellationToken cancellationToken)

@@ -27,9 +27,8 @@ internal sealed class WalSpool(string folder)
 
     public bool Exists => Directory.Exists(folder);
 
-    /// <summary>Whether a command is that of a server without an archive of its own. The official image puts <c>postgres</c> before options.</summary>
-    public static bool CanArchive(IReadOnlyList<string> command) =>
-        command is [var first, ..] && (first.StartsWith('-') || Path.GetFileName(first) == "postgres")
+    /// <summary>Whether a command is that of a server without an archive of its own.</summary>
+    public static bool CanArchive(IReadOnlyList<string> command) => DatabaseFiles.IsServer(command)
         && !command.Any(word => word.Contains("archive_", StringComparison.Ordinal) || word.Contains("wal_level=minimal", StringComparison.Ordinal));
 
     /// <summary>Lets a server archive into this spool.</summary>

@@ -1,0 +1,169 @@
+using System.Collections.Concurrent;
+using System.Text.Json;
+using Actors.Client.Images;
+using Actors.Client.Streams;
+using Actors.Client.Volumes.Copying;
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+using Actors.Drivers;
+
+namespace Actors.Client.Volumes.Databases;
+
+/// <summary>Answers the <see cref="VolumeMethods"/> for standbys and their primaries.</summary>
+internal sealed class StandbyService(ClientContext context, TaskImages images)
+{
+    private static readonly TimeSpan RestartAfter = TimeSpan.FromSeconds(2);
+
+    /// <summary>Each copy costs the primary a checkpoint.</summary>
+    private static readonly TimeSpan CopyAgainAfter = TimeSpan.FromSeconds(10);
+
+    private readonly VolumeDirectories _directories = context.Volumes.Directories;
+    private readonly ConcurrentDictionary<string, Follower> _followers = new();
+
+    public async Task LeadAsync(HostVolume volume, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        if (!order.Password.All(char.IsAsciiHexDigit)) throw new StreamException(400, "Password: expected hexadecimal digits");
+        var report = await Task.Run(
+            () => Directory.Exists(context.Volumes.CurrentPathOf(volume))
+                ? _directories.PrimaryOf(volume.Id, volume.Generation).Obey(order)
+                : throw new StreamException(409, $"The directory of volume {volume.Name} is missing"),
+            cancellationToken).ConfigureAwait(false);
+        await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.PrimaryReport), cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task CheckAsync(HostVolume volume) => BlockingWork.RunAsync(() =>
+    {
+        var path = context.Volumes.CurrentPathOf(volume);
+        if (DatabaseFiles.FindPostgres(path) is not { } data || DatabaseFiles.FindOtherFile(path, data) is not null || DatabaseFiles.HasUnloggedTables(path, data))
+            throw new StreamException(409, $"Volume {volume.Name} has files or unlogged tables that its standby lacks");
+    });
+
+    public async Task FollowAsync(HostVolume volume, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var report = await InTurnAsync(volume, follower => FollowAsync(follower, volume, order), cancellationToken).ConfigureAwait(false);
+        await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.FollowerReport), cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <param name="volume">With the generation of the standby.</param>
+    /// <param name="keepsFiles">They become a copy, as they may have before.</param>
+    public async Task EndAsync(HostVolume volume, bool keepsFiles, CancellationToken cancellationToken)
+    {
+        var isCopy = await InTurnAsync(volume, follower => EndAsync(follower, volume, keepsFiles), cancellationToken).ConfigureAwait(false);
+        if (keepsFiles && !isCopy) throw new StreamException(404, $"This node has no whole standby of volume {volume.Name}");
+    }
+
+    // The work goes on if the caller leaves, so that a slow engine cannot keep it from ever ending.
+    private async Task<T> InTurnAsync<T>(HostVolume volume, Func<Follower, Task<T>> work, CancellationToken cancellationToken)
+    {
+        var follower = _followers.GetOrAdd(volume.Id, _ => new Follower());
+        await follower.Turn.WaitAsync(cancellationToken).ConfigureAwait(false);
+        try
+        {
+            return await Task.Run(() => work(follower), CancellationToken.None).ConfigureAwait(false);
+        }
+        finally
+        {
+            follower.Turn.Release();
+        }
+    }
+
+    private async Task<FollowerReport> FollowAsync(Follower follower, HostVolume volume, StandbyOrder order)
+    {
+        var standby = order.Standby;
+        var generation = standby.Place?.Generation ?? throw new StreamException(400, "Order: expected the place of the standby");
+
+        // A leader that was replaced must not start it again: the old primary could then acknowledge commits.
+        if (generation <= follower.EndedGeneration || generation < follower.Server?.Generation || context.Volumes.HasGenerationSince(volume.Id, generation))
+            return new FollowerReport(standby.Epoch) { IsOutdated = true };
+
+        var files = _directories.StandbyOf(volume.Id, generation);
+        var known = files.Epoch;
+        if (standby.Epoch > known) files.Epoch = standby.Epoch;
+        if (known == 0) context.Volumes.Survey();
+        if (standby.Epoch >= known) await ObeyAsync(follower, volume, order, files).ConfigureAwait(false);
+        var server = follower.Server?.Generation == generation ? follower.Server : null;
+        return new FollowerReport(files.Epoch)
+        {
+            HasFiles = files.IsWhole,
+            IsOutdated = server?.IsOutdated == true,
+            LostFor = server is { EndedAt: null } ? server.LostFor : null,
+            Problem = server?.Problem ?? (files.IsWhole ? null : follower.LastProblem),
+        };
+    }
+
+    private async Task ObeyAsync(Follower follower, HostVolume volume, StandbyOrder order, StandbyFiles files)
+    {
+        if (follower.Server is { } server)
+        {
+            var isOther = server.Generation != order.Standby.Place!.Generation || (order.Source is { } wanted && IsElsewhere(server.Source, wanted));
+            var isDue = context.Time.GetUtcNow() - server.EndedAt > (files.IsWhole ? RestartAfter : CopyAgainAfter) && order.Source is not null;
+            if (!order.IsIdle && !isOther && !isDue) return;
+            follower.LastProblem = isDue ? server.Problem : null;
+            await follower.StopAsync().ConfigureAwait(false);
+        }
+
+        // Only a standby that is known to be behind may begin without its files.
+        if (order is not { IsIdle: false, Source: { } source } || !(files.IsWhole || order.Standby.Phase == StandbyPhase.Behind)) return;
+        follower.Server = new StandbyServer(images, volume, order, files, files.IsWhole ? null : Prepare, context.Time);
+
+        void Prepare()
+        {
+            VolumeDirectories.Remove(files.Content);
+            context.Volumes.Make(files.Content, volume);
+            files.Prepare(source.Layout);
+        }
+    }
+
+    // A new version of the job that leaves the database running must not interrupt its commits.
+    private static bool IsElsewhere(StandbySource running, StandbySource wanted) =>
+        (running.Host, running.Port, running.Layout, running.Image.TaskJson) != (wanted.Host, wanted.Port, wanted.Layout, wanted.Image.TaskJson);
+
+    private async Task<bool> EndAsync(Follower follower, HostVolume volume, bool keepsFiles)
+    {
+        follower.EndedGeneration = Math.Max(follower.EndedGeneration, volume.Generation);
+        if (follower.Server is null || follower.Server.Generation == volume.Generation)
+        {
+            await follower.StopAsync().ConfigureAwait(false);
+            await EndContainerAsync(volume).ConfigureAwait(false);
+        }
+
+        var files = _directories.StandbyOf(volume.Id, volume.Generation);
+        if (keepsFiles && files.IsWhole && Directory.Exists(files.Content)) _directories.AddCopy(volume, files.Content, files.Promote());
+        VolumeDirectories.Remove(files.Folder);
+        context.Volumes.Survey();
+        return context.Volumes.Copies.Any(copy => copy.VolumeId == volume.Id && copy.Generation == volume.Generation);
+    }
+
+    // An earlier agent may have left it, in any engine. Only the processes of the machine show for certain that it is gone.
+    private async Task EndContainerAsync(HostVolume volume)
+    {
+        var name = Path.GetFileName(_directories.StandbyOf(volume.Id, volume.Generation).Folder);
+        if (DirectoryUsers.Find(name) is null) return;
+        foreach (var driver in context.Drivers.Values.OfType<IImageDriver>())
+        {
+            await driver.EndScriptAsync(StandbyServer.ContainerOf(volume.Id), CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        if (DirectoryUsers.Find(name) is { } process) throw new StreamException(409, $"Process {process} still uses the standby of volume {volume.Name}");
+    }
+
+    /// <summary>What this node does for the standbys of one volume.</summary>
+    private sealed class Follower
+    {
+        public SemaphoreSlim Turn { get; } = new(1, 1);
+
+        public StandbyServer? Server { get; set; }
+
+        public long EndedGeneration { get; set; }
+
+        /// <summary>Why the copy before this one failed, or null.</summary>
+        public string? LastProblem { get; set; }
+
+        public async Task StopAsync()
+        {
+            if (Server is { } server) await server.DisposeAsync().ConfigureAwait(false);
+            Server = null;
+        }
+    }
+}

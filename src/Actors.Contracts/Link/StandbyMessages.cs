@@ -1,0 +1,66 @@
+using Actors.Contracts.Volumes;
+
+namespace Actors.Contracts.Link;
+
+/// <summary>What the nodes of a primary and of its standby are told.</summary>
+/// <param name="Standby">As the region has stored it.</param>
+/// <param name="Password">That of the role with which the standby connects, in hexadecimal digits.</param>
+public sealed record StandbyOrder(Standby Standby, string Password)
+{
+    /// <summary>For the standby; null: it goes on as it is.</summary>
+    public StandbySource? Source { get; init; }
+
+    /// <summary>The job is stopped, so the standby stops too.</summary>
+    public bool IsIdle { get; init; }
+}
+
+/// <summary>The primary that a standby follows.</summary>
+/// <param name="Image">Its task.</param>
+/// <param name="Host">The address of its node.</param>
+/// <param name="Port">Its port there.</param>
+/// <param name="Layout">How it keeps its files.</param>
+public sealed record StandbySource(PullArguments Image, string Host, int Port, DatabaseLayout Layout);
+
+/// <summary>What must be alike for the files of a database to work on another node.</summary>
+/// <param name="Folder">The data directory, relative to the volume.</param>
+/// <param name="User">The owner of its files.</param>
+/// <param name="Group">Their group.</param>
+/// <param name="Platform">The processor and the C library. Another library may sort text differently, which damages indexes.</param>
+public sealed record DatabaseLayout(string Folder, int User, int Group, string Platform);
+
+/// <summary>The answer to <see cref="VolumeMethods.LeadStandby"/>.</summary>
+/// <param name="Epoch">That of the order which the primary obeys.</param>
+public sealed record PrimaryReport(long Epoch)
+{
+    /// <summary>Null: the database has not answered since its start.</summary>
+    public DatabaseLayout? Layout { get; init; }
+
+    /// <summary>The standby streams, and is close behind.</summary>
+    public bool IsCaughtUp { get; init; }
+
+    /// <summary>In this epoch, commits wait for the standby, and it has flushed all that did not.</summary>
+    public bool IsConfirmed { get; init; }
+
+    /// <summary>How long commits have waited for a standby that is not there.</summary>
+    public TimeSpan MissingFor { get; init; }
+
+    /// <summary>Why its commits cannot wait for a standby, or null.</summary>
+    public string? Problem { get; init; }
+}
+
+/// <summary>The answer to <see cref="VolumeMethods.FollowPrimary"/>.</summary>
+/// <param name="Epoch">The latest one that the node has heard of.</param>
+public sealed record FollowerReport(long Epoch)
+{
+    /// <summary>It has a whole copy of the database.</summary>
+    public bool HasFiles { get; init; }
+
+    /// <summary>It cannot catch up any more, and must be copied anew.</summary>
+    public bool IsOutdated { get; init; }
+
+    /// <summary>How long the primary has not answered it; null: it does not run.</summary>
+    public TimeSpan? LostFor { get; init; }
+
+    /// <summary>Why it has ended or does not start, or null.</summary>
+    public string? Problem { get; init; }
+}

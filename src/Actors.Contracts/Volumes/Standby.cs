@@ -1,0 +1,45 @@
+using System.Text.Json.Serialization;
+
+namespace Actors.Contracts.Volumes;
+
+/// <summary>How far a standby can be trusted.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<StandbyPhase>))]
+public enum StandbyPhase
+{
+    /// <summary>The primary may commit alone.</summary>
+    Behind,
+
+    /// <summary>The primary is told to wait for the standby, which may still lack earlier commits.</summary>
+    Joining,
+
+    /// <summary>The standby has every acknowledged commit.</summary>
+    InSync,
+
+    /// <summary>The primary is lost, and the standby's files are about to become the volume.</summary>
+    TakingOver,
+}
+
+/// <summary>A second copy of the PostgreSQL in a volume. It follows the first one, the primary, on another node.</summary>
+/// <param name="Epoch">Rises whenever the nodes get other orders. They ignore those of an earlier epoch.</param>
+/// <param name="Since">Since when commits have had two copies if it is in sync, or else only one.</param>
+public sealed record Standby(long Epoch, DateTimeOffset Since)
+{
+    /// <summary>The feature that all servers need for it.</summary>
+    public const string Feature = "database-standby";
+
+    /// <summary>The servers store each change before any node hears of it.</summary>
+    public StandbyPhase Phase { get; init; }
+
+    /// <summary>Null: it has no node.</summary>
+    public StandbyPlace? Place { get; init; }
+
+    /// <summary>What keeps it from getting in sync, or null.</summary>
+    public string? Problem { get; init; }
+}
+
+/// <summary>Where a standby runs.</summary>
+/// <param name="NodeId">Another node than that of the volume.</param>
+/// <param name="Generation">The <see cref="HostVolume.Generation"/> that its files get when it takes over.</param>
+/// <param name="CpuMhz">What the scheduler keeps free there for the database.</param>
+/// <param name="MemoryMb">Likewise, in MiB.</param>
+public sealed record StandbyPlace([property: JsonPropertyName("NodeID")] string NodeId, long Generation, int CpuMhz, int MemoryMb);
