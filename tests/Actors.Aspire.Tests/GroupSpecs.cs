@@ -102,6 +102,16 @@ public sealed class GroupSpecs : TestApp
     }
 
     [Fact]
+    public async Task A_database_can_have_a_standby()
+    {
+        Builder.AddPostgres("postgres").WithActorsStandby().AddDatabase("orders");
+
+        var job = (await MapAsync()).Job;
+        Assert.Equal("postgres", job.TaskGroups.Single().Tasks.Single(task => TaskMeta.Standby.Read(task.Meta)).Name);
+        Deploy.Databases.StandbyCheck.Run(job, hasServers: true);
+    }
+
+    [Fact]
     public async Task A_database_without_a_volume_gets_one_and_is_its_single_writer()
     {
         Builder.AddPostgres("postgres").WithImageTag("17");

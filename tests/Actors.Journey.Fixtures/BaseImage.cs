@@ -46,11 +46,13 @@ public sealed class BaseImage : IAsyncLifetime
         _folder.Dispose();
     }
 
-    public static async Task RunAsync(string program, params string[] arguments)
+    /// <returns>Its output.</returns>
+    public static async Task<string> RunAsync(string program, params string[] arguments)
     {
         using var process = Process.Start(new ProcessStartInfo(program, arguments) { RedirectStandardOutput = true, RedirectStandardError = true })!;
         var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         await process.WaitForExitAsync().WaitAsync(TimeSpan.FromMinutes(10));
         Assert.True(process.ExitCode == 0, $"{program} ended with {process.ExitCode}:\n{await output}{await error}");
+        return await output;
     }
 }

@@ -91,6 +91,21 @@ public partial class ContainerRegion : IAsyncLifetime
         await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} kill");
     }
 
+    /// <summary>The packets between a machine and the others vanish, until <see cref="ReconnectAsync"/>. The test still reaches it.</summary>
+    public async Task CutOffAsync(int machine)
+    {
+        foreach (var other in Others(machine)) await _hosts.CutAsync(machine, other);
+    }
+
+    public async Task ReconnectAsync(int machine)
+    {
+        foreach (var other in Others(machine)) await _hosts.HealAsync(machine, other);
+    }
+
+    public static IEnumerable<int> Others(int machine) => Enumerable.Range(0, Machines).Except([machine]);
+
+    public PbmProcess Agent(int machine) => _agents[machine];
+
     public string BackupTarget(int machine) => _folder.At($"backups-{machine}");
 
     /// <summary>The data directory of one agent.</summary>

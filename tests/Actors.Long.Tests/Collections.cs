@@ -8,4 +8,7 @@ internal static class Collections
     public const string Machines = "machines";
     public const string Data = "data";
     public const string Regions = "regions";
+
+    /// <summary>It begins when another one has ended.</summary>
+    public const string Databases = "databases";
 }

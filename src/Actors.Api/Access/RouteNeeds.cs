@@ -158,6 +158,7 @@ internal static class RouteNeeds
         ("DELETE /v1/volume/host/{id}/copy", Need.HostVolume(HostVolumeWrite)),
         ("PUT /v1/operator/backups/reset", Need.Management),
         ("PUT /v1/volume/host/{id}/move", Need.HostVolume(HostVolumeWrite)),
+        ("PUT /v1/volume/host/{id}/upgrade", Need.HostVolume(HostVolumeWrite)),
         ("DELETE /v1/volume/host/{id}/operation", Need.HostVolume(HostVolumeWrite)),
         ("GET /v1/volume/host/{id}/files", Need.HostVolume(HostVolumeWrite)),
         ("PUT /v1/volume/host/{id}/files", Need.HostVolume(HostVolumeWrite)),

@@ -38,6 +38,7 @@ internal static class VolumeDataEndpoints
         routes.Delete($"{One}/copy", "Lets a node delete its copy after some days", DiscardCopyAsync);
         routes.Put("/v1/operator/backups/reset", "Forgets the backups that the target lacks", ResetAsync).Answers<ForgottenBackupsModel>();
         routes.Put($"{One}/move", "Moves a volume to another node", request => BeginAsync(request, VolumeOperationKind.Move)).Answers<OperationResponse>();
+        routes.Put($"{One}/upgrade", "Converts the database of a volume for another major version", UpgradeAsync).Answers<OperationResponse>();
         routes.Delete($"{One}/operation", "Cancels the operation of a volume", CancelAsync);
         routes.Put($"{One}/backup-settings", "Sets how a volume is backed up", ConfigureAsync).Takes<BackupSettings>().Answers<BackupSettings>();
         routes.Get($"{One}/files", "Exports the files of a volume as a tar archive", ExportAsync);
@@ -69,6 +70,28 @@ internal static class VolumeDataEndpoints
         var state = await request.ReadOnceAsync();
         VolumeEndpoints.Find(request, state);
         await BeginAsync(request, state, ReadOrder(request, state, VolumeOperationKind.Restore) with { CopyGeneration = ReadGeneration(request) });
+    }
+
+    // The image reads all rows, and writes those that the job then has.
+    private static async Task UpgradeAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        var volume = VolumeEndpoints.Find(request, state);
+        DemandFiles(request, volume, Capabilities.MountReadWrite);
+        request.Demand(Requirement.InNamespace(volume.Namespace, Capabilities.SubmitJob));
+        if (!request.Region.Supports(DatabaseUpgrade.Feature)) throw ApiException.BadRequest("Some servers run a release that cannot upgrade databases");
+        var upgrade = new DatabaseUpgrade(Text("image") ?? throw ApiException.BadRequest("image: expected the name of an image"), Folder("folder"))
+        {
+            DataFolder = Text("data_folder") is null ? null : Folder("data_folder"),
+            Migration = Text("migration"),
+        };
+        await BeginAsync(request, state, new VolumeOrder(VolumeOperationKind.Upgrade) { Upgrade = upgrade });
+
+        string? Text(string name) => request.Parameter(name) is { Length: > 0 } text ? text : null;
+
+        string Folder(string name) => Text(name) is ['/', _, ..] path && !path.Contains(':', StringComparison.Ordinal)
+            ? path
+            : throw ApiException.BadRequest($"{name}: found \"{Text(name)}\", expected a folder such as /var/lib/postgresql");
     }
 
     // The record and its operation are stored together, and the node first offers the restored files. So no task finds the volume empty.
@@ -198,6 +221,7 @@ internal static class VolumeDataEndpoints
     {
         var volume = VolumeEndpoints.Find(request, state);
         var operation = volume.Data?.Operation ?? throw new VolumeException($"Nothing is being done with volume {volume.Name}");
+        if (UpgradeRules.IsRegistered(state, volume)) throw new VolumeException($"The job of volume {volume.Name} has the new image already");
         return VolumeRecords.Of(state, operation.Id).Select(member => member.End("It was cancelled", request.Time.GetUtcNow()).WithoutRecovery());
     });
 

@@ -136,7 +136,11 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
     private DeployTarget CreateTarget(PipelineStepContext context, RegionApi api)
     {
         var configuration = context.Services.GetRequiredService<IConfiguration>();
-        var options = new DeployOptions("aspire deploy", configuration["AppHost:Directory"]!, name => configuration[name]) { RollsBack = Settings.RollsBack };
+        var options = new DeployOptions("aspire deploy", configuration["AppHost:Directory"]!, name => configuration[name])
+        {
+            RollsBack = Settings.RollsBack,
+            Upgrade = configuration[DeployOptions.UpgradeVariable],
+        };
         return new DeployTarget(api, Settings.Name, Settings.Namespace, options, context.CancellationToken);
     }
 

@@ -47,6 +47,8 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
     {
         foreach (var migration in plan.Migrations)
             Show($"Migration {migration.Describe()}");
+        if (plan.Upgrade is { } upgrade)
+            Show($"Upgrade of {upgrade}");
         _indexBefore = (await api.AskAsync<JobFound>(new FindJob(id), context.CancellationToken).ConfigureAwait(false)).Index;
         return true;
     }

@@ -44,6 +44,8 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
             VolumeMethods.CheckStandby => _standbys.CheckAsync(volumes[0]),
             VolumeMethods.DetachStandby => _standbys.EndAsync(volumes[0], keepsFiles: true, cancellationToken),
             VolumeMethods.DeleteStandby => _standbys.EndAsync(volumes[0], keepsFiles: false, cancellationToken),
+            VolumeMethods.Convert when work.Images is { } tasks =>
+                _capture.RunAsync(volumes, _ => StageAsync(volumes, () => ConvertAsync(volumes[0], tasks, cancellationToken)), cancellationToken),
             VolumeMethods.Discard => DiscardAsync(volumes),
             _ => throw new StreamException(400, $"this client has no method \"{method}\""),
         };
@@ -87,6 +89,12 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
 
         if (OperationOf(work.Volumes[0]).Kind == VolumeOperationKind.Verify) return;
         await BlockingWork.RunAsync(() => Inodes.FlushFileSystem(_directories.Root)).ConfigureAwait(false);
+    }
+
+    private Task ConvertAsync(HostVolume volume, ConversionImages tasks, CancellationToken cancellationToken)
+    {
+        context.Volumes.Make(ContentOf(volume), volume);
+        return new DatabaseConversion(images, volume, _capture.ContentOf(volume), StageOf(volume), cancellationToken).RunAsync(tasks);
     }
 
     private void Import(HostVolume volume, Stream archive)

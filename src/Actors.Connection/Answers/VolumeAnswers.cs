@@ -75,8 +75,10 @@ public sealed class ApiVolumeBackup : ApiObject
 public sealed class ApiVolumeOperation : ApiObject
 {
     public DateTimeOffset? EndedAt => Json.Time("EndedAt");
+    public TimeSpan? ExpectedPause => TimeSpan.TryParse(Json.Text("ExpectedPause"), CultureInfo.InvariantCulture, out var pause) ? pause : null;
     public string Id => Json.Text("ID");
     public bool IsAutomatic => Json.Flag("IsAutomatic");
+    public bool IsStaged => Json.Flag("IsStaged");
     public string Kind => Json.Text("Kind");
     public string NodeId => Json.Text("NodeID");
     public string Problem => Json.Text("Problem");

@@ -62,6 +62,9 @@ public static class VolumeMethods
     /// <summary>Stops the standby with the volume's generation, and deletes its files.</summary>
     public const string DeleteStandby = Prefix + "delete_standby";
 
+    /// <summary>Captures one volume, and stages its database in the format of the operation's <see cref="DatabaseUpgrade"/>.</summary>
+    public const string Convert = Prefix + "convert";
+
     /// <summary>Deletes what was staged.</summary>
     public const string Discard = Prefix + "discard";
 }
@@ -79,7 +82,15 @@ public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList
 
     /// <summary>For <see cref="VolumeMethods.LeadStandby"/> and <see cref="VolumeMethods.FollowPrimary"/>.</summary>
     public StandbyOrder? Order { get; init; }
+
+    /// <summary>For <see cref="VolumeMethods.Convert"/>.</summary>
+    public ConversionImages? Images { get; init; }
 }
+
+/// <summary>The task of a database before and after an upgrade.</summary>
+/// <param name="Before">It opens the present files.</param>
+/// <param name="After">It writes the new ones.</param>
+public sealed record ConversionImages(PullArguments Before, PullArguments After);
 
 /// <summary>How restic reaches a repository through the HTTP API of an agent.</summary>
 /// <param name="Path">The path of its URL.</param>

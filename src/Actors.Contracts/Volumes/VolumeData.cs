@@ -51,6 +51,10 @@ public sealed record VolumeData
     /// <summary>Null: its database has none, and needs none.</summary>
     [Feature(Standby.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public Standby? Standby { get; init; }
+
+    /// <summary>When its files were converted for another major version. Earlier versions of its job cannot open them. Null: they were not.</summary>
+    [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? UpgradedAt { get; init; }
 }
 
 /// <summary>A complete backup.</summary>
@@ -95,6 +99,9 @@ public enum VolumeOperationKind
 
     /// <summary>Bring it to another node.</summary>
     Move,
+
+    /// <summary>Convert its database for another major version.</summary>
+    Upgrade,
 }
 
 /// <summary>Work of the leader on a volume.</summary>
@@ -117,13 +124,17 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     [JsonPropertyName("SourceID")]
     public string? SourceId { get; init; }
 
-    /// <summary>The <see cref="VolumeCopy"/> on <see cref="NodeId"/> that a restore takes instead of a backup, or null.</summary>
+    /// <summary>The <see cref="VolumeCopy"/> on <see cref="NodeId"/> that it takes instead of a backup or a transfer, or null.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long? CopyGeneration { get; init; }
 
     /// <summary>Null: it takes <see cref="Backup"/> as that is.</summary>
     [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalReplay? Replay { get; init; }
+
+    /// <summary>Null: it is of another kind.</summary>
+    [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DatabaseUpgrade? Upgrade { get; init; }
 
     /// <summary>The region began it, and repeats it if it fails.</summary>
     public bool IsAutomatic { get; init; }
@@ -137,14 +148,14 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     /// <summary>The term of the leader that runs it; 0: it waits for its turn.</summary>
     public long Term { get; init; }
 
-    /// <summary>How long the last pass of a move is expected to take.</summary>
+    /// <summary>How long the last pass of a move, or the conversion of an upgrade, is expected to take.</summary>
     public TimeSpan? ExpectedPause { get; init; }
 
     /// <summary>A restore stages its data, and then waits until this is cleared.</summary>
     [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeld { get; init; }
 
-    /// <summary>The node has the data of a restore that <see cref="IsHeld"/>.</summary>
+    /// <summary>The node has the data of an upgrade, or of a restore that <see cref="IsHeld"/>.</summary>
     [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStaged { get; init; }
 

@@ -1,7 +1,6 @@
 using Actors.Connection.Answers;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Text;
 using Actors.Deploy.Deploying;
 using Actors.State.Jobs;
 
@@ -13,18 +12,35 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
     /// <summary>Each takes up to 20 s while a node pulls an image.</summary>
     private const int MostRequests = 30;
 
+    /// <returns>The upgrade that the user has asked for; null: none, or it is not needed.</returns>
     /// <exception cref="DeployException">A database cannot open its files.</exception>
-    public async Task RunAsync(Job job, ApiPlan changes)
+    public async Task<MajorUpgrade?> RunAsync(Job job, ApiPlan changes)
     {
+        var chosen = FindChosen(job);
         var starting = job with { TaskGroups = [.. job.TaskGroups.Where(group => Starts(changes, group))] };
-        if (!JobSchema.DatabasesOf(starting).Any()) return;
-        foreach (var database in await AskAsync(starting).ConfigureAwait(false))
+        MajorUpgrade? upgrade = null;
+        foreach (var database in JobSchema.DatabasesOf(starting).Any() ? await AskAsync(starting).ConfigureAwait(false) : [])
         {
-            if (!database.Opens && target.Options.Forces != true)
+            if (!database.Opens && database.Volume == chosen?.Volume)
+                upgrade = new MajorUpgrade(target, user, database, job);
+            else if (!database.Opens && target.Options.Forces != true)
                 throw new DeployException(DescribeRefusal(database));
             if (database is { Opens: true, IsPinned: false })
                 user.ShowNote($"{database.Image} may become a version that cannot open the files of {database.Task}. Name {database.Program} in its tag.");
         }
+
+        if (chosen is not null && upgrade is null)
+            user.ShowNote($"The files of {chosen.Task.Name} are not upgraded, because no other major version was found.");
+        return upgrade;
+    }
+
+    private PostgresServer? FindChosen(Job job)
+    {
+        if (target.Options.Upgrade is not { Length: > 0 } name) return null;
+        var servers = PostgresServer.Of(job);
+        var found = string.Join(", ", servers.Select(server => server.Task.Name).DefaultIfEmpty("none"));
+        return servers.FirstOrDefault(server => server.Task.Name == name || server.Group == name)
+            ?? throw new DeployException($"Cannot upgrade {name}, because it is no PostgreSQL with a volume. The job has: {found}.");
     }
 
     private static bool Starts(ApiPlan changes, TaskGroup group) =>
@@ -47,11 +63,13 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
         var before = target.JobBefore?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == database.Task);
         var earlier = before?.Config.GetValueOrDefault("image")?.AsString() ?? database.Image;
         var images = earlier == database.Image ? database.Image : $"{earlier} → {database.Image}";
-        var job = ShellWord.InNamespace(target.Namespace, target.JobId);
-        var copy = database.Files.StartsWith(DatabaseVersion.Postgres, StringComparison.Ordinal)
-            ? $":\n  pbm db dump -service {database.Task} {job} rows.dump\n  pbm db load -service <new> {job} rows.dump"
-            : " with a dump.";
+        var command = target.Options.Forces is null
+            ? $"{DeployOptions.UpgradeVariable}={database.Task} {target.Options.Command}"
+            : $"{target.Options.Command} -upgrade {database.Task}";
+        var way = database.Files.StartsWith(DatabaseVersion.Postgres, StringComparison.Ordinal)
+            ? $"or convert its files: {command}"
+            : "or add a service with the new image, and copy the rows with a dump.";
         return $"{database.Task} ({images}) would run {database.Program}, which cannot open the files of {database.Files} in volume {database.Volume}. "
-            + $"Nothing was changed. Keep {database.Files} for this service. To upgrade, add a service with the new image, and copy the rows{copy}";
+            + $"Nothing was changed. Keep {database.Files} for this service, {way}";
     }
 }

@@ -13,6 +13,9 @@ namespace Actors.Deploy.Deploying;
 /// <param name="Variable">Reads an environment variable.</param>
 public sealed record DeployOptions(string Command, string Folder, Func<string, string?> Variable)
 {
+    /// <summary>Sets <see cref="Upgrade"/> for a command that has no such option.</summary>
+    public const string UpgradeVariable = "ACTORS_UPGRADE";
+
     public string Tag { get; init; } = ServiceJob.Tag;
 
     /// <summary>Null: that of most nodes.</summary>
@@ -29,6 +32,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
 
     /// <summary>Make no backup before the migrations.</summary>
     public bool SkipsMarks { get; init; }
+
+    /// <summary>The service whose PostgreSQL may get another major version, or null.</summary>
+    public string? Upgrade { get; init; }
 
     /// <summary>End as soon as the region has accepted the job.</summary>
     public bool Detaches { get; init; }

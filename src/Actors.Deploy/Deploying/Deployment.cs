@@ -8,13 +8,14 @@ using Actors.State.Jobs;
 
 namespace Actors.Deploy.Deploying;
 
-/// <summary>Deploys an application from any input. Before the plan is confirmed, the region gets nothing but images.</summary>
+/// <summary>Deploys an application from any input. Before the plan is confirmed, the region gets nothing but images and a rehearsal.</summary>
 public sealed class Deployment(AppInput input, IDeploymentUser user)
 {
     private readonly DeployTarget _target = input.Target;
     private readonly VersionGuard _guard = new(input.Target, user.ShowNote);
     private readonly KeyRings _keyRings = new(input.Target.Variables, user.ShowNote);
     private readonly RegionReleases _releases = new(input.Target, user);
+    private MajorUpgrade? _upgrade;
 
     /// <exception cref="DeployException">A step failed.</exception>
     /// <exception cref="ApiException">The region refused a request.</exception>
@@ -30,7 +31,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan).ConfigureAwait(false);
-            var registration = await RegisterAsync(plan, origin).ConfigureAwait(false);
+            var registration = await (_upgrade?.RunAsync(() => RegisterAsync(plan, origin)) ?? RegisterAsync(plan, origin)).ConfigureAwait(false);
             return await VerifyAsync(plan, registration).ConfigureAwait(false);
         }
         catch (HttpRequestException e)
@@ -75,11 +76,14 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
+        job = MajorUpgrade.KeepEarlier(job, _target.JobBefore);
         var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
-        await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
+        _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
+        job = _upgrade?.ToJob() ?? job;
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, release.Backups)
         {
             Migrations = _target.JobBefore is { } before ? JobSchema.Added(before, job) : [],
+            Upgrade = _upgrade is null ? null : await _upgrade.RehearseAsync().ConfigureAwait(false),
         };
     }
 

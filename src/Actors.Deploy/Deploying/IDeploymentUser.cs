@@ -66,6 +66,9 @@ public sealed record DeploymentPlan(
     /// <summary>Those that the job lacks so far. None for a new job.</summary>
     public IReadOnlyList<SchemaChange> Migrations { get; init; } = [];
 
+    /// <summary>The major upgrade of a database with its expected pause, or null.</summary>
+    public string? Upgrade { get; init; }
+
     public bool IsNewJob => Changes.Diff?.Type == DiffTypes.Added;
 
     public bool IsUnchanged => Changes.Diff?.Type == DiffTypes.None && Volumes.Count == 0;

@@ -35,6 +35,8 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
 
     public TimeSpan? MaxPause { get; init; }
 
+    public DatabaseUpgrade? Upgrade { get; init; }
+
     /// <returns>The volumes with their operation; or none, and why it cannot be done.</returns>
     public (IReadOnlyList<HostVolume> Volumes, string Problem) Plan(RegionState region, HostVolume volume, Guid id, DateTimeOffset now)
     {
@@ -43,10 +45,11 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
         var members = Kind == VolumeOperationKind.Restore && isAlone ? [volume] : VolumeDuties.Affected(region, volume, Kind);
         var operation = VolumeOperations.New(id, Kind, region.WithCompanions(volume), now) with
         {
-            NodeId = Kind is VolumeOperationKind.Backup or VolumeOperationKind.Import ? volume.NodeId : NodeId,
+            NodeId = Kind is VolumeOperationKind.Backup or VolumeOperationKind.Import or VolumeOperationKind.Upgrade ? volume.NodeId : NodeId,
             SourceId = Source?.Id == volume.Id ? null : Source?.Id,
             IsMachineOff = IsMachineOff && Kind == VolumeOperationKind.Restore && region.NodeOf(volume) is not { Status: NodeStatus.Ready },
             MaxPause = MaxPause,
+            Upgrade = Upgrade,
         };
 
         var (planned, problem) = CopyGeneration is null ? WithBackups(volume, members, operation, now) : WithCopies(region, volume, members, operation);

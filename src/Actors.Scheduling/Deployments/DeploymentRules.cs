@@ -71,7 +71,7 @@ public static class DeploymentRules
         var (why, details) = failure;
         if (!deployment.TaskGroups.Values.Any(g => g.AutoRevert)) return Change(why);
 
-        var stable = state.FindJob(deployment.JobId)!.Versions.FirstOrDefault(v => v.Stable == true && v.Version != job.Version);
+        var stable = DeploymentActions.WorkingVersions(state, deployment).FirstOrDefault(version => version.Version != job.Version);
         if (stable is null) return Change(DeploymentDescriptions.NoRollbackTarget(why));
 
         // Going back to what is the same would begin the same rollout again, and again.

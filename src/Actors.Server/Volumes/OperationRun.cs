@@ -23,7 +23,7 @@ internal sealed record VolumeServices(
 /// Carries out one operation. New data is staged first, then the writers are stopped, and one event switches the generation. Whatever fails before
 /// that event leaves the volume as it was. <see cref="VolumeKeeper"/> tells the nodes the result in both cases.
 /// </summary>
-internal sealed class OperationRun(VolumeServices services, string id, long term, CancellationToken cancellationToken)
+internal sealed partial class OperationRun(VolumeServices services, string id, long term, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan StopWithin = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan PullWithin = TimeSpan.FromMinutes(5);
@@ -54,6 +54,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
                 VolumeOperationKind.Backup => BackUpAsync(),
                 VolumeOperationKind.Verify => VerifyAsync(),
                 VolumeOperationKind.Move => MoveAsync(),
+                VolumeOperationKind.Upgrade => UpgradeAsync(),
                 _ => ReplaceAsync(),
             }).ConfigureAwait(false);
             services.Log.LogInformation("The {Operation} of volume {Volumes} is complete", kind.Word(), Names);
@@ -200,58 +201,6 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
             await Task.Delay(LookInterval, services.Time, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task MoveAsync()
-    {
-        await PullImagesAsync().ConfigureAwait(false);
-        var standby = await FindStandbyAsync().ConfigureAwait(false);
-        await (standby is null ? TransferAsync() : SwitchOverAsync(standby)).ConfigureAwait(false);
-    }
-
-    /// <returns>Null: the destination has no standby with all the data of the volumes.</returns>
-    private async Task<StandbyPlace?> FindStandbyAsync()
-    {
-        if (_volumes is not [var volume] || volume.SyncedStandby() is not { } place || place.NodeId != Operation.NodeId) return null;
-        return await TryAskSourceAsync(VolumeMethods.CheckStandby).ConfigureAwait(false) ? place : null;
-    }
-
-    // The phase of a standby does not change while the operation is exclusive.
-    private async Task SwitchOverAsync(StandbyPlace place)
-    {
-        await StopWritersAsync().ConfigureAwait(false);
-        await ChangeAsync((_, volume, operation) => volume.SyncedStandby()?.Generation == place.Generation
-            ? volume.With(operation.From(place))
-            : throw new VolumeException("The standby has fallen behind meanwhile")).ConfigureAwait(false);
-        await _region.DetachStandbyAsync(_volumes[0], place, cancellationToken).ConfigureAwait(false);
-        await SwitchAsync().ConfigureAwait(false);
-    }
-
-    private async Task TransferAsync()
-    {
-        var work = new VolumeWork(_volumes);
-        await using var receiver = await _region.OpenAsync(Worker, VolumeMethods.Receive, work, cancellationToken).ConfigureAwait(false);
-        await using var sender = await _region.OpenAsync(Source, VolumeMethods.Send, work, cancellationToken).ConfigureAwait(false);
-        await using var transfer = new VolumeTransfer(sender, receiver);
-
-        var expected = await transfer.CatchUpAsync(services.Time, cancellationToken).ConfigureAwait(false);
-        await ChangeAsync((_, volume, operation) => volume.With(operation with { ExpectedPause = expected })).ConfigureAwait(false);
-        if (expected > Operation.MaxPause)
-            throw new VolumeException($"The last pass would take about {expected.TotalSeconds:0.000} s, which is more than -max-pause. Nothing was stopped");
-
-        await StopWritersAsync().ConfigureAwait(false);
-        await transfer.PassAsync(isLast: true, cancellationToken).WaitAsync(StopWithin + (10 * expected), services.Time, cancellationToken)
-            .ConfigureAwait(false);
-        await transfer.Received.WaitAsync(CleanWithin, services.Time, cancellationToken).ConfigureAwait(false);
-        await SwitchAsync().ConfigureAwait(false);
-    }
-
-    private async Task PullImagesAsync()
-    {
-        using var limit = new CancellationTokenSource(PullWithin, services.Time);
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, limit.Token);
-        var claims = _volumes.SelectMany(_region.State.ClaimsOf).DistinctBy(claim => claim.Id);
-        await Task.WhenAll(claims.Select(claim => _region.PullImagesAsync(Worker, claim, next: null, deadline.Token))).ConfigureAwait(false);
-    }
-
     private async Task StopWritersAsync()
     {
         // As owners, the stopped instances wait for this volume instead of starting on another of its name.
@@ -307,7 +256,7 @@ internal sealed class OperationRun(VolumeServices services, string id, long term
 
     private Task RecordSwitchAsync() => ChangeAsync((state, volume, operation) => VolumeDuties.Interruption(state, volume, operation) is { } problem
         ? throw new VolumeException(problem)
-        : volume.SwitchTo(state.FindNode(Worker)!, operation.Generation).End(null, Now));
+        : volume.Complete(state.FindNode(Worker)!, Now));
 
     private Task<byte[]> AskWithRepositoriesAsync(string method) =>
         _region.AskAsync(Worker, method, new VolumeWork(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]), cancellationToken);

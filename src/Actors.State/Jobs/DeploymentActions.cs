@@ -1,5 +1,6 @@
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.State.Jobs;
 
@@ -8,8 +9,12 @@ public static class DeploymentActions
 {
     /// <summary>The version that a job returns to when a user fails its deployment: the last one known to be good, as when it fails by itself; null: it stays.</summary>
     public static ulong? RevertTarget(RegionState region, Deployment deployment) => deployment.TaskGroups.Values.Any(g => g.AutoRevert)
-        ? region.FindJob(deployment.JobId)?.Versions.FirstOrDefault(v => v.Stable == true && v.Version < deployment.JobVersion)?.Version
+        ? WorkingVersions(region, deployment).FirstOrDefault(version => version.Version < deployment.JobVersion)?.Version
         : null;
+
+    /// <summary>The versions of a deployment's job that have worked and still could, the newest first.</summary>
+    public static IEnumerable<Job> WorkingVersions(RegionState region, Deployment deployment) =>
+        (region.FindJob(deployment.JobId)?.Versions ?? []).Where(version => version.Stable == true && UpgradeRules.WhyUnfit(region, version) is null);
 
     /// <summary>The change that a user's action comes to, or why it can't be carried out.</summary>
     internal static (DeploymentChange? Change, string? Problem) Resolve(RegionState region, Deployment deployment, OperateDeployment command) => !deployment.Active

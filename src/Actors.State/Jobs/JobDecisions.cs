@@ -1,6 +1,7 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.State.Jobs;
 
@@ -121,6 +122,7 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.Invalid, $"job {state.Id} has version {current.Version}: can't revert to the version that it has");
         if (state.FindVersion(command.Version) is not { } earlier)
             return Decision.Refuse(RefusalKind.NotFound, $"job {state.Id} has no version {command.Version}: it has {string.Join(", ", state.Versions.Select(v => v.Version))}");
+        if (UpgradeRules.WhyUnfit(region, earlier) is { } unfit) return Decision.Refuse(RefusalKind.Conflict, unfit);
 
         var version = AsVersionOf(SingleWriters.Limit(region, ScaledCounts.Keep(state, earlier)) with { Stop = false }, state, region, context);
         return NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, submission: state.FindSubmission(command.Version));

@@ -42,7 +42,7 @@ public static class BackupRules
     {
         if (!volume.WantsBackups()) return false;
         if (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed) return RetryAt(failed) <= now;
-        return DueAt(volume, now) <= now || volume.LacksBase();
+        return DueAt(volume, now) <= now || volume.LacksBase() || volume.LastBackup()?.At < volume.Data?.UpgradedAt;
     }
 
     public static bool IsVerificationDue(HostVolume volume, DateTimeOffset now) =>

@@ -73,7 +73,8 @@ public static class HostVolumes
     public static IEnumerable<Job> JobsWorkedFor(this RegionState region, NodeId node) =>
         from volume in region.Operator.HostVolumes.Values
         let operation = volume.Data?.Operation
-        let works = operation is { Kind: VolumeOperationKind.Move } or { Replay: not null } && operation.NodeId == node.ToString()
+        let works = operation is { Kind: VolumeOperationKind.Move or VolumeOperationKind.Upgrade } or { Replay: not null }
+            && operation.NodeId == node.ToString()
         where works || volume.Data?.Standby?.Place?.NodeId == node.ToString()
         let source = works ? operation!.SourceId : null
         from user in region.UsersOf(region.Operator.HostVolumes.GetValueOrDefault(source ?? volume.Id, volume))

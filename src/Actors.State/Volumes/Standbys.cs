@@ -60,7 +60,7 @@ public static class Standbys
         var place = volume.Data!.Standby!.Place!;
         var move = new VolumeOperation(id.ToString("D"), VolumeOperationKind.Move, now) { NodeId = place.NodeId, IsAutomatic = true };
         var free = volume.Data.Operation is null ? volume : volume.End("The standby took over", now);
-        return free.With(move.From(place)).SwitchTo(node, place.Generation).End(null, now);
+        return free.With(move.From(place)).Complete(node, now);
     }
 
     /// <summary>A move that takes the files of a standby.</summary>

@@ -32,6 +32,7 @@ public static class VolumeOperations
     public static VolumeOperation? TakeOver(VolumeOperation operation, long term, DateTimeOffset now) => operation switch
     {
         { Term: 0 } => operation with { Term = term },
+        { Kind: VolumeOperationKind.Upgrade, IsStaged: true } => operation with { Term = term },
         { IsExclusive: true } or { Kind: VolumeOperationKind.Import } or { Failures: >= MostRestarts } => null,
         _ => operation with
         {
@@ -61,7 +62,7 @@ public static class VolumeOperations
         if (readsBackup && operation.Backup is null) return $"Volume {name} has no backup";
         if (operation.Backup is { IsMissing: true } lost) return $"The target lacks backup {lost.Id}. {BackupRules.WhenMissing}";
         if (kind == VolumeOperationKind.Verify) return null;
-        var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move;
+        var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move or VolumeOperationKind.Upgrade && !operation.IsStaged;
         if (readsFiles && volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
         if (kind != VolumeOperationKind.Backup && volume.HostPath.Length > 0)
             return $"Volume {name} is the registered directory {volume.HostPath}, which is never moved or replaced. Restore a backup with -as instead";
@@ -76,6 +77,7 @@ public static class VolumeOperations
         }
 
         if (WhyTooOld(node) is { } tooOld) return tooOld;
+        if (kind == VolumeOperationKind.Upgrade && UpgradeRules.Obstacle(region, volume) is { } unfit) return unfit;
         if (kind == VolumeOperationKind.Move && operation.NodeId == volume.NodeId) return $"Volume {name} is on node {nodeName} already";
         return readsFiles && region.StatusOf(volume) != HostVolumes.Ready ? $"Volume {name} is {region.StatusOf(volume)} on node {nodeName}" : null;
     }
@@ -107,6 +109,14 @@ public static class VolumeOperations
         Generation = generation,
         Data = volume.Data is { } data ? data with { LaterGeneration = 0, Standby = null } : null,
     };
+
+    /// <summary>Gives a volume the files that its operation has prepared on a node, and ends that.</summary>
+    public static HostVolume Complete(this HostVolume volume, Node node, DateTimeOffset now)
+    {
+        var operation = volume.Data!.Operation!;
+        var marked = volume with { Data = volume.Data with { UpgradedAt = UpgradeRules.UpgradedAfter(volume, operation) } };
+        return marked.SwitchTo(node, operation.Generation).End(null, now);
+    }
 
     private static VolumeOperation NotRepeated(VolumeOperation ended) =>
         ended.Kind == VolumeOperationKind.Restore ? ended with { IsAutomatic = false } : ended;

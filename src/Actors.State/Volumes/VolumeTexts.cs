@@ -55,6 +55,8 @@ public static class VolumeTexts
         var (first, operation) = (volumes[0], volumes[0].Data!.Operation!);
         List<string> lines = [$"Volumes: {string.Join(", ", volumes.Select(volume => volume.Name))}"];
         if (operation.Backup is { } backup) lines.Add($"Backup:  {backup.Id} from {Time(backup.At, now)}");
+        if (operation.Kind == VolumeOperationKind.Restore && operation.Backup?.At < first.Data!.UpgradedAt)
+            lines.Add("This backup is from before the upgrade of the database. Afterwards, the job needs the earlier image again.");
         if (operation.Replay is { To: { } to }) lines.Add($"Archive: the commits until {Time(to, now)}");
         else if (operation.Replay is not null && ArchiveEnd(first) is { } end) lines.Add($"Archive: all its commits, until {Time(end, now)}");
         if (region.CopiesOf(first).FirstOrDefault(found => found.Copy.Generation == operation.CopyGeneration) is { } copy)
@@ -76,7 +78,14 @@ public static class VolumeTexts
         if (volume.Data?.Operation is not { } operation) return null;
         var node = NodeId.TryParse(operation.NodeId, out var id) ? region.FindNode(id)?.Name : null;
         var place = node is null ? "" : $" {(operation.Kind == VolumeOperationKind.Move ? "to" : "on")} node {node}";
-        var step = operation.Term == 0 ? "waits for its turn" : operation.IsExclusive ? "stops the groups that use it" : "is copying files";
+        var step = operation switch
+        {
+            { Term: 0 } => "waits for its turn",
+            { Upgrade.Migration: not null } => "stops the database, and converts its files",
+            { Upgrade: not null } => "is rehearsed on a copy",
+            { IsExclusive: true } => "stops the groups that use it",
+            _ => "is copying files",
+        };
         var pause = operation.ExpectedPause is { } expected
             ? string.Create(CultureInfo.InvariantCulture, $". Expected pause: {expected.TotalSeconds:0.0} s, plus their stop and start")
             : "";

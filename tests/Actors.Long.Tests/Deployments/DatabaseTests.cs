@@ -7,7 +7,7 @@ namespace Actors.Long.Tests.Deployments;
 [Collection(Collections.Machines)]
 public sealed class DatabaseTests(BaseImage dotnet, ReleaseRegion region, ITestOutputHelper log) : ReleaseCase(dotnet, region, log)
 {
-    private const string Later = "18";
+    private const string Later = ReleaseRegion.LaterVersion;
 
     private const string TextDump = """
         --
@@ -74,9 +74,9 @@ public sealed class DatabaseTests(BaseImage dotnet, ReleaseRegion region, ITestO
     }
 
     [Fact]
-    public async Task Another_major_version_is_refused_and_the_way_that_the_refusal_names_keeps_the_rows()
+    public async Task Another_major_version_is_refused_and_a_forced_one_is_rolled_back()
     {
-        await Region.ImportPostgresAsync(FindLaterPrograms());
+        await Region.ImportLaterPostgresAsync();
         foreach (var machine in Enumerable.Range(0, ContainerRegion.Machines))
             await BaseImage.RunAsync("docker", "-H", Region.Socket(machine), "tag", $"postgres:{Later}", "postgres:bookworm");
         using var app = await DeployAsync("major", 8430);
@@ -87,6 +87,7 @@ public sealed class DatabaseTests(BaseImage dotnet, ReleaseRegion region, ITestO
             app.WriteSettings(tag);
             var refusal = await app.PbmAsync("up -yes", exitCode: 1);
             Assert.Contains($"would run PostgreSQL {Later}, which cannot open the files of PostgreSQL", refusal, StringComparison.Ordinal);
+            Assert.Contains("pbm up -upgrade db", refusal, StringComparison.Ordinal);
         }
 
         Assert.Equal(0, (int)(await Region.GetAsync("/v1/job/major"))["Version"]!);
@@ -96,27 +97,6 @@ public sealed class DatabaseTests(BaseImage dotnet, ReleaseRegion region, ITestO
         Assert.Contains("is not compatible with this version", forced, StringComparison.Ordinal);
         Log.WriteLine($"=== a forced deployment was back after {Stopwatch.GetElapsedTime(begun).TotalSeconds:0} s");
         Assert.Equal([7], await app.ListAsync("/tickets"));
-
-        app.WriteSettings(more: $$"""service "next" { image = "postgres:{{Later}}" }""");
-        await app.PbmAsync("up -yes");
-        await app.PbmAsync("db dump -service db rows.dump");
-        await app.PbmAsync("db load -yes -service next rows.dump");
-        var rows = await app.PbmAsync(["db", "shell", "-service", "next", "-c", "SELECT 'ticket ' || number FROM tickets"]);
-        Assert.Contains("ticket 7", rows, StringComparison.Ordinal);
-
-        app.WriteSettings(hasDatabase: false, more: $$"""
-            service "next" {
-              image      = "postgres:{{Later}}"
-              connection = "db"
-            }
-            """);
-        await app.PbmAsync("up -yes");
-        Assert.Equal([7], await app.ListAsync("/tickets"));
         await app.PbmAsync("stop major");
     }
-
-    // Only later versions have this program.
-    private static string FindLaterPrograms() =>
-        Environment.GetEnvironmentVariable("PATH")!.Split(':').FirstOrDefault(folder => File.Exists(Path.Combine(folder, "pg_combinebackup")))
-        ?? throw new InvalidOperationException($"This test needs the programs of PostgreSQL {Later} in the PATH. tests/run installs them with micromamba.");
 }

@@ -48,6 +48,12 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
             await db.Database.ExecuteSqlAsync($"INSERT INTO tickets (number, COLUMN) VALUES ({number}, 'written')");
             await File.WriteAllTextAsync($"Uploads/{number}", "");
         });
+        app.MapPost("/orders/{number}", async (long number, DeskDb db) =>
+        {
+            await using var transaction = await db.Database.BeginTransactionAsync();
+            await db.Database.ExecuteSqlAsync($"INSERT INTO tickets (number, COLUMN) VALUES ({number}, 'ordered')");
+            await transaction.CommitAsync();
+        });
         app.Run();
 
         class DeskDb(DbContextOptions<DeskDb> options) : DbContext(options);
@@ -68,8 +74,13 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     /// <summary>It keeps its database in a file of its volume instead.</summary>
     public bool UsesSqlite { get; init; }
 
+    /// <summary>Its database has a standby. It runs on every machine, keeps its connections, and has no volume of its own.</summary>
+    public bool HasStandby { get; init; }
+
     /// <summary>Another folder for the project, whose program then migrates by itself when it gets the argument <c>migrate</c>.</summary>
     public string? OneOffProject { get; init; }
+
+    public string Name => name;
 
     public IReadOnlyDictionary<string, string> User => _user;
 
@@ -96,15 +107,13 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
 
     /// <summary>The environment <c>staging</c> has the next port.</summary>
     /// <param name="databaseTag">Null: that of this machine's PostgreSQL.</param>
-    /// <param name="more">Further blocks.</param>
-    public void WriteSettings(string? databaseTag = null, bool hasDatabase = true, string more = "") => Write("deploy.hcl", $$"""
+    public void WriteSettings(string? databaseTag = null) => Write("deploy.hcl", $$"""
         name = "{{name}}"
         service "web" {
-          volume  = "Uploads"
+          {{(HasStandby ? $"count = {ContainerRegion.Machines}" : "volume = \"Uploads\"")}}
           address = "http://:{{port}}"
         }
-        {{(UsesSqlite || !hasDatabase ? "" : $"service \"db\" {{ image = \"postgres:{databaseTag ?? ReleaseRegion.PostgresVersion}\" }}")}}
-        {{more}}
+        {{(UsesSqlite ? "" : DescribeDatabase(databaseTag ?? ReleaseRegion.PostgresVersion))}}
         environment "staging" {
           namespace = "staging"
           service "web" { address = "http://:{{port + 1}}" }
@@ -118,6 +127,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     {
         var code = Program.Replace("LABEL", label).Replace("COLUMN", column).Replace("REPORT_STATUS", isReportBroken ? "500" : "200");
         code = code.Replace("START", OneOffProject is null ? "" : MigrateOnRequest);
+        if (HasStandby) code = code.Replace(";Pooling=false", ";Maximum Pool Size=20").Replace("// Every request needs the password.", "");
         Write("Program.cs", UsesSqlite ? code.Replace("UseNpgsql", "UseSqlite") : code);
     }
 
@@ -140,25 +150,38 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
 
     public async Task<string> PbmAsync(string[] arguments, int exitCode = 0)
     {
-        await using var pbm = PbmProcess.StartProgram("env", ["-C", _folder.Path, "dotnet", "exec", PbmProcess.Program, .. arguments], _user);
+        await using var pbm = StartPbm(arguments);
         var code = await pbm.EndAsync(TimeSpan.FromMinutes(20));
         log.WriteLine($"{DateTime.UtcNow:T} $ pbm {string.Join(' ', arguments)}\n{pbm.Output}");
         Assert.True(code == exitCode, $"pbm {string.Join(' ', arguments)} ended with {code}:\n{pbm.Output}");
         return pbm.Output;
     }
 
-    public Task<string> ReadAsync(string path) => _http.GetStringAsync(new Uri(Sites[0] + path));
+    public PbmProcess StartPbm(string[] arguments)
+    {
+        _user["NOMAD_ADDR"] = $"https://{region.Address(region.Entrance)}:4646";
+        return PbmProcess.StartProgram("env", ["-C", _folder.Path, "dotnet", "exec", PbmProcess.Program, .. arguments], _user);
+    }
+
+    public Task<string> ReadAsync(string path) => _http.GetStringAsync(new Uri(Sites[region.Entrance] + path));
 
     public async Task<List<long>> ListAsync(string path, bool ofStaging = false) =>
-        (await _http.GetFromJsonAsync<List<long>>($"http://{region.Address(0)}:{(ofStaging ? port + 1 : port)}{path}"))!;
+        (await _http.GetFromJsonAsync<List<long>>($"http://{region.Address(region.Entrance)}:{(ofStaging ? port + 1 : port)}{path}"))!;
 
     public async Task AddTicketAsync(long number)
     {
-        using var answer = await _http.PostAsync(new Uri($"{Sites[0]}/tickets/{number}"), null);
+        using var answer = await _http.PostAsync(new Uri($"{Sites[region.Entrance]}/tickets/{number}"), null);
         answer.EnsureSuccessStatusCode();
     }
 
     public string PathOf(string file) => Path.Combine(OneOffProject ?? _folder.Path, file);
+
+    private string DescribeDatabase(string tag) => $$"""
+        service "db" {
+          image = "postgres:{{tag}}"
+          {{(HasStandby ? "standby = true" : "")}}
+        }
+        """;
 
     private void Write(string file, string text) => File.WriteAllText(PathOf(file), text);
 }

@@ -9,20 +9,31 @@ namespace Actors.Long.Tests.Deployments;
 /// <summary>Three machines with containers and a target for backups.</summary>
 public sealed class ReleaseRegion : ContainerRegion
 {
+    public const string LaterVersion = "18";
+
     private Task? _import;
+    private Task? _laterImport;
 
     /// <summary>That of this machine's PostgreSQL, such as <c>15</c>.</summary>
     public static string PostgresVersion { get; } = Path.GetFileName(Path.GetDirectoryName(Bank.Programs))!;
 
     protected override bool HasBackups => true;
 
+    /// <summary>The machine that commands and requests go to first.</summary>
+    public int Entrance { get; set; }
+
     /// <summary>Gives all engines this machine's PostgreSQL under the name of the official image.</summary>
     public Task ImportPostgresAsync() => _import ??= ImportPostgresAsync(Bank.Programs);
+
+    /// <summary>The same for <see cref="LaterVersion"/>. Only later versions have the program by which it is found.</summary>
+    public Task ImportLaterPostgresAsync() => _laterImport ??= ImportPostgresAsync(
+        Environment.GetEnvironmentVariable("PATH")!.Split(':').FirstOrDefault(folder => File.Exists(Path.Combine(folder, "pg_combinebackup")))
+        ?? throw new InvalidOperationException($"This test needs PostgreSQL {LaterVersion} in the PATH. tests/run installs it with micromamba."));
 
     /// <summary>Reads a route from the first server that answers it. That is much faster than a start of <c>pbm</c>.</summary>
     public Task<JsonNode> GetAsync(string route)
     {
-        var attempt = 0;
+        var attempt = Entrance;
         return Eventually.DespiteHttpErrors.BecomesAsync(ReadAsync, _ => true, $"a server answers {route}", TimeSpan.FromMinutes(3));
 
         async Task<JsonNode> ReadAsync()
@@ -41,7 +52,7 @@ public sealed class ReleaseRegion : ContainerRegion
     }
 
     /// <param name="programs">The folder of the programs of a PostgreSQL.</param>
-    public async Task ImportPostgresAsync(string programs)
+    private async Task ImportPostgresAsync(string programs)
     {
         using var folder = new TemporaryFolder("postgres-image-");
         var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "postgres-image.sh");

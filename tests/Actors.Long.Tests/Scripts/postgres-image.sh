@@ -14,13 +14,14 @@ data=/var/lib/postgresql/data
 mkdir -p "$root"/{bin,etc,var/lib/postgresql}
 install -d -m 1777 "$root/tmp" "$root/var/run/postgresql"
 cp /bin/busybox "$root/bin/"
-for program in sh sleep su id cat mkdir chmod chown gzip sync touch mv rm; do ln -s busybox "$root/bin/$program"; done
-programs=("$bin"/{postgres,initdb,psql,pg_isready,pg_dump,pg_restore,pgbench})
+for program in sh sleep su id cat mkdir chmod chown gzip sync touch mv rm cp uname; do ln -s busybox "$root/bin/$program"; done
+programs=("$bin"/{postgres,initdb,psql,pg_isready,pg_dump,pg_dumpall,pg_restore,pg_basebackup,pgbench})
+modules=("${bin%/bin}"/lib/{plpgsql,dict_snowball,libpqwalreceiver}.so)
 ln -s "${programs[@]}" "$root/bin/"
-cp -rL --parents "${programs[@]}" "${bin%/bin}"/lib/{plpgsql,dict_snowball}.so "$share"/{postgres.bki,*.sql,*.sample,sql_features.txt} \
+cp -rL --parents "${programs[@]}" "${modules[@]}" "$share"/{postgres.bki,*.sql,*.sample,sql_features.txt} \
   "$share"/{extension/plpgsql*,timezonesets,tsearch_data} "$root"
 for zones in /usr/share/zoneinfo "$share/zoneinfo"; do [ ! -d "$zones" ] || cp -rL --parents "$zones"/{UTC,Etc} "$root"; done
-ldd "${programs[@]}" | grep -o '/[^ :]*\.so[^ :)]*' | xargs realpath --no-symlinks | sort -u | xargs cp -L --parents -t "$root"
+ldd "${programs[@]}" "${modules[@]}" | grep -o '/[^ :]*\.so[^ :)]*' | xargs realpath --no-symlinks | sort -u | xargs cp -L --parents -t "$root"
 find "$root" -type d ! -perm -005 -exec chmod go+rx {} +
 printf '%s\n' root:x:0:0::/:/bin/sh postgres:x:999:999::/:/bin/sh >"$root/etc/passwd"
 printf '%s\n' root:x:0: postgres:x:999: >"$root/etc/group"

@@ -26,6 +26,8 @@ internal static class UpPlan
             cli.Out.WriteLine((index == 0 ? "Plan     " : "         ") + Line(group, job, cli));
         foreach (var (index, migration) in plan.Migrations.Index())
             cli.Out.WriteLine((index == 0 ? "Migrate  " : "         ") + migration.Describe());
+        if (plan.Upgrade is { } upgrade)
+            cli.Out.WriteLine($"Upgrade  {upgrade}");
         if (invocation.Flags.IsOn("verbose"))
             cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
         foreach (var line in PlacementFailures.Describe(plan.Changes.FailedGroups.Where(group => !plan.WaitsForVolume(group.Name)), plan.Changes.Failed))

@@ -65,7 +65,7 @@ internal static class JobStatusCommand
         if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta[TaskMeta.Standby] is not ""))
         {
             var volumes = await api.Volumes.ListStatusAsync(ns, invocation.Cancellation).ConfigureAwait(false);
-            await ShowStandbysAsync(invocation, volumes.Where(volume => volume.Jobs.Contains(id))).ConfigureAwait(false);
+            VolumeDataView.ShowStandbys(invocation, volumes.Where(volume => volume.Jobs.Contains(id)));
         }
 
         if (invocation.Flags.IsOn("short"))
@@ -82,9 +82,6 @@ internal static class JobStatusCommand
         if (string.Join('\n', lines) is { Length: > 0 } text)
             await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Health")}\n{text}").ConfigureAwait(false);
     }
-
-    private static Task ShowStandbysAsync(Invocation invocation, IEnumerable<ApiVolumeStatus> volumes) =>
-        VolumeDataView.Standbys(invocation, volumes) is { } section ? invocation.Cli.Out.WriteLineAsync(section) : Task.CompletedTask;
 
     // A parent has no allocations of its own: what it launched takes their place.
     private static async Task ShowChildrenAsync(Invocation invocation, ApiClient api, ApiJob job, ApiJobSummary summary, string ns)
@@ -156,7 +153,7 @@ internal static class JobStatusCommand
             : List(jobs, health, invocation.Setting("namespace") == "*", invocation.Cli.Time)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: true)).ConfigureAwait(false);
         var volumes = await api.Volumes.ListStatusAsync(null, invocation.Cancellation).ConfigureAwait(false);
-        await ShowStandbysAsync(invocation, volumes).ConfigureAwait(false);
+        VolumeDataView.ShowStandbys(invocation, volumes);
         VolumeDataView.WarnOfProblems(invocation.Cli, volumes);
         await OtherNamespaces.MentionAsync(invocation, api, (all, cancellation) => api.Jobs.ListAsync(all, cancellation), "jobs").ConfigureAwait(false);
         return 0;

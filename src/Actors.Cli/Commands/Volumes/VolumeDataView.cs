@@ -21,11 +21,10 @@ internal static class VolumeDataView
             cli.Error.WriteLine($"\nWarning for volume {string.Join(", ", alike)}: {alike.Key}.");
     }
 
-    /// <returns>A section that begins with an empty line; null: none of the volumes has a standby.</returns>
-    public static string? Standbys(Invocation invocation, IEnumerable<ApiVolumeStatus> volumes)
+    public static void ShowStandbys(Invocation invocation, IEnumerable<ApiVolumeStatus> volumes)
     {
         var lines = volumes.Where(volume => volume.Standby is not "").Select(volume => $"{volume.Name}: {volume.Standby}.").ToList();
-        return lines.Count == 0 ? null : $"\n{Output.Heading(invocation, "Standbys")}\n{string.Join('\n', lines)}";
+        if (lines.Count > 0) invocation.Cli.Out.WriteLine($"\n{Output.Heading(invocation, "Standbys")}\n{string.Join('\n', lines)}");
     }
 
     public static void Warn(CliContext cli, IReadOnlyList<ApiVolumeStatus> volumes)

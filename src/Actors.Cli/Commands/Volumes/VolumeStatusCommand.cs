@@ -50,7 +50,9 @@ internal static class VolumeStatusCommand
             return 0;
         await invocation.Cli.Out.WriteLineAsync(volumes.Count == 0 ? "No dynamic host volumes" : VolumeView.Table(volumes, invocation.Flags.IsOn("verbose"))).ConfigureAwait(false);
         var data = await api.Volumes.ListStatusAsync(null, invocation.Cancellation).ConfigureAwait(false);
-        VolumeDataView.Warn(invocation.Cli, [.. data.IntersectBy(volumes.Select(volume => volume.Id), volume => volume.Id)]);
+        var listed = data.IntersectBy(volumes.Select(volume => volume.Id), volume => volume.Id).ToList();
+        VolumeDataView.ShowStandbys(invocation, listed);
+        VolumeDataView.Warn(invocation.Cli, listed);
         return 0;
     }
 }

@@ -24,7 +24,7 @@ internal sealed class KnownPasswords(string folder)
     public void Replace(string volumeId, VolumeOperationKind? cause)
     {
         if (cause is VolumeOperationKind.Restore or VolumeOperationKind.Import) Write(volumeId, Unknown);
-        else Forget(volumeId);
+        else if (cause != VolumeOperationKind.Upgrade) Forget(volumeId);
     }
 
     public void Forget(string volumeId)

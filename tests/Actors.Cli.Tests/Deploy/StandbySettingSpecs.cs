@@ -1,0 +1,37 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Actors.Deploy.Databases;
+using Actors.JobSpec;
+
+namespace Actors.Cli.Tests.Deploy;
+
+public sealed class StandbySettingSpecs : TestCompose
+{
+    private const string Rows = "rows:/var/lib/postgresql/data";
+
+    [Fact]
+    public void A_compose_file_asks_for_a_standby_and_the_settings_file_wins()
+    {
+        var off = DeployFile.Parse("service \"db\" { standby = false }", DeployFile.Name).Settings!;
+
+        Assert.True(StandbyCheck.IsWanted(JobOf("postgres:17", Rows)));
+        Assert.False(StandbyCheck.IsWanted(Valid(With("postgres:17", Rows), Target with { Settings = off }).Job));
+        StandbyCheck.Run(JobOf("postgres:17", Rows), hasServers: true);
+    }
+
+    [Theory]
+    [InlineData("postgres:17", Rows, false, "a region with 3 servers")]
+    [InlineData("postgres:12", Rows, true, "PostgreSQL 13 or later")]
+    [InlineData("postgres:17", Rows + ", 'more:/tablespace'", true, "only one volume")]
+    [InlineData("redis:7", "rows:/data", true, "Only a PostgreSQL")]
+    public void A_standby_that_cannot_work_is_refused(string image, string volumes, bool hasServers, string reason)
+    {
+        var refusal = Assert.Throws<DeployException>(() => StandbyCheck.Run(JobOf(image, volumes), hasServers));
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+    }
+
+    private static string With(string image, string volumes) =>
+        $"services:\n  db:\n    image: {image}\n    volumes: [{volumes}]\n    x-standby: true\nvolumes:\n  rows:\n  more:";
+
+    private Job JobOf(string image, string volumes) => Valid(With(image, volumes)).Job!;
+}

@@ -1,0 +1,143 @@
+using System.Diagnostics;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Actors.Journey.Fixtures;
+using Actors.Long.Tests.Deployments;
+using Actors.Testing;
+using Xunit.Abstractions;
+
+namespace Actors.Long.Tests.Databases;
+
+/// <summary>Random commands on a real PostgreSQL, with faults in between. After each, it must have every acknowledged row that nobody gave up.</summary>
+[Collection(Collections.Databases)]
+public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log) : StandbyCase(dotnet, log)
+{
+    private const int FewestSteps = 4;
+    private const double FaultShare = 0.5;
+
+    private Random _random = null!;
+    private JsonNode _volume = null!;
+    private bool _hasFault;
+
+    /// <summary>The orders that an undo keeps; null: the database has its first version.</summary>
+    private IReadOnlyList<long>? _beforeUpgrade;
+
+    private (string Name, bool MayFault, Func<Task> Run)[] Steps =>
+    [
+        ("rest", true, () => Task.Delay(TimeSpan.FromSeconds(5))),
+        ("backup", true, () => TryAsync("volume backup desk--db")),
+        ("move", true, () => TryAsync($"volume move -node node-{ContainerRegion.Others(MachineOf(_volume)).ElementAt(_random.Next(2))} desk--db")),
+        ("drain", true, DrainAsync),
+        ("restart", true, () => TryAsync("job restart -yes -group db desk")),
+        ("password", false, () => TryAsync("db password -yes")),
+        ("stop", false, StopAndStartAsync),
+        ("restore to a second", false, RestoreAsync),
+        ("upgrade or undo", false, () => _beforeUpgrade is null ? UpgradeAsync() : UndoAsync()),
+    ];
+
+    [Fact]
+    public async Task No_mix_of_commands_and_faults_loses_a_row()
+    {
+        _random = new Random(Seeds.Draw(Log.WriteLine));
+        await Region.ImportLaterPostgresAsync();
+        _volume = await DeployAsync();
+        var watch = Stopwatch.StartNew();
+        for (var taken = 0; taken < FewestSteps || watch.Elapsed < RandomRuns.Length; taken++)
+        {
+            var (name, mayFault, run) = Steps[_random.Next(Steps.Length)];
+            _hasFault = mayFault && (name == "rest" || _random.NextDouble() < FaultShare);
+            var (fault, cause) = _hasFault ? await DrawFaultAsync() : ("no fault", () => Task.CompletedTask);
+            Log.WriteLine($"{DateTime.UtcNow:T} step: {name}, with {fault}");
+            await Task.WhenAll(run(), cause());
+            _volume = await SettleAsync($"{name}, with {fault}");
+        }
+    }
+
+    private async Task<(string Name, Func<Task> Cause)> DrawFaultAsync()
+    {
+        (string Role, int Machine)[] victims =
+            [("primary", MachineOf(_volume)), ("standby", await FindStandbyAsync(_volume)), ("leader", await Region.FindLeaderAsync())];
+        var (role, machine) = victims[_random.Next(victims.Length)];
+        var delay = TimeSpan.FromSeconds(_random.NextDouble() * 8);
+        var length = TimeSpan.FromSeconds(_random.NextDouble() * 40);
+        var kind = _random.GetItems(["kill -9", "pause", "partition", "power cut"], 1)[0];
+        Region.Entrance = ContainerRegion.Others(machine).First();
+        return ($"{kind} of the {role}", CauseAsync);
+
+        async Task CauseAsync()
+        {
+            await Task.Delay(delay);
+            await (kind switch
+            {
+                "kill -9" => Region.CrashAgentAsync(machine),
+                "pause" => Region.Agent(machine).PauseForAsync(length / 2),
+                "partition" => ForAWhileAsync(() => Region.CutOffAsync(machine), () => Region.ReconnectAsync(machine)),
+                _ => ForAWhileAsync(() => CutPowerAsync(machine), () => PowerOnAsync(machine)),
+            });
+            await WaitForMachinesAsync();
+        }
+
+        async Task ForAWhileAsync(Func<Task> begin, Func<Task> end)
+        {
+            await begin();
+            await Task.Delay(length);
+            await end();
+        }
+    }
+
+    /// <summary>A command may fail only with a fault, or because the region has just begun a backup.</summary>
+    private async Task TryAsync(string command)
+    {
+        await using var pbm = App.StartPbm(command.Split(' '));
+        var code = await pbm.EndAsync(TimeSpan.FromMinutes(10));
+        Log.WriteLine($"{DateTime.UtcNow:T} $ pbm {command}\n{pbm.Output}");
+        Assert.True(code == 0 || _hasFault || pbm.Output.Contains("is still running", StringComparison.Ordinal), pbm.Output);
+    }
+
+    private async Task DrainAsync()
+    {
+        var node = (string)_volume["NodeID"]!;
+        await TryAsync($"node drain -enable -yes {node}");
+        await Eventually.IsSoAsync(
+            async () =>
+            {
+                await using var pbm = App.StartPbm(["node", "drain", "-disable", "-yes", node]);
+                return await pbm.EndAsync(Patience) == 0;
+            },
+            "the node takes work again",
+            Patience);
+    }
+
+    private async Task StopAndStartAsync()
+    {
+        await App.PbmAsync("stop desk");
+        await App.PbmAsync("job start desk");
+    }
+
+    // The archive begins anew whenever the volume gets other files.
+    private async Task RestoreAsync()
+    {
+        await App.PbmAsync(["db", "shell", "-database", "desk", "-c", "SELECT pg_switch_wal()"]);
+        await WaitAsync("no backup runs", volume => volume["Data"]!["Operation"] is null);
+        await TryAsync("volume backup desk--db");
+        await WaitAsync("the backup is made", volume => volume["Data"]!["Operation"] is null);
+        await CheckOrdersAsync("a backup");
+        var kept = Orders.Written;
+        await App.PbmAsync($"volume restore -yes -to {DateTime.UtcNow.ToString("O", CultureInfo.InvariantCulture)} desk--db");
+        GivenUp.UnionWith(Orders.Written.Except(kept));
+    }
+
+    private async Task UpgradeAsync()
+    {
+        _beforeUpgrade = Orders.Written;
+        App.WriteSettings(ReleaseRegion.LaterVersion);
+        await App.PbmAsync("up -yes -upgrade db");
+    }
+
+    private async Task UndoAsync()
+    {
+        await App.PbmAsync("undo -yes -data");
+        GivenUp.UnionWith(Orders.Written.Except(_beforeUpgrade!));
+        _beforeUpgrade = null;
+    }
+}

@@ -1,0 +1,147 @@
+using System.Diagnostics;
+using Actors.Journey.Fixtures;
+using Actors.Testing;
+using Xunit.Abstractions;
+
+namespace Actors.Long.Tests.Databases;
+
+[Collection(Collections.Databases)]
+public sealed class StandbyTests(BaseImage dotnet, ITestOutputHelper log) : StandbyCase(dotnet, log)
+{
+    /// <summary>Every second round hits the leader too. <c>ACTORS_MINUTES</c> adds rounds.</summary>
+    [Fact]
+    public async Task A_machine_that_loses_its_power_costs_no_row()
+    {
+        var volume = await DeployAsync();
+        var watch = Stopwatch.StartNew();
+        for (var round = 1; round <= 2 || watch.Elapsed < RandomRuns.Length; round++)
+        {
+            var leader = await Region.FindLeaderAsync();
+            if (round % 2 == 0 && MachineOf(volume) != leader)
+            {
+                await App.PbmAsync($"volume move -node node-{leader} desk--db");
+                volume = await SettleAsync("a move");
+            }
+
+            var dead = MachineOf(volume);
+            Orders.TakeLongestPause();
+            await CutPowerAsync(dead);
+            await WaitAsync("the standby takes over", found => MachineOf(found) != dead);
+            await CheckOrdersAsync($"power cut {round}{(dead == leader ? " of the leader" : "")}");
+            await PowerOnAsync(dead);
+            volume = await SettleAsync("its return");
+            Assert.Equal("", (string?)volume["DataProblem"]);
+        }
+
+        Assert.Contains($"Node node-{MachineOf(volume)} leads, and took over at", await App.PbmAsync("why desk"), StringComparison.Ordinal);
+        await CutPowerAsync(await FindStandbyAsync(volume));
+        await WaitAsync("the primary commits alone", found => PhaseOf(found) != "InSync");
+        await CheckOrdersAsync("a power cut of the standby");
+        Assert.Contains("Commits have had only one copy since", await App.PbmAsync("status desk"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_primary_that_is_cut_off_with_its_application_acknowledges_nothing_that_the_new_one_lacks()
+    {
+        var alone = MachineOf(await DeployAsync());
+        Assert.Contains("web", await BaseImage.RunAsync("docker", "-H", Region.Socket(alone), "ps", "--format", "{{.Names}}"), StringComparison.Ordinal);
+        Region.Entrance = ContainerRegion.Others(alone).First();
+        await Region.CutOffAsync(alone);
+        await Task.Delay(TimeSpan.FromMinutes(2));
+        Assert.DoesNotContain("db-", await BaseImage.RunAsync("docker", "-H", Region.Socket(alone), "ps", "--format", "{{.Names}}"), StringComparison.Ordinal);
+        await CheckOrdersAsync("two minutes without the primary's machine");
+
+        await Region.ReconnectAsync(alone);
+        await WaitForMachinesAsync();
+        Assert.NotEqual(alone, MachineOf(await SettleAsync("its return")));
+    }
+
+    [Fact]
+    public async Task A_standby_that_is_behind_does_not_take_over_and_becomes_a_copy()
+    {
+        var volume = await DeployAsync();
+        var (primary, standby) = (MachineOf(volume), await FindStandbyAsync(volume));
+        string[] docker = ["-H", Region.Socket(standby)];
+        await BaseImage.RunAsync("docker", [.. docker, "pause", $"actors-standby-{volume["ID"]}"]);
+        await WaitAsync("the primary commits alone", found => PhaseOf(found) == "Behind");
+        await CheckOrdersAsync("the stop of the standby");
+
+        await CutPowerAsync(primary);
+        await BaseImage.RunAsync("docker", [.. docker, "unpause", $"actors-standby-{volume["ID"]}"]);
+        await Task.Delay(TimeSpan.FromMinutes(1));
+        Assert.Equal(primary, MachineOf(await WaitAsync("the volume can be read", _ => true)));
+        Assert.Contains("Commits have had only one copy since", await App.PbmAsync("why desk"), StringComparison.Ordinal);
+        await WaitAsync("the standby is offered", found => found["Copies"]!.AsArray().Any(copy => (string?)copy!["NodeName"] == $"node-{standby}"));
+
+        await PowerOnAsync(primary);
+        Assert.Equal(primary, MachineOf(await SettleAsync("the return of the primary")));
+    }
+
+    [Fact]
+    public async Task A_drain_and_a_closed_node_switch_over_and_unlogged_rows_come_along()
+    {
+        var volume = await DeployAsync();
+        Assert.Contains("would take over with all commits", await App.PbmAsync($"why -if-lost {volume["NodeName"]}"), StringComparison.Ordinal);
+        foreach (var command in (string[])["node drain -enable -yes", "node eligibility -disable"])
+        {
+            var (node, standby) = ((string)volume["NodeID"]!, await FindStandbyAsync(volume));
+            await App.PbmAsync($"{command} {node}");
+            await WaitAsync("the standby takes over", found => MachineOf(found) == standby);
+            volume = await SettleAsync(command);
+            Assert.Contains("took over", (string?)volume["Standby"], StringComparison.Ordinal);
+            await App.PbmAsync($"node eligibility -enable {node}");
+        }
+
+        await App.PbmAsync(["db", "shell", "-c", "CREATE UNLOGGED TABLE cache AS SELECT 'warm' AS entry"]);
+        await App.PbmAsync("volume move desk--db");
+        await SettleAsync("a move with an unlogged table");
+        Assert.Contains("warm", await App.PbmAsync(["db", "shell", "-c", "TABLE cache"]), StringComparison.Ordinal);
+
+        await File.WriteAllTextAsync(App.PathOf("deploy.hcl"), (await File.ReadAllTextAsync(App.PathOf("deploy.hcl"))).Replace("standby = true", ""));
+        await App.PbmAsync("up -yes");
+        await CheckOrdersAsync("the removal of the standby");
+        await Eventually.IsSoAsync(
+            () => Task.FromResult(Enumerable.Range(0, ContainerRegion.Machines).All(HasNoStandby)), "the files of the standby are gone", Patience);
+    }
+
+    [Fact]
+    public async Task A_database_of_a_compose_file_in_another_namespace_has_a_standby_that_stops_with_its_job()
+    {
+        await Region.ImportLaterPostgresAsync();
+        await File.WriteAllTextAsync(App.PathOf("compose.yaml"), $$"""
+            name: notes
+            services:
+              db:
+                image: postgres:{{Deployments.ReleaseRegion.LaterVersion}}
+                environment: { POSTGRES_USER: ann, POSTGRES_PASSWORD: secret }
+                volumes: ['rows:/var/lib/postgresql']
+                x-standby: true
+            volumes:
+              rows:
+            """);
+        await App.PbmAsync("namespace apply staging");
+        await App.PbmAsync("up -yes -namespace staging");
+        await WaitForTextAsync("is in sync");
+        await App.PbmAsync(["db", "shell", "-namespace", "staging", "-c", "CREATE TABLE notes AS SELECT 'first note' AS text"]);
+        await App.PbmAsync("volume move -namespace staging notes--rows");
+        await WaitForTextAsync("took over");
+        await WaitForTextAsync("is in sync");
+        Assert.Contains("first note", await App.PbmAsync(["db", "shell", "-namespace", "staging", "-c", "TABLE notes"]), StringComparison.Ordinal);
+
+        await App.PbmAsync("stop -namespace staging notes");
+        foreach (var machine in Enumerable.Range(0, ContainerRegion.Machines))
+            await Eventually.BecomesAsync(() => BaseImage.RunAsync("docker", "-H", Region.Socket(machine), "ps", "-q"), running => running == "", "all stops");
+
+        Task WaitForTextAsync(string text) => Eventually.BecomesAsync(
+            async () => (string)(await Region.GetAsync("/v1/volumes/data?namespace=staging"))[0]!["Standby"]!,
+            said => said.Contains(text, StringComparison.Ordinal),
+            $"the status says \"{text}\"",
+            Patience);
+    }
+
+    private bool HasNoStandby(int machine)
+    {
+        var folder = Path.Combine(Region.Data(machine), "host_volumes", "standbys");
+        return !Directory.Exists(folder) || Directory.GetDirectories(folder).Length == 0;
+    }
+}

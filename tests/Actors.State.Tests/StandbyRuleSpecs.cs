@@ -1,0 +1,174 @@
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+using Actors.State.Volumes;
+using Xunit;
+
+namespace Actors.State.Tests;
+
+public sealed class StandbyRuleSpecs
+{
+    private const long Epoch = 5;
+
+    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
+    private static readonly Standby InSync = new(Epoch, Now) { Phase = StandbyPhase.InSync, Place = new StandbyPlace("node", 3, 0, 0) };
+    private static readonly Standby Behind = InSync with { Phase = StandbyPhase.Behind };
+    private static readonly FollowerReport Follower = new(Epoch) { HasFiles = true, LostFor = TimeSpan.Zero };
+    private static readonly StandbyFacts Well = new() { IsWanted = true, Primary = new PrimaryReport(Epoch) { IsCaughtUp = true }, Follower = Follower };
+    private static readonly StandbyFacts Lost = Well with { Primary = null, PrimarySilence = Seconds(15), Follower = Follower with { LostFor = Seconds(15) } };
+
+    [Fact]
+    public void A_standby_is_in_sync_only_after_the_primary_has_confirmed_a_new_epoch()
+    {
+        var joining = Next(Behind, Well)!;
+        Assert.Equal((StandbyPhase.Joining, Epoch + 1), (joining.Phase, joining.Epoch));
+        Assert.Equal(joining, Next(joining, Well with { Primary = new PrimaryReport(Epoch + 1) }));
+        Assert.Equal(StandbyPhase.InSync, Next(joining, Well with { Primary = new PrimaryReport(Epoch + 1) { IsConfirmed = true } })!.Phase);
+    }
+
+    [Theory]
+    [InlineData(15, 15, StandbyPhase.TakingOver)]
+    [InlineData(5, 15, StandbyPhase.TakingOver)]
+    [InlineData(4, 60, StandbyPhase.InSync)]
+    [InlineData(60, 14, StandbyPhase.InSync)]
+    public void It_takes_over_when_both_the_servers_and_the_standby_have_lost_the_primary(int silence, int lost, StandbyPhase expected) =>
+        Assert.Equal(expected, Next(InSync, Lost with { PrimarySilence = Seconds(silence), Follower = Follower with { LostFor = Seconds(lost) } })!.Phase);
+
+    [Fact]
+    public void A_standby_that_is_behind_becomes_a_copy_when_the_primary_is_down()
+    {
+        Assert.Equal(Behind, Next(Behind, Lost));
+        Assert.Null(Next(Behind, Lost with { IsPrimaryDown = true })!.Place);
+    }
+
+    [Fact]
+    public void Nothing_takes_over_for_a_stopped_job_or_without_its_files()
+    {
+        Assert.Equal(InSync, Next(InSync, Lost with { IsIdle = true }));
+        Assert.Equal(InSync, Next(InSync, Lost with { Follower = new FollowerReport(Epoch) }));
+        Assert.Equal(InSync, Next(InSync, Lost with { Follower = null }));
+    }
+
+    [Fact]
+    public void A_log_that_is_older_than_the_standby_does_not_count_as_in_sync()
+    {
+        var next = Next(InSync, Lost with { Follower = Lost.Follower! with { Epoch = 9 } })!;
+        Assert.Equal((StandbyPhase.Behind, 10), (next.Phase, next.Epoch));
+    }
+
+    [Fact]
+    public void The_record_stays_until_the_primary_has_heard_that_it_commits_alone()
+    {
+        var dropped = Next(InSync, Well with { IsWanted = false })!;
+        Assert.Equal(dropped, Next(dropped, new StandbyFacts()));
+        Assert.Null(Next(dropped, new StandbyFacts { Primary = new PrimaryReport(dropped.Epoch) }));
+    }
+
+    [Fact]
+    public void Whenever_leaders_die_and_orders_are_late_no_takeover_lacks_a_commit()
+    {
+        var takeovers = Enumerable.Range(0, 3000).Count(seed => new World(seed).Run());
+        Assert.InRange(takeovers, 500, 3000);
+    }
+
+    private static TimeSpan Seconds(int seconds) => TimeSpan.FromSeconds(seconds);
+
+    private static Standby? Next(Standby standby, StandbyFacts facts) => StandbyRules.Next(standby, facts, Now);
+
+    /// <summary>Two nodes and any number of leaders, each of which may act on an earlier record, and die between its order and its write.</summary>
+    private sealed class World(int seed)
+    {
+        private readonly Random _random = new(seed);
+        private readonly List<Standby> _log = [StandbyRules.Begin(Now)];
+        private long _obeyed;
+        private long? _awaited;
+        private long _lastAlone;
+        private long _written;
+        private long _acknowledged;
+        private long _generation;
+        private long _received;
+        private bool _streams;
+        private bool _hasTakenOver;
+
+        /// <returns>Whether the standby has taken over.</returns>
+        public bool Run()
+        {
+            for (var step = 0; step < 400; step++)
+            {
+                switch (_random.Next(8))
+                {
+                    case 0 or 1:
+                        Commit();
+                        break;
+                    case 2:
+                        _streams = !_hasTakenOver && _random.Next(4) > 0;
+                        break;
+                    case 3:
+                        Lead(_log[_random.Next(_log.Count)]);
+                        break;
+                    default:
+                        Lead(_log[^1]);
+                        break;
+                }
+
+                if (_streams) _received = _written;
+                Assert.False(_hasTakenOver && _acknowledged > _received, $"Seed {seed} has lost a commit in step {step}");
+            }
+
+            return _hasTakenOver;
+        }
+
+        private void Commit()
+        {
+            _written++;
+            if (_awaited is null) _lastAlone = _written;
+            if (_awaited is null || (_streams && _awaited == _generation)) _acknowledged = _written;
+        }
+
+        private void Lead(Standby seen)
+        {
+            if (seen.Phase == StandbyPhase.TakingOver && seen == _log[^1] && _random.Next(2) == 0)
+            {
+                _hasTakenOver = true;
+                _streams = false;
+            }
+
+            if (seen.Place?.Generation > _generation && !_hasTakenOver)
+            {
+                _generation = seen.Place.Generation;
+                _received = 0;
+                _streams = false;
+            }
+
+            // An order may arrive although its answer does not.
+            var report = _random.Next(5) > 0 ? Obey(seen) : null;
+            var facts = new StandbyFacts
+            {
+                IsWanted = true,
+                Primary = _random.Next(5) > 0 ? report : null,
+                PrimarySilence = Seconds(_random.Next(20)),
+                Follower = Follower with { Epoch = seen.Epoch, LostFor = Seconds(_random.Next(20)) },
+                IsFollowerLeaving = _random.Next(50) == 0,
+            };
+            var next = Next(seen, facts)!;
+            if (next == seen && seen.Place is null) next = StandbyRules.At(seen, new StandbyPlace("node", seen.Epoch + 1, 0, 0));
+            var survives = _random.Next(4) > 0;
+            if (survives && !_hasTakenOver && seen == _log[^1] && next != seen) _log.Add(next);
+        }
+
+        private PrimaryReport Obey(Standby order)
+        {
+            if (order.Epoch > _obeyed && order.Phase is StandbyPhase.Behind or StandbyPhase.Joining)
+            {
+                _obeyed = order.Epoch;
+                _awaited = order.Phase == StandbyPhase.Joining ? order.Place!.Generation : null;
+            }
+
+            return new PrimaryReport(_obeyed)
+            {
+                IsCaughtUp = _random.Next(2) == 0,
+                IsConfirmed = _streams && _awaited == _generation && _received >= _lastAlone,
+                MissingFor = Seconds(_streams ? 0 : _random.Next(10)),
+            };
+        }
+    }
+}
