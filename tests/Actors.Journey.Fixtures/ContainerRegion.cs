@@ -88,7 +88,10 @@ public partial class ContainerRegion : IAsyncLifetime
     public async Task PowerOffAsync(int machine)
     {
         await _agents[machine].KillHardAsync();
-        await BaseImage.RunAsync("bash", "-c", $"docker --host {Socket(machine)} ps --quiet | xargs --no-run-if-empty docker --host {Socket(machine)} kill");
+
+        // Some end with their agent.
+        var docker = $"docker --host {Socket(machine)}";
+        await BaseImage.RunAsync("bash", "-c", $"while running=$({docker} ps --quiet) && [ -n \"$running\" ]; do {docker} kill $running; done; true");
     }
 
     /// <summary>The packets between a machine and the others vanish, until <see cref="ReconnectAsync"/>. The test still reaches it.</summary>

@@ -6,6 +6,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Deploying;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Deploy.Databases;
 
@@ -27,7 +28,7 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
     private ApiVolumeStatus _volume = new();
     private string _operation = "";
 
-    private VolumeOperations Volumes => target.Region.Volumes;
+    private Connection.Operations.VolumeOperations Volumes => target.Region.Volumes;
 
     /// <summary>Keeps the upgrades that the databases of a job have had. A change of their meta would restart them.</summary>
     public static Job KeepEarlier(Job job, Job? before) => before is null ? job : WithMigrations(job, server =>
@@ -67,7 +68,11 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
 
         await FollowAsync(untilStaged: false, "The files are as before, and the deployment fails").ConfigureAwait(false);
         user.ShowNote($"{fit.Task} has the files of {fit.Program}. Those of {fit.Files} are kept for 7 days.");
-        return registration;
+
+        // The evaluation of the registration has found the volume closed.
+        await WatchAsync(volume => volume.State != HostVolumes.Pending).ConfigureAwait(false);
+        var again = await target.Region.Jobs.EvaluateAsync(target.JobId, forceReschedule: false, target.Namespace, target.Cancellation).ConfigureAwait(false);
+        return registration with { Change = registration.Change.WithEvaluationOf(again) };
     }
 
     private static Job WithMigrations(Job job, Func<PostgresServer, IEnumerable<SchemaChange>> more)

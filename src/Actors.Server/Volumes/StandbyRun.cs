@@ -67,7 +67,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
         if (next is { Place: { } place }) next = next with { Place = VolumeDestination.WithRoom(state, volume, place) };
         else if (next == standby && facts is { IsWanted: true, IsIdle: false, Obstacle: null, Primary.Layout: not null }) next = Place(state, volume, standby);
         if (next == standby || !await StoreAsync(volume, next).ConfigureAwait(false)) return;
-        if (next is { Phase: StandbyPhase.TakingOver }) await TryTakeOverAsync(volume.With(next), next.Place!).ConfigureAwait(false);
+        if (next is { Phase: StandbyPhase.TakingOver }) await TryTakeOverAsync(volume.WithStandby(next), next.Place!).ConfigureAwait(false);
     }
 
     private Standby Place(RegionState state, HostVolume volume, Standby standby)
@@ -172,7 +172,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
 
     private async Task<bool> StoreAsync(HostVolume volume, Standby? next)
     {
-        var isStored = await ChangeAsync(volume, (_, known) => known.With(next)).ConfigureAwait(false);
+        var isStored = await ChangeAsync(volume, (_, known) => known.WithStandby(next)).ConfigureAwait(false);
         if (isStored && next is not null && next.Phase != volume.Data?.Standby?.Phase)
             services.Log.LogInformation("The standby of volume {Volume} is now {Phase}", volume.Name, next.Phase);
         return isStored;

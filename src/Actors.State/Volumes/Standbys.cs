@@ -30,7 +30,7 @@ public static class Standbys
     /// <summary>The place of a standby that has all commits, or null.</summary>
     public static StandbyPlace? SyncedStandby(this HostVolume volume) => volume.Data?.Standby is { Phase: StandbyPhase.InSync } standby ? standby.Place : null;
 
-    public static HostVolume With(this HostVolume volume, Standby? standby) =>
+    public static HostVolume WithStandby(this HostVolume volume, Standby? standby) =>
         volume with { Data = (volume.Data ?? new VolumeData()) with { Standby = standby } };
 
     /// <summary>Why the database of a group cannot have a standby; null: it can.</summary>
