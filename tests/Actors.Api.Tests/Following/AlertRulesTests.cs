@@ -1,14 +1,17 @@
 using System.Text.Json;
 using Actors.Api.Explaining;
 using Actors.Contracts;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
 using Actors.Server;
 using Actors.Server.Admission;
 using Actors.Server.Alerts;
 using Actors.Server.Certificates;
 using Actors.Server.Following;
+using Actors.State.Volumes;
 using Actors.Testing;
 using Actors.Tls;
 
@@ -178,6 +181,30 @@ public sealed class AlertRulesTests
 
         Assert.Equal(["Periodic job backup finds no node"], Titles);
         Assert.Contains("Not enough memory", Alerts.Single().Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_database_whose_standby_stays_behind_is_reported_and_so_is_its_end()
+    {
+        var job = Samples.Job("shop");
+        var task = job.TaskGroups[0].Tasks[0] with
+        {
+            Meta = TaskMeta.Standby.With(job.Meta, true),
+            VolumeMounts = [new VolumeMount { Volume = "rows", Destination = "/var/lib/postgresql" }],
+        };
+        var group = job.TaskGroups[0] with { Tasks = [task], Volumes = EquatableMap.Of(("rows", new VolumeRequest { Type = "host", Source = "rows" })) };
+        var volume = new HostVolume { Id = $"{_region.NewId()}", Name = "rows", Namespace = "default", NodeId = $"{Samples.NodeId(1)}" };
+        void Set(StandbyPhase phase) => _region.Append(new HostVolumeApplied(volume.WithStandby(new Standby(1, _now) { Phase = phase }), $"{phase}", _now));
+        Put(Samples.Node(1));
+        _region.Append(Samples.Registered(job with { TaskGroups = [group] }, new EvaluationId(_region.NewId())));
+
+        Set(StandbyPhase.Behind);
+        Run(150);
+        Set(StandbyPhase.InSync);
+        Run(150);
+
+        const string Title = "The database in volume rows has only one copy";
+        Assert.Equal([Title, $"Resolved: {Title}"], Titles.Where(title => title.Contains("volume", StringComparison.Ordinal)));
     }
 
     [Fact]

@@ -1,4 +1,3 @@
-using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
 using Actors.Testing;
@@ -31,16 +30,18 @@ public sealed class ReleaseRegion : ContainerRegion
         ?? throw new InvalidOperationException($"This test needs PostgreSQL {LaterVersion} in the PATH. tests/run installs it with micromamba."));
 
     /// <summary>Reads a route from the first server that answers it. That is much faster than a start of <c>pbm</c>.</summary>
-    public Task<JsonNode> GetAsync(string route)
+    public async Task<JsonNode> GetAsync(string route) => JsonNode.Parse(await GetTextAsync(route))!;
+
+    public Task<string> GetTextAsync(string route)
     {
         var attempt = Entrance;
         return Eventually.DespiteHttpErrors.BecomesAsync(ReadAsync, _ => true, $"a server answers {route}", TimeSpan.FromMinutes(3));
 
-        async Task<JsonNode> ReadAsync()
+        async Task<string> ReadAsync()
         {
             using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
             using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Nomad-Token", User["NOMAD_TOKEN"] } } };
-            return (await http.GetFromJsonAsync<JsonNode>($"https://{Address(attempt++ % Machines)}:4646{route}"))!;
+            return await http.GetStringAsync(new Uri($"https://{Address(attempt++ % Machines)}:4646{route}"));
         }
     }
 

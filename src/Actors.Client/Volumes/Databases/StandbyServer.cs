@@ -65,8 +65,7 @@ internal sealed partial class StandbyServer : IAsyncDisposable
 
     public long Generation { get; }
 
-    /// <summary>Null: it runs, or is about to.</summary>
-    public DateTimeOffset? EndedAt { get; private set; }
+    public bool HasEnded => _run.IsCompleted;
 
     public TimeSpan LostFor => _time.GetElapsedTime(Volatile.Read(ref _reachedAt));
 
@@ -81,14 +80,14 @@ internal sealed partial class StandbyServer : IAsyncDisposable
     /// <summary>Gives it some seconds to write its pages, which shortens the next start.</summary>
     public async ValueTask DisposeAsync()
     {
-        if (_container is { } container && EndedAt is null)
+        if (_container is { } container && !HasEnded)
         {
             await container.CloseInputAsync(CancellationToken.None).ConfigureAwait(false);
             await _run.WaitAsync(StopWithin, _time).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
         await _stop.CancelAsync().ConfigureAwait(false);
-        await _run.ConfigureAwait(false);
+        await _run.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stop.Dispose();
     }
 
@@ -106,14 +105,6 @@ internal sealed partial class StandbyServer : IAsyncDisposable
         catch (Exception e) when (e is StreamException or DriverException or IOException or UnauthorizedAccessException or FormatException)
         {
             Problem = e.Message.TrimEnd('.');
-        }
-        catch (OperationCanceledException)
-        {
-            // It was told to stop.
-        }
-        finally
-        {
-            EndedAt = _time.GetUtcNow();
         }
     }
 
@@ -144,7 +135,7 @@ internal sealed partial class StandbyServer : IAsyncDisposable
             else if (line.Contains("started streaming", StringComparison.Ordinal)) Problem = null;
         }
 
-        Problem ??= last ?? "It has ended without a message";
+        Problem ??= last;
     }
 
     // The rest of the message is in the language of the primary.

@@ -3,9 +3,11 @@ using System.Text.Json;
 using Actors.Client.Images;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
+using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Drivers;
+using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
 
@@ -14,8 +16,8 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
 {
     private static readonly TimeSpan RestartAfter = TimeSpan.FromSeconds(2);
 
-    /// <summary>Each copy costs the primary a checkpoint.</summary>
-    private static readonly TimeSpan CopyAgainAfter = TimeSpan.FromSeconds(10);
+    /// <summary>Each copy costs the primary a checkpoint, and may fill this disk up to its reserve.</summary>
+    private static readonly Backoff CopyPauses = new(TimeSpan.FromSeconds(5), TimeSpan.FromMinutes(10));
 
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
     private readonly ConcurrentDictionary<string, Follower> _followers = new();
@@ -34,7 +36,8 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
     public Task CheckAsync(HostVolume volume) => BlockingWork.RunAsync(() =>
     {
         var path = context.Volumes.CurrentPathOf(volume);
-        if (DatabaseFiles.FindPostgres(path) is not { } data || DatabaseFiles.FindOtherFile(path, data) is not null || DatabaseFiles.HasUnloggedTables(path, data))
+        var data = DatabaseFiles.FindPostgres(path);
+        if (data is null || DatabaseFiles.FindOtherFile(path, data) is not null || DatabaseFiles.HasUnloggedTables(path, data))
             throw new StreamException(409, $"Volume {volume.Name} has files or unlogged tables that its standby lacks");
     });
 
@@ -79,15 +82,21 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         var files = _directories.StandbyOf(volume.Id, generation);
         var known = files.Epoch;
         if (standby.Epoch > known) files.Epoch = standby.Epoch;
-        if (known == 0) context.Volumes.Survey();
+        if (known == 0)
+        {
+            follower.FailedCopies = 0;
+            follower.StartAt = default;
+            context.Volumes.Survey();
+        }
+
         if (standby.Epoch >= known) await ObeyAsync(follower, volume, order, files).ConfigureAwait(false);
         var server = follower.Server?.Generation == generation ? follower.Server : null;
         return new FollowerReport(files.Epoch)
         {
             HasFiles = files.IsWhole,
             IsOutdated = server?.IsOutdated == true,
-            LostFor = server is { EndedAt: null } ? server.LostFor : null,
-            Problem = server?.Problem ?? (files.IsWhole ? null : follower.LastProblem),
+            LostFor = server is { HasEnded: false } ? server.LostFor : null,
+            Problem = server?.Problem ?? (server is null || !files.IsWhole ? follower.LastProblem : null),
         };
     }
 
@@ -96,11 +105,12 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         if (follower.Server is { } server)
         {
             var isOther = server.Generation != order.Standby.Place!.Generation || (order.Source is { } wanted && IsElsewhere(server.Source, wanted));
-            var isDue = context.Time.GetUtcNow() - server.EndedAt > (files.IsWhole ? RestartAfter : CopyAgainAfter) && order.Source is not null;
-            if (!order.IsIdle && !isOther && !isDue) return;
-            follower.LastProblem = isDue ? server.Problem : null;
-            await follower.StopAsync().ConfigureAwait(false);
+            if (order.IsIdle || isOther) await follower.StopAsync(problem: null, context.Time.GetUtcNow()).ConfigureAwait(false);
+            else if (FindFailure(server, files) is { } failure) await FailAsync(follower, files, failure).ConfigureAwait(false);
+            else return;
         }
+
+        if (context.Time.GetUtcNow() < follower.StartAt) return;
 
         // Only a standby that is known to be behind may begin without its files.
         if (order is not { IsIdle: false, Source: { } source } || !(files.IsWhole || order.Standby.Phase == StandbyPhase.Behind)) return;
@@ -114,6 +124,19 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         }
     }
 
+    private static string? FindFailure(StandbyServer server, StandbyFiles files)
+    {
+        if (server.HasEnded) return server.Problem ?? "It has ended";
+        return files.IsWhole || DiskReserve.HasRoom(files.Folder, 0) ? null : "Its disk has no room for the database";
+    }
+
+    private async Task FailAsync(Follower follower, StandbyFiles files, string problem)
+    {
+        var pause = files.IsWhole ? RestartAfter : CopyPauses.Delay(follower.FailedCopies++);
+        await follower.StopAsync(problem, context.Time.GetUtcNow() + pause).ConfigureAwait(false);
+        if (!files.IsWhole) VolumeDirectories.Remove(files.Content);
+    }
+
     // A new version of the job that leaves the database running must not interrupt its commits.
     private static bool IsElsewhere(StandbySource running, StandbySource wanted) =>
         (running.Host, running.Port, running.Layout, running.Image.TaskJson) != (wanted.Host, wanted.Port, wanted.Layout, wanted.Image.TaskJson);
@@ -123,7 +146,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         follower.EndedGeneration = Math.Max(follower.EndedGeneration, volume.Generation);
         if (follower.Server is null || follower.Server.Generation == volume.Generation)
         {
-            await follower.StopAsync().ConfigureAwait(false);
+            await follower.StopAsync(problem: null, startAt: default).ConfigureAwait(false);
             await EndContainerAsync(volume).ConfigureAwait(false);
         }
 
@@ -157,11 +180,18 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
 
         public long EndedGeneration { get; set; }
 
-        /// <summary>Why the copy before this one failed, or null.</summary>
-        public string? LastProblem { get; set; }
+        public int FailedCopies { get; set; }
 
-        public async Task StopAsync()
+        /// <summary>No server starts before this time.</summary>
+        public DateTimeOffset StartAt { get; set; }
+
+        /// <summary>Why the last server failed, or null.</summary>
+        public string? LastProblem { get; private set; }
+
+        public async Task StopAsync(string? problem, DateTimeOffset startAt)
         {
+            LastProblem = problem;
+            StartAt = startAt;
             if (Server is { } server) await server.DisposeAsync().ConfigureAwait(false);
             Server = null;
         }

@@ -1,0 +1,118 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+using Actors.Operations.Volumes;
+using Actors.Scheduling.Tests.Support;
+using Actors.State.Volumes;
+
+namespace Actors.Scheduling.Tests.Volumes;
+
+/// <summary>Each test begins with a database on n1, whose standby on n3 is in sync.</summary>
+public class StandbyPlaceSpecs
+{
+    private const long Generation = 7;
+
+    private static readonly string Id = Any.Id(71).ToString();
+
+    private readonly Region _region = new();
+
+    public StandbyPlaceSpecs()
+    {
+        _region.Add(NodeOf(1) with { HostVolumes = new Dictionary<string, HostVolumeInfo> { ["data"] = new("/data", false) { Id = Id } } });
+        _region.Add(NodeOf(2));
+        _region.Add(NodeOf(3, (NodeKeys.Standbys, $"{Id}.{Generation}")));
+        var volume = new HostVolume { Id = Id, Name = "data", Namespace = "default", NodeId = $"{Any.Node(1).Id}", NodePool = Any.Node(1).NodePool };
+        _region.Append("operator", new HostVolumeApplied(volume, Id, _region.Now));
+
+        var job = Any.Job("db", count: 1);
+        var task = job.TaskGroups[0].Tasks[0] with
+        {
+            Meta = TaskMeta.Standby.With(EquatableMap<string>.Empty, true),
+            VolumeMounts = [new VolumeMount { Volume = "data", Destination = "/var/lib/postgresql" }],
+        };
+        var volumes = EquatableMap.Of(("data", new VolumeRequest { Name = "data", Type = "host", Source = "data" }));
+        _region.Register(job with { TaskGroups = [job.TaskGroups[0] with { Tasks = [task], Volumes = volumes }] });
+        _region.Settle();
+        var place = VolumeDestination.WithRoom(_region.State, Volume, new StandbyPlace($"{Any.Node(3).Id}", Generation, 0, 0));
+        var standby = new Standby(1, _region.Now) { Phase = StandbyPhase.InSync, Place = place };
+        Change(Volume.WithOwners(_region.State.NewOwnersOf(Volume)).WithStandby(standby));
+    }
+
+    private HostVolume Volume => _region.State.Operator.HostVolumes[Id];
+
+    private Standby Standby => Volume.Data!.Standby!;
+
+    [Fact]
+    public void The_scheduler_keeps_room_for_the_database()
+    {
+        var node = _region.State.FindNode(Any.Node(3).Id)!;
+
+        Assert.True(Standby.Place!.MemoryMb > 0);
+        Assert.Equal(node.Reserved.MemoryMb + Standby.Place.MemoryMb, _region.State.WithUsableVolumes(node).Reserved.MemoryMb);
+    }
+
+    [Fact]
+    public void A_closed_node_moves_its_database_only_to_a_standby_that_is_in_sync()
+    {
+        _region.Drain(Any.Node(1), isDraining: false);
+        var due = VolumeDuties.Begin(_region.State, Volume, hasTarget: false, _region.Now, Guid.NewGuid);
+        Assert.Equal("n3", VolumeDestination.Choose(_region.State, due, Assert.Single(due).Data!.Operation!, _region.Now).Node!.Name);
+
+        Change(Volume.WithStandby(Standby with { Phase = StandbyPhase.Behind }));
+        Assert.Empty(VolumeDuties.Begin(_region.State, Volume, hasTarget: false, _region.Now, Guid.NewGuid));
+    }
+
+    [Fact]
+    public void Nodes_of_an_earlier_release_or_with_another_processor_get_no_standby()
+    {
+        _region.Add(NodeOf(2) with { Attributes = NodeOf(2).Attributes.Where(attribute => attribute.Key != NodeKeys.KeepsDatabases).ToDictionary() });
+        _region.Add(NodeOf(3, ("cpu.arch", "riscv64")));
+
+        var (place, why) = VolumeDestination.ChooseForStandby(_region.State, Volume, _region.Now);
+        Assert.Null(place);
+        Assert.Contains("Node n2 runs a release that has no standbys", why);
+        Assert.Contains("Node n3 has another kind of processor", why);
+    }
+
+    [Fact]
+    public void The_files_of_a_standby_without_a_record_are_kept_while_the_volume_is_unavailable()
+    {
+        Assert.Empty(Standbys.Strays(_region.State));
+        Change(Volume.WithStandby(null));
+        Assert.False(Assert.Single(Standbys.Strays(_region.State)).MayMatter);
+        _region.Add(NodeOf(1));
+        Assert.True(Assert.Single(Standbys.Strays(_region.State)).MayMatter);
+    }
+
+    [Fact]
+    public void A_takeover_ends_the_operation_that_ran_and_names_the_files_of_the_standby()
+    {
+        var busy = Volume.With(VolumeOperations.New(Guid.NewGuid(), VolumeOperationKind.Backup, [Volume], _region.Now));
+
+        var taken = Standbys.TakeOver(busy, Any.Node(3), Guid.NewGuid(), _region.Now);
+        Assert.Equal((Generation, Standby.Place!.NodeId, null), (taken.Generation, taken.NodeId, taken.Data!.Standby));
+        Assert.Equal(Generation, taken.Last(VolumeOperationKind.Move)!.CopyGeneration);
+        Assert.Equal("The standby took over", taken.Last(VolumeOperationKind.Backup)!.Problem);
+    }
+
+    [Fact]
+    public void One_copy_is_a_problem_after_a_minute()
+    {
+        Assert.Null(StandbyTexts.Problem(_region.State, Volume, _region.Now.AddHours(1)));
+        Change(Volume.WithStandby(Standby with { Phase = StandbyPhase.Behind, Problem = "Its disk is full" }));
+
+        Assert.Null(StandbyTexts.Problem(_region.State, Volume, _region.Now.AddSeconds(30)));
+        Assert.EndsWith("The standby on node n3 does not follow. Its disk is full", StandbyTexts.Problem(_region.State, Volume, _region.Now.AddMinutes(1)));
+    }
+
+    private static Node NodeOf(int number, params (string Key, string Value)[] more)
+    {
+        var attributes = new Dictionary<string, string>(Any.Node(number).Attributes);
+        foreach (var key in new[] { NodeKeys.CreatesVolumes, NodeKeys.TransfersVolumes, NodeKeys.KeepsDatabases }) key.Write(attributes, true);
+        foreach (var (key, value) in more) attributes[key] = value;
+        return Any.Node(number) with { Attributes = attributes };
+    }
+
+    private void Change(HostVolume volume) => _region.Append("operator", new VolumeDataChanged([volume], "change", _region.Now));
+}
