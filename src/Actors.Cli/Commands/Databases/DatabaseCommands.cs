@@ -13,7 +13,7 @@ internal static class DatabaseCommands
         "shell",
         takesFile: false,
         "Open psql in the PostgreSQL of a job, as its superuser. It also reads statements from standard input.",
-        [DatabaseSession.DatabaseFlag, Flag.Text("c", "sql", "Run this statement and exit.")],
+        [DatabaseSession.DatabaseFlag, Flag.List("c", "sql", "Run this statement and exit.")],
         ShellAsync);
 
     public static Command MakeDump() => DatabaseSession.Make(
@@ -30,7 +30,7 @@ internal static class DatabaseCommands
     private static async Task<int> ShellAsync(DatabaseSession session)
     {
         var invocation = session.Invocation;
-        string[] arguments = invocation.Flags.Text("c") is { } statement ? ["-c", statement] : [];
+        string[] arguments = [.. invocation.Flags.List("c").SelectMany(statement => (string[])["-c", statement])];
         var command = PostgresCommands.Shell(await session.ChooseDatabaseAsync().ConfigureAwait(false), arguments);
         var takesInput = arguments.Length == 0;
         return await AllocExecCommand.JoinAsync(invocation, session.Job.Api, session.Allocation.Id, session.Name, command, takesInput).ConfigureAwait(false);
