@@ -16,6 +16,8 @@ namespace Actors.Deploy.Databases;
 /// </summary>
 internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, ApiDatabaseFit fit, Job next)
 {
+    private const int Attempts = 3;
+
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(10);
 
     /// <summary>A new leader continues the operation.</summary>
@@ -92,11 +94,23 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
         var volumes = await Volumes.ListStatusAsync(target.Namespace, target.Cancellation).ConfigureAwait(false);
         _volume = volumes.FirstOrDefault(volume => volume.Name == fit.Volume && volume.Jobs.Contains(target.JobId))
             ?? throw new DeployException($"The token may not read volume {fit.Volume}, so it cannot upgrade {fit.Task}. Nothing was changed.");
-        await WatchAsync(volume => volume.Data.Operation is not { IsAutomatic: true }).ConfigureAwait(false);
-
         var write = next.TaskGroups.SelectMany(PostgresTasks.WritesOf).First(found => found.Request.Source == fit.Volume);
         var upgrade = new DatabaseUpgrade(fit.Image, write.Folder) { DataFolder = write.Task.Env.GetValueOrDefault("PGDATA"), Migration = migration };
-        _operation = (await Volumes.UpgradeAsync(_volume, upgrade, target.Cancellation).ConfigureAwait(false)).OperationId;
+
+        // The backup for the undo may still be ending, and the region begins others by itself.
+        for (var attempt = 1; ; attempt++)
+        {
+            await WatchAsync(volume => volume.Data.Operation is not ({ IsAutomatic: true } or { Kind: "Backup" })).ConfigureAwait(false);
+            try
+            {
+                _operation = (await Volumes.UpgradeAsync(_volume, upgrade, target.Cancellation).ConfigureAwait(false)).OperationId;
+                return;
+            }
+            catch (ApiException e) when (e.IsConflict && attempt < Attempts)
+            {
+                await Task.Delay(Wait / 10, target.Cancellation).ConfigureAwait(false);
+            }
+        }
     }
 
     /// <param name="consequence">What the user is told if it has failed.</param>
