@@ -78,11 +78,17 @@ public sealed class ApiVolumeOperation : ApiObject
     public TimeSpan? ExpectedPause => TimeSpan.TryParse(Json.Text("ExpectedPause"), CultureInfo.InvariantCulture, out var pause) ? pause : null;
     public string Id => Json.Text("ID");
     public bool IsAutomatic => Json.Flag("IsAutomatic");
+    public bool IsRehearsal => Child<ApiDatabaseUpgrade>("Upgrade")?.Migration is "";
     public bool IsStaged => Json.Flag("IsStaged");
     public string Kind => Json.Text("Kind");
     public string NodeId => Json.Text("NodeID");
     public string Problem => Json.Text("Problem");
     public long Term => Json.Number("Term");
+}
+
+public sealed class ApiDatabaseUpgrade : ApiObject
+{
+    public string Migration => Json.Text("Migration");
 }
 
 /// <summary>An operation that has begun, or that a dry run would begin.</summary>

@@ -45,7 +45,10 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             Hostnames = [.. Service.Hostnames],
             Check = Service.Ports.Count == 0 && script is not null ? (NameOf(""), script) : null,
             Volumes = [.. volumes.Select(Volume)],
-            Settings = ServiceSchedules.AddTo(Service.Settings, reader, Service) with { Standby = Service.Settings.Standby ?? reader.Flag(Service["x-standby"]) },
+            Settings = ServiceSchedules.AddTo(Service.Settings, reader, Service) with
+            {
+                Standby = Service.Settings.Standby ?? reader.Flag(Service["x-standby"]),
+            },
         };
     }
 

@@ -14,12 +14,6 @@ internal sealed partial class OperationRun
 
     private async Task UpgradeAsync()
     {
-        if (Operation.Upgrade!.Migration is null)
-        {
-            await RehearseAsync().ConfigureAwait(false);
-            return;
-        }
-
         // An earlier leader may have come this far.
         if (!Operation.IsStaged)
         {

@@ -49,15 +49,16 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         {
             await BeginAsync().ConfigureAwait(false);
             var kind = Operation.Kind;
+            var isRehearsal = Operation.Upgrade is { Migration: null };
             await (kind switch
             {
                 VolumeOperationKind.Backup => BackUpAsync(),
                 VolumeOperationKind.Verify => VerifyAsync(),
                 VolumeOperationKind.Move => MoveAsync(),
-                VolumeOperationKind.Upgrade => UpgradeAsync(),
+                VolumeOperationKind.Upgrade => isRehearsal ? RehearseAsync() : UpgradeAsync(),
                 _ => ReplaceAsync(),
             }).ConfigureAwait(false);
-            services.Log.LogInformation("The {Operation} of volume {Volumes} is complete", kind.Word(), Names);
+            services.Log.LogInformation("The {Operation} of volume {Volumes} is complete", isRehearsal ? "upgrade rehearsal" : kind.Word(), Names);
         }
         catch (Exception e)
         {

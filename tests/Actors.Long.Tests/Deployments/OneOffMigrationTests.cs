@@ -8,11 +8,6 @@ namespace Actors.Long.Tests.Deployments;
 public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region, PackedSample sample, ITestOutputHelper log)
     : ReleaseCase(dotnet, region, log), IClassFixture<PackedSample>
 {
-    private const string Prepare = """
-        cd "$1"; rm -r Visits.Web Visits.Worker Visits.slnx; mkdir Web
-        sed -i "/Visits.Worker/d; /Visits.Web/c <ProjectReference Include='../Web/Web.csproj' />" Visits.AppHost/*.csproj
-        """;
-
     private const string Compose = """
         name: compose
         services:
@@ -53,6 +48,8 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
         builder.Build().Run();
         """;
 
+    private DeskAppHost Host => field ??= new(sample, Log);
+
     [Theory]
     [InlineData("compose", 8370)]
     [InlineData("aspire", 8380)]
@@ -91,7 +88,7 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
         Assert.Empty(before.Except(await app.ListAsync("/tickets")));
         await app.PbmAsync($"stop {input}");
 
-        Task<string> ReleaseAsync(bool succeeds) => input == "aspire" ? DeployAppHostAsync(app, folder, succeeds) : DeployComposeAsync(app, folder, succeeds);
+        Task<string> ReleaseAsync(bool succeeds) => input == "aspire" ? Host.DeployAsync(app.User, succeeds) : DeployComposeAsync(app, folder, succeeds);
 
         async Task AssertUndisturbedAsync(string step)
         {
@@ -108,19 +105,10 @@ public sealed class OneOffMigrationTests(BaseImage dotnet, ReleaseRegion region,
         return await app.PbmAsync($"up -yes {folder}", succeeds ? 0 : 1);
     }
 
-    private async Task<string> DeployAppHostAsync(DeskApp app, string folder, bool succeeds)
-    {
-        var (exitCode, output) = await sample.AspireAsync(folder, app.User, "deploy");
-        Log.WriteLine(output);
-        Assert.True(exitCode == 0 == succeeds, output);
-        return output;
-    }
-
     private async Task<string> CheckOutAsync(string input)
     {
-        var folder = await sample.CheckOutAsync(input, "");
-        await BaseImage.RunAsync("bash", "-euc", Prepare, "bash", folder);
-        await File.WriteAllTextAsync(Path.Combine(folder, "Visits.AppHost", "AppHost.cs"), AppHost.Replace("MAJOR", ReleaseRegion.PostgresVersion));
+        var folder = await Host.CheckOutAsync(input);
+        Host.Write(AppHost.Replace("MAJOR", ReleaseRegion.PostgresVersion));
         await File.WriteAllTextAsync(Path.Combine(folder, "compose.yaml"), Compose.Replace("MAJOR", ReleaseRegion.PostgresVersion));
         await File.WriteAllTextAsync(Path.Combine(folder, "Dockerfile"), $"FROM {Dotnet.Name}\n{Dockerfile}");
         return folder;

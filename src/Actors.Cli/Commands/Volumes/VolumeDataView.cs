@@ -50,7 +50,9 @@ internal static class VolumeDataView
         var standby = volume.Standby is "" ? "" : $"\n{Output.Heading(invocation, "Standby")}\n{volume.Standby}.\n";
         var text = $"{standby}{Copies(invocation, volume)}\n{Output.Heading(invocation, "Backups")}\n{schedule}{table}{unlisted}{archive}";
         var ended = volume.Data.Ended.Select(operation => Output.Row(
-            operation.Kind, Times.Show(operation.EndedAt, clock), operation.Problem is "" ? "Complete" : operation.Problem)).ToList();
+            operation.IsRehearsal ? "Upgrade rehearsal" : operation.Kind,
+            Times.Show(operation.EndedAt, clock),
+            operation.Problem is "" ? "Complete" : operation.Problem)).ToList();
         return ended.Count == 0 ? text
             : $"{text}\n\n{Output.Heading(invocation, "Last Operations")}\n{Columns.Table([["Kind", "Ended", "Result"], .. ended])}";
     }
