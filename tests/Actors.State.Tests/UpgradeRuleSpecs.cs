@@ -64,6 +64,21 @@ public sealed class UpgradeRuleSpecs
         Assert.IsType<JobChanged>(Revert());
     }
 
+    [Fact]
+    public void The_release_before_outlasts_any_number_of_stops_and_starts()
+    {
+        var id = TestRegion.IdOf(TestRegion.NewJob());
+        _region.Send(new SetJobStability(_region.Context(), id, 0, Stable: true));
+        for (var start = 0; start < 5; start++)
+        {
+            _region.Register(JobWith("postgres:18"));
+            _region.Send(new SetJobStability(_region.Context(), id, _region.State.FindJob(id)!.Job.Version, Stable: true));
+            _region.Send(new DeregisterJob(_region.Context(), id, Purge: false));
+        }
+
+        Assert.Equal([10UL, 9, 8, 7, 6, 5, 0], _region.State.FindJob(id)!.Versions.Select(version => version.Version));
+    }
+
     private static Job JobWith(string image, params string[] migrations)
     {
         var job = TestRegion.NewJob();

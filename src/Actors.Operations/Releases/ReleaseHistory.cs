@@ -16,10 +16,6 @@ public static class ReleaseHistory
     /// <summary>A deployment registers its job as soon as the marks are made.</summary>
     private static readonly TimeSpan NextWithin = TimeSpan.FromHours(6);
 
-    /// <summary>Whether two versions differ only in what the region changes by itself, or a stop does.</summary>
-    public static bool IsSameRelease(Job one, Job other) =>
-        JobDecisions.DiffersInCountsOnly(SizedResource.AsWritten(one) with { Stop = false }, SizedResource.AsWritten(other) with { Stop = false });
-
     /// <summary>Whether the job is gone, and no deployment is about to register it.</summary>
     public static bool IsOrphan(ReleaseRecord record, JobState? job, DateTimeOffset now) =>
         job is null && !(record.JobCreateIndex == 0 && now - record.Next?.At < NextWithin);
@@ -42,7 +38,7 @@ public static class ReleaseHistory
     {
         if (record is { JobCreateIndex: 0, Next: not null })
             return record with { JobCreateIndex = job.Job.CreateIndex };
-        var first = job.Versions.TakeWhile(version => IsSameRelease(version, job.Job)).Last();
+        var first = job.Versions.TakeWhile(version => JobDecisions.IsSameRelease(version, job.Job)).Last();
         var present = ReleaseOf(job, first, secrets) with { Verdict = ReleaseVerdict.None };
         return new ReleaseRecord(job.Id) { JobCreateIndex = job.Job.CreateIndex, SeenVersion = job.Job.Version, Releases = [present] };
     }
@@ -50,13 +46,13 @@ public static class ReleaseHistory
     private static ReleaseRecord Add(ReleaseRecord record, JobState job, Job version, IReadOnlyList<SecretValues> secrets)
     {
         var earlier = job.Versions.Where(other => other.Version < version.Version).ToList();
-        if (earlier.Count > 0 && IsSameRelease(earlier[0], version))
+        if (earlier.Count > 0 && JobDecisions.IsSameRelease(earlier[0], version))
             return record;
         var migrations = JobSchema.Of(version).Select(change => change.Id).ToHashSet();
         var next = record.Next is { } announced && migrations.IsSupersetOf(announced.Migrations) ? announced : null;
 
         // A deployment that tries the migrations of a failed release again has marks of its own.
-        var isReturn = next is not { Migrations.Count: > 0 } && earlier.Exists(other => IsSameRelease(other, version));
+        var isReturn = next is not { Migrations.Count: > 0 } && earlier.Exists(other => JobDecisions.IsSameRelease(other, version));
         if (isReturn && record.Latest is { } latest)
             return record.WithLatest(AfterReturn(latest, job, version));
         var release = ReleaseOf(job, version, secrets) with { Marks = next?.Marks ?? [] };
@@ -65,7 +61,7 @@ public static class ReleaseHistory
 
     private static JobRelease AfterReturn(JobRelease latest, JobState job, Job version)
     {
-        if (job.FindVersion(latest.Version) is not { } own || !IsSameRelease(own, version))
+        if (job.FindVersion(latest.Version) is not { } own || !JobDecisions.IsSameRelease(own, version))
             return WithoutWatch(latest) with { IsReplaced = true };
 
         // It runs again, and so do its migrations.
@@ -94,7 +90,7 @@ public static class ReleaseHistory
             return release;
         var reports =
             from allocation in state.AllocationsOfJob(job.Id)
-            where job.FindVersion(allocation.JobVersion) is { } its && allocation.JobVersion >= release.Version && IsSameRelease(its, version)
+            where job.FindVersion(allocation.JobVersion) is { } its && allocation.JobVersion >= release.Version && JobDecisions.IsSameRelease(its, version)
             from task in version.GroupNamed(allocation.TaskGroup)?.Tasks ?? []
             from happened in allocation.TaskStates.GetValueOrDefault(task.Name)?.Events ?? []
             let report = happened.Details?.GetValueOrDefault(TaskEvent.AppliedMigrations)

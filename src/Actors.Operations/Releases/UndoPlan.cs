@@ -95,7 +95,7 @@ public sealed class UndoPlan
     private static Job? FindPrevious(JobState job, JobRelease release)
     {
         var earlier = job.Versions.Where(version => version.Version < release.Version && version.Stop != true).ToList();
-        earlier.RemoveAll(version => ReleaseHistory.IsSameRelease(version, job.Job));
+        earlier.RemoveAll(version => JobDecisions.IsSameRelease(version, job.Job));
         return earlier.Find(version => version.Stable == true) ?? (job.Job.Type == JobTypes.Service ? null : earlier.FirstOrDefault());
     }
 
@@ -114,7 +114,7 @@ public sealed class UndoPlan
 
     private IReadOnlyList<SecretValues> EarlierSecrets()
     {
-        bool IsOfTarget(JobRelease release) => _job.FindVersion(release.Version) is { } version && ReleaseHistory.IsSameRelease(version, Target!);
+        bool IsOfTarget(JobRelease release) => _job.FindVersion(release.Version) is { } version && JobDecisions.IsSameRelease(version, Target!);
         return Target is null ? [] : _record.Releases.FirstOrDefault(IsOfTarget)?.Secrets ?? [];
     }
 

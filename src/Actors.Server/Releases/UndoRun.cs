@@ -63,7 +63,7 @@ internal sealed class UndoRun(
 
     private async Task<UndoOrder> StageAsync(UndoOrder order)
     {
-        if (_job.FindVersion(order.From) is not { } from || !ReleaseHistory.IsSameRelease(from, _job.Job))
+        if (_job.FindVersion(order.From) is not { } from || !JobDecisions.IsSameRelease(from, _job.Job))
             return await GiveUpAsync(order, "Somebody has changed the job meanwhile").ConfigureAwait(false);
         if (_job.FindVersion(order.Target) is not { } target)
             return await GiveUpAsync(order, $"The region does not have version {order.Target} any more").ConfigureAwait(false);
@@ -108,11 +108,11 @@ internal sealed class UndoRun(
         // Otherwise auto_revert could bring the release back, and with it its migrations.
         foreach (var version in _job.Versions.Where(version => version.Version >= order.Release && version.Stable == true))
         {
-            if (!ReleaseHistory.IsSameRelease(version, target))
+            if (!JobDecisions.IsSameRelease(version, target))
                 await SendAsync(new SetJobStability(records.NewCommand(), _job.Id, version.Version, Stable: false)).ConfigureAwait(false);
         }
 
-        if (_job.Job.Stop == true || !ReleaseHistory.IsSameRelease(_job.Job, target))
+        if (_job.Job.Stop == true || !JobDecisions.IsSameRelease(_job.Job, target))
             await SendAsync(new RevertJob(records.NewCommand(), _job.Id, order.Target, _job.Job.Version)).ConfigureAwait(false);
         return Enter(order, UndoStep.Starting) with { Secrets = [] };
     }

@@ -38,6 +38,10 @@ public static partial class JobDecisions
         };
     }
 
+    /// <summary>Whether two versions differ only in what the region changes by itself, or a stop does.</summary>
+    public static bool IsSameRelease(Job one, Job other) =>
+        DiffersInCountsOnly(SizedResource.AsWritten(one) with { Stop = false }, SizedResource.AsWritten(other) with { Stop = false });
+
     /// <summary>What no job could carry out, or null.</summary>
     private static string? Malformed(IJobCommand command) => command switch
     {

@@ -96,7 +96,9 @@ public static class JobTransitions
     {
         var kept = earlier.ToList();
         var untagged = kept.Count(v => v.VersionTag is null) + (current.VersionTag is null ? 1 : 0);
+        if (untagged <= JobState.TrackedVersions) return kept.ToEquatableList();
         var stable = current.Stable == true ? null : kept.Find(v => v.Stable == true);
+        var releaseBefore = kept.Find(v => v is { Stable: true, Stop: not true } && !JobDecisions.IsSameRelease(v, current));
         for (; untagged > JobState.TrackedVersions; untagged--)
         {
             // The way back to the latest version known to be good always stays open.
@@ -108,7 +110,9 @@ public static class JobTransitions
             kept.RemoveAt(oldestFirst[Math.Max(counted, 0)]);
         }
 
-        return kept.ToEquatableList();
+        // An undo returns to it, however often the job was stopped and started since. It takes the place of no other version.
+        if (releaseBefore is not null && !kept.Exists(v => v.Version == releaseBefore.Version)) kept.Add(releaseBefore);
+        return kept.OrderByDescending(v => v.Version).ToEquatableList();
     }
 
     private static JobState Stopped(JobState state, JobDeregistered happened, ulong index)

@@ -97,7 +97,7 @@ internal sealed partial class DatabasesBenchmark : IBenchmark
     }
 
     private static Task<string> PgbenchAsync(ContainerRegion region, string kind, params string[] arguments) =>
-        PbmAsync(region, ["exec", "bank", kind, "pgbench", "-U", "postgres", .. arguments]);
+        PbmAsync(region, ["exec", "bank", kind, "pgbench", "-U", "postgres", .. arguments, "postgres"]);
 
     private static async Task<string> PbmAsync(ContainerRegion region, params string[] arguments)
     {
