@@ -30,14 +30,14 @@ public sealed record Standby(long Epoch, DateTimeOffset Since)
     /// <summary>The servers store each change before any node hears of it.</summary>
     public StandbyPhase Phase { get; init; }
 
-    /// <summary>Null: it has no node.</summary>
+    /// <summary>Null while no node is chosen. <see cref="Problem"/> may say why.</summary>
     public StandbyPlace? Place { get; init; }
 
     /// <summary>What keeps it from getting in sync, or null.</summary>
     public string? Problem { get; init; }
 }
 
-/// <summary>Where a standby runs.</summary>
+/// <summary>The node of a standby, and the resources that are reserved there for a takeover.</summary>
 /// <param name="NodeId">Another node than that of the volume.</param>
 /// <param name="Generation">The <see cref="HostVolume.Generation"/> that its files get when it takes over.</param>
 /// <param name="CpuMhz">What the scheduler keeps free there for the database.</param>

@@ -132,7 +132,7 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalReplay? Replay { get; init; }
 
-    /// <summary>Null: it is of another kind.</summary>
+    /// <summary>Set only for <see cref="VolumeOperationKind.Upgrade"/>.</summary>
     [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DatabaseUpgrade? Upgrade { get; init; }
 

@@ -6,7 +6,6 @@ namespace Actors.State.Volumes;
 /// <summary>What the leader knows after it has given both nodes the orders of a stored <see cref="Standby"/>.</summary>
 public sealed record StandbyFacts
 {
-    /// <summary>The job asks for a standby.</summary>
     public bool IsWanted { get; init; }
 
     /// <summary>The job is stopped, or its database has no instance.</summary>

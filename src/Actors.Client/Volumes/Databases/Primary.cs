@@ -40,7 +40,7 @@ internal sealed class Primary(PrimarySettings settings, TimeProvider time)
 
     public DatabaseLayout? Layout { get; set; }
 
-    /// <summary>It may block.</summary>
+    /// <summary>The first access reads the settings from the disk.</summary>
     public CommitMode Mode
     {
         get
@@ -74,7 +74,7 @@ internal sealed class Primary(PrimarySettings settings, TimeProvider time)
 
     private TimeSpan Silence => _seenAt is { } at ? time.GetElapsedTime(at) : TimeSpan.Zero;
 
-    /// <summary>It blocks.</summary>
+    /// <summary>Stores an order of a new epoch on the disk before it reports.</summary>
     public PrimaryReport Obey(StandbyOrder order)
     {
         lock (_lock)

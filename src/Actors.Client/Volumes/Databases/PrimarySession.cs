@@ -50,7 +50,6 @@ internal sealed class PrimarySession(Primary primary, IDriverTask task, string v
     private bool _isAskedAfterCheckpoint;
     private long? _lastAlone;
 
-    /// <summary>Ends when the database does.</summary>
     public async Task RunAsync()
     {
         await using var psql = await task.ExecAsync(new ExecRequest(PostgresTasks.Command(Script)), stop).ConfigureAwait(false);
