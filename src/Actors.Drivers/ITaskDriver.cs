@@ -150,6 +150,15 @@ public sealed record TaskInspection(bool Running, int Pid, IReadOnlyDictionary<s
 {
     /// <summary>The attribute with the task's own IP address, where its driver gives it one.</summary>
     public const string Address = "ip_address";
+
+    /// <summary>The attribute with the words of the image's health check, separated by NUL, if it has one.</summary>
+    public const string HealthCommand = "health_command";
+
+    /// <summary>The attribute with the engine's verdict on that check: <c>healthy</c>, <c>unhealthy</c>, or anything else while it has none.</summary>
+    public const string Health = "health";
+
+    /// <summary>The attribute with the last output of that check.</summary>
+    public const string HealthOutput = "health_output";
 }
 
 /// <summary>What a task uses.</summary>
@@ -170,7 +179,7 @@ public sealed record TaskUsage
     /// <summary>Resident memory, in bytes.</summary>
     public long MemoryRss { get; init; }
 
-    /// <summary>Page cache, in bytes; 0 where it is not known.</summary>
+    /// <summary>Page cache without shared memory, in bytes; 0 where it is not known.</summary>
     public long MemoryCache { get; init; }
 
     /// <summary>Memory in use as its limit counts it, in bytes.</summary>

@@ -1,5 +1,4 @@
 using Actors.Contracts.Collections;
-using Actors.Contracts.Jobs;
 
 namespace Actors.Ingress;
 
@@ -18,8 +17,11 @@ public static class IngressMeta
     /// <summary>Null also while it is <see cref="RuleReader.AnyPort"/>.</summary>
     public static TypedKey<int?> StablePort { get; } = TypedKey.Number(RuleReader.PortKey);
 
-    public static TypedKey<TimeSpan?> Drain { get; } = new(
-        RuleReader.DrainKey,
-        text => text is not null && GoDuration.TryParse(text, out var drain) ? drain : null,
-        drain => drain is { } value ? GoDuration.Format(value) : null);
+    public static TypedKey<TimeSpan?> Drain { get; } = TypedKey.Duration(RuleReader.DrainKey);
+
+    /// <inheritdoc cref="IngressRule.IsPortOfJob"/>
+    public static TypedKey<bool> IsPortOfJob { get; } = TypedKey.Flag(RuleReader.PortScopeKey, "job");
+
+    /// <inheritdoc cref="IngressRule.NamesOnlyVisitor"/>
+    public static TypedKey<bool> NamesOnlyVisitor { get; } = TypedKey.Flag(RuleReader.ForwardedForKey, "visitor");
 }

@@ -46,6 +46,12 @@ public sealed record IngressRule
     /// <summary>The port on every node's localhost that leads to the service; 0: none.</summary>
     public int StablePort { get; init; }
 
+    /// <summary>Among the groups with a network of their own, only those of the service's job have the stable port.</summary>
+    public bool IsPortOfJob { get; init; }
+
+    /// <summary><c>X-Forwarded-For</c> leaves out the trusted proxies, for programs that read only its last address.</summary>
+    public bool NamesOnlyVisitor { get; init; }
+
     /// <summary>The beginning of the path that the service does not see.</summary>
     public string StripPrefix { get; init; } = "";
 

@@ -18,6 +18,12 @@ public sealed record JobName(string Host, string Address, int Port, string Servi
 {
     /// <summary>The index of the only instance to which it leads; "": it leads to any.</summary>
     public string Instance { get; init; } = "";
+
+    /// <summary>What the name resolves to instead of <see cref="Address"/>, which goes on working; "": nothing.</summary>
+    public string PrivateAddress { get; init; } = "";
+
+    /// <summary>The local address by which the proxy recognizes datagrams for this name and port; "": it gets none.</summary>
+    public string DatagramAddress { get; init; } = "";
 }
 
 /// <summary>
@@ -37,13 +43,34 @@ public static partial class JobNames
     /// <summary>The port of a group on which the proxy passes connections on to any other port of that group, if a service with names has it.</summary>
     public const int RelayPort = 65002;
 
+    /// <summary>The name server that Docker gives its containers. Files of nginx and HAProxy name it.</summary>
+    public const string ResolverAddress = "127.0.0.11";
+
+    /// <summary>The port to which questions for that server are redirected, so that a task can have port 53.</summary>
+    public const int ResolverPort = 65003;
+
     /// <summary>The meta of the service on <see cref="RelayPort"/>, with the index of its allocation.</summary>
     public const string InstanceKey = "hostnames_instance";
 
     private const int MaxNamedInstances = 100;
     private const int MaxGroupInHostname = 48;
-    private const uint FirstAddress = 0x7F40_0000;
-    private const uint Addresses = 1 << 20;
+
+    private static readonly IPNetwork LocalBlock = IPNetwork.Parse(Block);
+
+    // Only the addresses of the job's names are redirected, so a real network may have this block too.
+    private static readonly IPNetwork PrivateBlock = IPNetwork.Parse("10.234.0.0/16");
+
+    /// <summary>The names as the tasks of a group see them.</summary>
+    public static IReadOnlyList<JobName> Of(Job job, TaskGroup group)
+    {
+        var names = AppliesTo(group) ? Of(job) : [];
+        if (!GroupMeta.IsCompose.Read(group.Meta)) return names;
+        var addresses = Assign(names.Select(name => name.Host), PrivateBlock);
+        var datagrams = Assign(names.Where(name => name.Port is not (0 or RelayPort)).Select(EndOf), LocalBlock);
+        return [.. names.Select(name => name with { PrivateAddress = addresses[name.Host], DatagramAddress = datagrams.GetValueOrDefault(EndOf(name), "") })];
+
+        static string EndOf(JobName name) => string.Create(CultureInfo.InvariantCulture, $"{name.Host}:{name.Port}");
+    }
 
     /// <summary>The names of a job. As soon as one service has <see cref="Key"/>, the own name of every service is a host name too.</summary>
     public static IReadOnlyList<JobName> Of(Job job)
@@ -59,7 +86,7 @@ public static partial class JobNames
             .Concat(services.SelectMany(InstancesOf))
             .Where(name => IsHost(name.Host))
             .ToList();
-        var addresses = Assign(names.Select(name => name.Host));
+        var addresses = Assign(names.Select(name => name.Host), LocalBlock);
         return [.. names.Select(name => NameOf(name.Host, name.Offer) with { Instance = name.Instance }).Distinct()];
 
         JobName NameOf(string host, Offer offer) =>
@@ -153,15 +180,17 @@ public static partial class JobNames
     }
 
     // A name keeps its address when others come and go, because programs remember addresses.
-    private static Dictionary<string, string> Assign(IEnumerable<string> hosts)
+    private static Dictionary<string, string> Assign(IEnumerable<string> hosts, IPNetwork block)
     {
+        var first = BinaryPrimitives.ReadUInt32BigEndian(block.BaseAddress.GetAddressBytes());
+        var size = 1u << (32 - block.PrefixLength);
         var (addresses, taken) = (new Dictionary<string, string>(StringComparer.Ordinal), new HashSet<uint>());
         Span<byte> bytes = stackalloc byte[sizeof(uint)];
         foreach (var host in hosts.Distinct().Order(StringComparer.Ordinal))
         {
-            var offset = BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(host))) % Addresses;
-            while (!taken.Add(offset)) offset = (offset + 1) % Addresses;
-            BinaryPrimitives.WriteUInt32BigEndian(bytes, FirstAddress + offset);
+            var offset = BinaryPrimitives.ReadUInt32BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(host))) % size;
+            while (!taken.Add(offset) && taken.Count < size) offset = (offset + 1) % size;
+            BinaryPrimitives.WriteUInt32BigEndian(bytes, first + offset);
             addresses[host] = new IPAddress(bytes).ToString();
         }
 

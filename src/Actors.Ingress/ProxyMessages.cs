@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Services;
 
 namespace Actors.Ingress;
@@ -32,9 +33,16 @@ public sealed record ProxyUpdate(bool IsWhole, IReadOnlyList<OfferedService> Ser
     /// <summary>Ports that groups with a network of their own asked for with <c>connect</c>, and the host names of their jobs.</summary>
     public IReadOnlyList<UpstreamPort> Upstreams { get; init => field = value ?? []; } = [];
 
+    /// <summary>To whom the networks belong, as far as that is known.</summary>
+    public IReadOnlyList<GroupNetwork> Groups { get; init => field = value ?? []; } = [];
+
     /// <summary>What all jobs ask for; null: as before, or nothing if <see cref="IsWhole"/>.</summary>
     public IReadOnlyList<JobClaim>? Claims { get; init; }
 }
+
+/// <param name="Network">The path of the network's namespace.</param>
+/// <param name="Ports">Those on which the group's tasks say that they listen.</param>
+public sealed record GroupNetwork(string Network, string Namespace, string Job, EquatableList<int> Ports);
 
 /// <summary>A port inside of one network that leads to a service.</summary>
 /// <param name="Network">The path of the network's namespace.</param>
@@ -49,6 +57,15 @@ public sealed record UpstreamPort(string Network, string Address, int Port, Serv
 
     /// <summary>With <see cref="Job"/>: the index of the only allocation to which the name leads; "": any.</summary>
     public string Instance { get; init => field = value ?? ""; } = "";
+
+    /// <inheritdoc cref="JobName.Host"/>
+    public string Host { get; init => field = value ?? ""; } = "";
+
+    /// <inheritdoc cref="JobName.PrivateAddress"/>
+    public string PrivateAddress { get; init => field = value ?? ""; } = "";
+
+    /// <inheritdoc cref="JobName.DatagramAddress"/>
+    public string DatagramAddress { get; init => field = value ?? ""; } = "";
 
     /// <summary>The service is the <see cref="JobNames.RelayPort"/> of this very network, so the proxy opens that port.</summary>
     public bool OpensRelay { get; init; }

@@ -30,6 +30,15 @@ public sealed record Route(PublicAddress Address, Destination Destination, strin
 /// <param name="Conflict">Why it does not; "": it does.</param>
 public sealed record StablePort(int Port, Destination Destination, string Conflict = "")
 {
+    /// <summary>Whether it is opened in the network of a group too. It never takes a port that the group declares.</summary>
+    /// <param name="group">Null: it is not known.</param>
+    public bool IsOpenIn(GroupNetwork? group)
+    {
+        if (group is null) return !Rule.IsPortOfJob;
+        var isOwn = group.Namespace == Service.Namespace && Destination.Jobs.Contains(group.Job);
+        return !group.Ports.Contains(Port) && (isOwn || !Rule.IsPortOfJob);
+    }
+
     public ServiceId Service => Destination.Newest.Service;
 
     public IngressRule Rule => Destination.Newest.Rule;

@@ -24,6 +24,8 @@ public static partial class RuleReader
 
     internal const string StickyKey = "ingress_sticky";
     internal const string ProtocolKey = "ingress_protocol";
+    internal const string PortScopeKey = "ingress_port_scope";
+    internal const string ForwardedForKey = "ingress_forwarded_for";
     private const string AllowedKey = "ingress_allow";
 
     /// <summary>Users of whom none can sign in.</summary>
@@ -40,7 +42,7 @@ public static partial class RuleReader
     }
 
     private const string Keys = "ingress, ingress_redirect, ingress_port, ingress_strip, ingress_host, ingress_sticky, ingress_weight, ingress_protocol, "
-        + "ingress_timeout, ingress_drain, ingress_allow and ingress_auth";
+        + "ingress_port_scope, ingress_forwarded_for, ingress_timeout, ingress_drain, ingress_allow and ingress_auth";
 
     private static readonly TimeSpan LongestDrain = TimeSpan.FromHours(1);
 
@@ -117,7 +119,9 @@ public static partial class RuleReader
         },
         PortKey => rule with { StablePort = TryNumber(value, 1, 65535, out var port) ? port : throw new FormatException($"found \"{value}\", expected a port from 1 to 65535, or auto") },
         "ingress_strip" => rule with { StripPrefix = value.StartsWith('/') ? value.TrimEnd('/') : throw new FormatException($"found \"{value}\", expected the beginning of a path such as /api") },
-        "ingress_host" => rule with { RewriteHost = value switch { "pass" => false, "rewrite" => true, _ => throw new FormatException($"found \"{value}\", expected pass or rewrite") } },
+        "ingress_host" => rule with { RewriteHost = IsSecond(value, "pass", "rewrite") },
+        PortScopeKey => rule with { IsPortOfJob = IsSecond(value, "all", "job") },
+        ForwardedForKey => rule with { NamesOnlyVisitor = IsSecond(value, "chain", "visitor") },
         StickyKey => value switch
         {
             "cookie" => rule with { Sticky = Stickiness.Cookie },
@@ -188,6 +192,9 @@ public static partial class RuleReader
         IPNetwork.TryParse(text, out var network) ? network
         : IPAddress.TryParse(text, out var address) ? new IPNetwork(address, address.GetAddressBytes().Length * 8)
         : throw new FormatException($"found \"{text}\", expected an address or a block such as 10.0.0.0/8");
+
+    private static bool IsSecond(string value, string first, string second) =>
+        value == first || value == second ? value == second : throw new FormatException($"found \"{value}\", expected {first} or {second}");
 
     private static bool TryNumber(string text, int from, int to, out int number) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out number) && number >= from && number <= to;

@@ -35,7 +35,7 @@ public sealed class ControlGroup(string path)
             var cpu = Read(Of("", "cpu.stat"));
             return new Measurement(
                 Field(cpu, "user_usec") / MicrosecondsPerSecond, Field(cpu, "system_usec") / MicrosecondsPerSecond,
-                Field(memory, "anon"), Field(memory, "file"), Number(Of("", "memory.current")), CountProcesses(""));
+                Field(memory, "anon"), CacheOf(memory, ""), Number(Of("", "memory.current")), CountProcesses(""));
         }
 
         // The whole is counted exactly, its parts in ticks: the parts are taken as shares.
@@ -44,7 +44,7 @@ public sealed class ControlGroup(string path)
         var whole = Number(Of("cpuacct", "cpuacct.usage")) / NanosecondsPerSecond;
         var share = user + system > 0 ? user / (user + system) : 1;
         return new Measurement(
-            whole * share, whole * (1 - share), Field(memory, "total_rss"), Field(memory, "total_cache"),
+            whole * share, whole * (1 - share), Field(memory, "total_rss"), CacheOf(memory, "total_"),
             Number(Of("memory", "memory.usage_in_bytes")), CountProcesses("pids"));
     }
 
@@ -96,6 +96,9 @@ public sealed class ControlGroup(string path)
 
     /// <summary>Processes, while <c>pids.current</c> would count every thread.</summary>
     private int CountProcesses(string controller) => Read(Of(controller, "cgroup.procs")).Count('\n');
+
+    // The kernel's own figure includes shared memory, which it cannot drop.
+    private static long CacheOf(string memory, string prefix) => Field(memory, $"{prefix}active_file") + Field(memory, $"{prefix}inactive_file");
 
     private static long Number(string file) => long.TryParse(Read(file).Trim(), CultureInfo.InvariantCulture, out var number) ? number : 0;
 

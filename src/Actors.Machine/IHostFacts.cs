@@ -34,6 +34,9 @@ public interface IHostFacts
     /// <summary>Whether anybody is connected to one of these TCP ports, in the network of the calling thread.</summary>
     bool HasConnections(IReadOnlyCollection<int> ports);
 
+    /// <summary>Whether a program listens on a port, at any address, with TCP or UDP.</summary>
+    bool HasListener(int port);
+
     /// <summary>A user by name or number; null: there is none that a task could run as.</summary>
     HostUser? FindUser(string name);
 }

@@ -12,8 +12,21 @@ public static class TextFile
     /// <param name="path">The full path.</param>
     /// <param name="shown">The path as the user wrote it.</param>
     /// <param name="hasComments">It is HCL or HOCON, whose comments may have any encoding.</param>
-    /// <exception cref="IOException">It cannot be read, or has another encoding.</exception>
-    public static string Read(string path, string shown, bool hasComments = false) => Decode(File.ReadAllBytes(path), shown, hasComments);
+    /// <param name="maxMegabytes">Its limit. A device or a pipe may have no end.</param>
+    /// <exception cref="IOException">It cannot be read, is too large, or has another encoding.</exception>
+    public static string Read(string path, string shown, bool hasComments = false, int maxMegabytes = 64)
+    {
+        using var file = File.OpenRead(path);
+        using var content = new MemoryStream();
+        var buffer = new byte[16 * 1024];
+        for (int count; (count = file.Read(buffer)) > 0;)
+        {
+            if (content.Length + count > (long)maxMegabytes << 20) throw new IOException($"{shown} has more than {maxMegabytes} MB");
+            content.Write(buffer, 0, count);
+        }
+
+        return Decode(content.ToArray(), shown, hasComments);
+    }
 
     /// <summary>The text of a file that was read already.</summary>
     /// <param name="bytes">Its content.</param>

@@ -80,7 +80,8 @@ internal sealed class Forwarding(Route route, Target target, RequestOrigin origi
         var (request, caller) = (context.Request, context.Connection.RemoteIpAddress);
         if (caller is { IsIPv4MappedToIPv6: true }) caller = caller.MapToIPv4();
         var (address, host, scheme) = (caller?.ToString() ?? "unknown", request.Headers.Host.ToString(), origin.IsTls ? "https" : "http");
-        Append(request, headers, "X-Forwarded-For", address, origin.IsTrusted);
+        if (route.Rule.NamesOnlyVisitor) Append(request, headers, "X-Forwarded-For", origin.Address?.ToString() ?? address, keep: false);
+        else Append(request, headers, "X-Forwarded-For", address, origin.IsTrusted);
 
         // A proxy that knows only the other headers must not be contradicted by this one.
         Append(request, headers, "Forwarded", $"for={Node(request.Headers.ContainsKey("Forwarded") ? caller : origin.Address)};host=\"{host}\";proto={scheme}", origin.IsTrusted);

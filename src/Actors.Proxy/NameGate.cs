@@ -18,7 +18,9 @@ internal sealed class NameGate(ProxyTables tables, TcpGate tcp, IEnumerable<Upst
     private static readonly TimeSpan ReadyWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(50);
 
-    private readonly ILookup<IPEndPoint, UpstreamPort> _ports = ports.ToLookup(port => new IPEndPoint(IPAddress.Parse(port.Address), port.Port));
+    private readonly ILookup<IPEndPoint, UpstreamPort> _ports = ports
+        .SelectMany(port => new[] { port.Address, port.PrivateAddress }.Where(address => address.Length > 0), (port, address) => (Port: port, Address: address))
+        .ToLookup(name => new IPEndPoint(IPAddress.Parse(name.Address), name.Port.Port), name => name.Port);
 
     public void Take(Socket connection) => _ = TakeAsync(connection);
 

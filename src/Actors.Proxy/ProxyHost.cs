@@ -44,7 +44,8 @@ public sealed class ProxyHost : IAsyncDisposable
     private Certificates? _certificates;
     private ControlSocket? _control;
     private Dictionary<ListenAddress, Action<Socket>> _entries = [];
-    private Dictionary<ListenAddress, DatagramRoute> _datagrams = [];
+    private Dictionary<ListenAddress, Func<IPAddress, DatagramRoute?>> _datagrams = [];
+    private Dictionary<ListenAddress, Dictionary<string, IPAddress>> _resolvers = [];
     private bool _isLeaving;
 
     private ProxyHost(string directory, string version, ILoggerProvider logs)
@@ -103,9 +104,7 @@ public sealed class ProxyHost : IAsyncDisposable
         _inlet = _app.Services.GetRequiredService<Inlet>();
         _http = new HttpGate(_tables, _waitingRoom, _app.Services.GetRequiredService<IHttpForwarder>(), _app.Services.GetRequiredService<ILogger<HttpGate>>());
         _app.Use(acme.HandleAsync).Run(_http.HandleAsync);
-        _listeners = new Listeners((address, socket) => address.IsUdp
-            ? new UdpPort(socket, _tables, () => _datagrams.GetValueOrDefault(address))
-            : new PortListener(socket, connection => _entries[address](connection)));
+        _listeners = new Listeners(Open);
     }
 
     /// <summary>Starts a proxy. One that runs for the same directory hands over to it.</summary>
@@ -222,17 +221,30 @@ public sealed class ProxyHost : IAsyncDisposable
         }
     }
 
+    private IOpenPort Open(ListenAddress address, Socket socket)
+    {
+        if (!address.IsUdp) return new PortListener(socket, connection => _entries[address](connection));
+        return _resolvers.ContainsKey(address)
+            ? new NameResolver(socket, name => _resolvers.GetValueOrDefault(address)?.GetValueOrDefault(name))
+            : new UdpPort(socket, _tables, own => _datagrams.GetValueOrDefault(address)?.Invoke(own));
+    }
+
     private Task ListenAsync()
     {
         if (_isLeaving) return Task.CompletedTask;
-        var (view, entries, datagrams) = (_tables.Current, new Dictionary<ListenAddress, Action<Socket>>(), new Dictionary<ListenAddress, DatagramRoute>());
+        var view = _tables.Current;
+        var entries = new Dictionary<ListenAddress, Action<Socket>>();
+        var datagrams = new Dictionary<ListenAddress, Func<IPAddress, DatagramRoute?>>();
+        var resolvers = new Dictionary<ListenAddress, Dictionary<string, IPAddress>>();
+        var groups = _tables.Groups.ToDictionary(group => group.Network);
         var localhost = IPAddress.Loopback.ToString();
         foreach (var port in view.Routes.StablePorts.Where(port => port.Conflict.Length == 0))
         {
-            foreach (var network in _tables.Networks.Prepend(""))
+            foreach (var network in _tables.Networks.Where(network => port.IsOpenIn(groups.GetValueOrDefault(network))).Prepend(""))
             {
-                if (port.Rule.Protocol == InstanceProtocol.Udp) datagrams[new ListenAddress(network, localhost, port.Port, IsUdp: true)] = new DatagramRoute(port.Destination, IsNearest: true);
-                else entries[new ListenAddress(network, localhost, port.Port)] = connection => _tcp.Take(connection, port.Destination, isNearest: true);
+                var address = new ListenAddress(network, localhost, port.Port, IsUdp: port.Rule.Protocol == InstanceProtocol.Udp);
+                if (address.IsUdp) datagrams[address] = Always(DatagramRoute.To(port.Destination, isNearest: true));
+                else entries[address] = connection => _tcp.Take(connection, port.Destination, isNearest: true);
             }
         }
 
@@ -243,16 +255,22 @@ public sealed class ProxyHost : IAsyncDisposable
             entries[new ListenAddress(names.Key, localhost, JobNames.ProxyPort)] = new NameGate(_tables, _tcp, names).Take;
         foreach (var network in _tables.Upstreams.Where(upstream => upstream.OpensRelay).Select(upstream => upstream.Network).Distinct())
             entries[new ListenAddress(network, IPAddress.Any.ToString(), JobNames.RelayPort)] = new RelayGate(network, _tcp).Take;
+        foreach (var names in _tables.Upstreams.Where(upstream => upstream.PrivateAddress.Length > 0).GroupBy(upstream => upstream.Network))
+        {
+            datagrams[new ListenAddress(names.Key, IPAddress.Any.ToString(), JobNames.ProxyPort, IsUdp: true)] = DatagramsOf(names);
+            resolvers[new ListenAddress(names.Key, JobNames.ResolverAddress, JobNames.ResolverPort, IsUdp: true)] = names.DistinctBy(name => name.Host)
+                .ToDictionary(name => name.Host, name => IPAddress.Parse(name.PrivateAddress), StringComparer.OrdinalIgnoreCase);
+        }
 
         foreach (var port in PublicPorts(view).ToLookup(port => port.Port, port => port.Protocol))
         {
             var address = new ListenAddress("", view.Settings.Address, RealPort(view.Settings, port.Key));
-            if (port.Contains(IngressProtocol.Udp)) datagrams[address with { IsUdp = true }] = DatagramsOf(view, port.Key);
+            if (port.Contains(IngressProtocol.Udp)) datagrams[address with { IsUdp = true }] = Always(DatagramsOf(view, port.Key));
             if (port.Any(protocol => protocol != IngressProtocol.Udp)) entries[address] = Entry(view, port.Key, [.. port]);
         }
 
-        (_entries, _datagrams) = (entries, datagrams);
-        return _listeners.KeepAsync([.. entries.Keys, .. datagrams.Keys]);
+        (_entries, _datagrams, _resolvers) = (entries, datagrams, resolvers);
+        return _listeners.KeepAsync([.. entries.Keys, .. datagrams.Keys, .. resolvers.Keys]);
     }
 
     // http:// leads to https:// where a service has only that.
@@ -271,8 +289,16 @@ public sealed class ProxyHost : IAsyncDisposable
     private static DatagramRoute DatagramsOf(ProxyView view, int port)
     {
         var route = view.Routes.Routes.First(route => route.Conflict.Length == 0 && route.Address == new PublicAddress(IngressProtocol.Udp, "", port, ""));
-        return new DatagramRoute(route.Destination, IsNearest: false);
+        return DatagramRoute.To(route.Destination, isNearest: false);
     }
+
+    private static Func<IPAddress, DatagramRoute?> DatagramsOf(IEnumerable<UpstreamPort> names)
+    {
+        var routes = names.Where(name => name.DatagramAddress.Length > 0).ToLookup(name => IPAddress.Parse(name.DatagramAddress), DatagramRoute.To);
+        return own => routes[own].FirstOrDefault();
+    }
+
+    private static Func<IPAddress, DatagramRoute?> Always(DatagramRoute route) => _ => route;
 
     private Action<Socket> Entry(ProxyView view, int port, IReadOnlyList<IngressProtocol> protocols)
     {

@@ -99,9 +99,16 @@ internal sealed class ProxyTables
 
     public IReadOnlyList<UpstreamPort> Upstreams { get; private set; } = [];
 
+    public IReadOnlyList<GroupNetwork> Groups { get; private set; } = [];
+
     /// <summary>All that the agent said, for another proxy.</summary>
     public ProxyUpdate Whole =>
-        new(IsWhole: true, [.. _services.Select(service => new OfferedService(service.Key, service.Value))], _current.Settings, Networks) { Upstreams = Upstreams, Claims = _claims };
+        new(IsWhole: true, [.. _services.Select(service => new OfferedService(service.Key, service.Value))], _current.Settings, Networks)
+        {
+            Upstreams = Upstreams,
+            Groups = Groups,
+            Claims = _claims,
+        };
 
     /// <summary>Takes what the agent says. Not for several threads at once.</summary>
     public void Apply(ProxyUpdate update)
@@ -121,7 +128,7 @@ internal sealed class ProxyTables
         }
 
         foreach (var service in update.Services) Change(service.Name, service.Instances, update.Settings);
-        (Networks, Upstreams) = (update.Networks, update.Upstreams);
+        (Networks, Upstreams, Groups) = (update.Networks, update.Upstreams, update.Groups);
         var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
         var targets = _known.ToDictionary(service => service.Key, service => service.Value.Targets);
         var pauses = _claims.Where(claim => claim.PausedUntil is not null)

@@ -8,7 +8,14 @@ using Actors.Machine;
 namespace Actors.Proxy;
 
 /// <summary>Where the datagrams of a port go.</summary>
-internal sealed record DatagramRoute(Destination Destination, bool IsNearest);
+internal sealed record DatagramRoute(Func<ProxyView, Backend> FindBackend, IngressRule Rule, bool IsNearest)
+{
+    private static readonly IngressRule OfNames = new() { Protocol = InstanceProtocol.Udp };
+
+    public static DatagramRoute To(Destination destination, bool isNearest) => new(view => view.BackendOf(destination), destination.Newest.Rule, isNearest);
+
+    public static DatagramRoute To(UpstreamPort name) => new(view => view.BackendOf(name), OfNames, IsNearest: false);
+}
 
 /// <summary>Passes datagrams on to instances of a service, and their answers back. A caller keeps its instance while there is traffic.</summary>
 internal sealed class UdpPort : IOpenPort
@@ -22,14 +29,14 @@ internal sealed class UdpPort : IOpenPort
 
     private readonly Socket _socket;
     private readonly ProxyTables _tables;
-    private readonly Func<DatagramRoute?> _route;
+    private readonly Func<IPAddress, DatagramRoute?> _route;
     private readonly ConcurrentDictionary<Caller, Flow> _flows = new();
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
 
     /// <param name="socket">Is bound already.</param>
-    /// <param name="route">Where the datagrams go now; null: nowhere.</param>
-    public UdpPort(Socket socket, ProxyTables tables, Func<DatagramRoute?> route)
+    /// <param name="route">Where the datagrams for an address of this machine go now; null: nowhere.</param>
+    public UdpPort(Socket socket, ProxyTables tables, Func<IPAddress, DatagramRoute?> route)
     {
         (_socket, _tables, _route) = (socket, tables, route);
         _running = Task.WhenAll(Task.Run(ReceiveAsync), Task.Run(EndIdleAsync));
@@ -95,8 +102,8 @@ internal sealed class UdpPort : IOpenPort
             End(known);
         }
 
-        if (_route() is not { } route || (!route.IsNearest && !route.Destination.Newest.Rule.AllowsConnection(caller.EndPoint.Address))) return null;
-        var backend = _tables.Current.BackendOf(route.Destination);
+        if (_route(caller.Own) is not { } route || (!route.IsNearest && !route.Rule.AllowsConnection(caller.EndPoint.Address))) return null;
+        var backend = route.FindBackend(_tables.Current);
         if ((route.IsNearest ? backend.ChooseNearest(except: null) : backend.Choose(except: null)) is not { } target) return null;
 
         if (_flows.Count >= MaxCallers) EndOldest();
@@ -163,10 +170,11 @@ internal sealed class UdpPort : IOpenPort
         {
             await Task.Delay(LookAgain, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (_flows.IsEmpty) continue;
-            var (now, limit) = (Environment.TickCount64, _route()?.Destination.Newest.Rule.IdleTimeout ?? TimeSpan.Zero);
-            foreach (var flow in _flows.Values.Where(flow => !flow.IsWanted || now - flow.LastUsed > limit.TotalMilliseconds)) End(flow);
+            foreach (var flow in _flows.Values.Where(flow => !flow.IsWanted || IsIdle(flow))) End(flow);
         }
     }
+
+    private bool IsIdle(Flow flow) => Environment.TickCount64 - flow.LastUsed > (_route(flow.Caller.Own)?.Rule.IdleTimeout.TotalMilliseconds ?? 0);
 
     // Callers that ask once, as those of DNS, use a new port each time. Several go at once, because looking for them takes time.
     private void EndOldest()

@@ -8,6 +8,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Services;
+using Actors.Ingress.Dns;
 using Actors.Testing;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;

@@ -31,6 +31,9 @@ public partial class ContainerRegion : IAsyncLifetime
     /// <summary>The environment variables of a user with a management token.</summary>
     public Dictionary<string, string> User { get; } = [];
 
+    /// <summary>The machine that commands and requests go to first.</summary>
+    public int Entrance { get; set; }
+
     public string Address(int machine) => _hosts.Address(machine);
 
     /// <summary>The address at which the machines reach the test.</summary>
@@ -38,6 +41,9 @@ public partial class ContainerRegion : IAsyncLifetime
 
     /// <summary>The servers have a target for backups.</summary>
     protected virtual bool HasBackups => false;
+
+    /// <summary>Further settings of a machine's agent.</summary>
+    protected virtual string SettingsOf(int machine) => "";
 
     /// <summary>The address of a machine's engine.</summary>
     public string Socket(int machine) => _engines.Socket(machine);
@@ -49,7 +55,7 @@ public partial class ContainerRegion : IAsyncLifetime
         for (var machine = 0; machine < Machines; machine++)
         {
             var target = HasBackups ? $"actors.server.backups.target = \"{BackupTarget(machine)}\"" : "";
-            await File.WriteAllTextAsync(_folder.At($"agent-{machine}.hocon"), $"{Settings}\n{target}");
+            await File.WriteAllTextAsync(_folder.At($"agent-{machine}.hocon"), $"{Settings}\n{target}\n{SettingsOf(machine)}");
             StartAgent(machine);
         }
 
@@ -103,6 +109,22 @@ public partial class ContainerRegion : IAsyncLifetime
     public async Task ReconnectAsync(int machine)
     {
         foreach (var other in Others(machine)) await _hosts.HealAsync(machine, other);
+    }
+
+    /// <summary>Reads a route from the first server that answers it. That is much faster than a start of <c>pbm</c>.</summary>
+    public async Task<JsonNode> GetAsync(string route) => JsonNode.Parse(await GetTextAsync(route))!;
+
+    public Task<string> GetTextAsync(string route)
+    {
+        var attempt = Entrance;
+        return Eventually.DespiteHttpErrors.BecomesAsync(ReadAsync, _ => true, $"a server answers {route}", TimeSpan.FromMinutes(3));
+
+        async Task<string> ReadAsync()
+        {
+            using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
+            using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Nomad-Token", User["NOMAD_TOKEN"] } } };
+            return await http.GetStringAsync(new Uri($"https://{Address(attempt++ % Machines)}:4646{route}"));
+        }
     }
 
     public static IEnumerable<int> Others(int machine) => Enumerable.Range(0, Machines).Except([machine]);

@@ -11,4 +11,7 @@ internal static class Collections
 
     /// <summary>It begins when another one has ended.</summary>
     public const string Databases = "databases";
+
+    /// <inheritdoc cref="Databases"/>
+    public const string Compose = "compose";
 }

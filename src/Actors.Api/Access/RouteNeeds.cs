@@ -37,6 +37,7 @@ internal static class RouteNeeds
         ("GET /v1/job/{id}/explain", ReadJobs),
         ("GET /v1/job/{id}/scale", Need.InNamespace(ReadJob, ReadJobScaling)),
         ("PUT /v1/job/{id}/scale", Need.InNamespace(ScaleJob, SubmitJob)),
+        ("PUT /v1/job/{id}/wake", Need.InNamespace(AllocExec, AllocForward, ScaleJob, SubmitJob)),
         ("PUT /v1/job/{id}/plan", Need.InBody(SubmitJob, PlanJob)),
         ("PUT /v1/job/{id}/evaluate", Need.InNamespace(SubmitJob, EvaluateJob)),
         ("PUT /v1/job/{id}/revert", Need.InNamespace(SubmitJob, RevertJob)),

@@ -6,9 +6,11 @@ using Actors.Api.Http;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
+using Actors.Operations.Scaling;
 using Actors.Server;
 using Actors.State;
 using Actors.State.Access;
+using Actors.State.Jobs;
 using Microsoft.AspNetCore.Http;
 
 namespace Actors.Api.Endpoints;
@@ -22,6 +24,7 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
     private const int LongestReason = 120;
     private const int MaxGreeting = 16 * 1024;
     private static readonly TimeSpan CloseWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan KeepAwakeInterval = TimeSpan.FromSeconds(10);
 
     public static void Map(ApiRoutes routes, RequestAccess access)
     {
@@ -99,8 +102,17 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(allowed.Aborted);
             silence.CancelAfter(allowed.Options.ExecSilence);
             heard = ReceiveAsync(call, socket, () => silence.CancelAfter(allowed.Options.ExecSilence), receiving.Token);
+            await using var awake = KeepAwake(allowed, allocation);
             await TalkAsync(allowed, call, socket, heard, silence.Token);
         }
+    }
+
+    /// <returns>Null: its group does not scale to zero.</returns>
+    private static ITimer? KeepAwake(ApiRequest request, Allocation allocation)
+    {
+        if (request.Region.Usage is not { } usage || GroupOf(request.Region.State, allocation) is not { } group || !ScaledCounts.MaySleep(group)) return null;
+        var need = new GroupNeed(allocation.JobId, group.Name, "somebody is connected to it");
+        return request.Time.CreateTimer(_ => usage.KeepAwake(need), null, TimeSpan.Zero, KeepAwakeInterval);
     }
 
     // A raw_exec task sees the files of its node, and so does a command inside it.

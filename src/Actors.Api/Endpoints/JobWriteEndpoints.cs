@@ -7,6 +7,7 @@ using Actors.Api.Releases;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
+using Actors.Operations.Scaling;
 using Actors.Server.Admission;
 using Actors.State.Access;
 using Actors.State.Images;
@@ -35,6 +36,7 @@ internal static class JobWriteEndpoints
         routes.Put("/v1/job/{id}/versions/{tag}/tag", "Tags a version of a job", TagAsync).Takes<JobTagRequest>().Answers<JobTagResponse>();
         routes.Delete("/v1/job/{id}/versions/{tag}/tag", "Removes a tag from a version of a job", UntagAsync).Answers<JobTagResponse>();
         routes.Put("/v1/job/{id}/scale", "Changes the count of a group", ScaleAsync).Takes<ScalingRequest>().Answers<JobRegisterResponse>();
+        routes.Put("/v1/job/{id}/wake", "Starts groups that have scaled to zero, and lists those that do not serve yet", WakeAsync).Answers<WakeResponse>();
     }
 
     private static async Task RegisterAsync(ApiRequest request)
@@ -181,6 +183,19 @@ internal static class JobWriteEndpoints
         if (body.Count is < int.MinValue or > int.MaxValue)
             throw ApiException.BadRequest(JobDecisions.NotACount(body.Count.Value));
         await ChangeAsync(request, new ScaleJob(request.NewCommand(), request.JobId, group, (int?)body.Count, body.Message ?? "", body.Error ? true : null, body.Meta));
+    }
+
+    // "?names=" has groups or tasks, separated by commas. If the job has none of them, all its groups are meant.
+    private static async Task WakeAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        var job = JobEndpoints.Find(state, request.JobId);
+        var names = request.Parameter("names").Split(',');
+        var named = job.Job.TaskGroups.Where(group => names.Contains(group.Name) || group.Tasks.Any(task => names.Contains(task.Name))).ToList();
+        var needs = (named.Count > 0 ? named : [.. job.Job.TaskGroups]).Where(group => job.Job.Stop != true && ScaledCounts.MaySleep(group))
+            .Select(group => new GroupNeed(job.Id, group.Name, "somebody wants to connect to it")).ToList();
+        foreach (var need in needs) request.Region.Usage?.KeepAwake(need);
+        await request.WriteJsonAsync(new WakeResponse([.. needs.Where(need => !SleepRules.IsMet(state, need)).Select(need => need.Group)]));
     }
 
     private static async Task ForceAsync(ApiRequest request)

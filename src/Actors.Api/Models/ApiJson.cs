@@ -41,6 +41,7 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(List<Usage.HistoryPointModel>))]
 [JsonSerializable(typeof(JobScaleStatusModel))]
 [JsonSerializable(typeof(PeriodicForceResponse))]
+[JsonSerializable(typeof(WakeResponse))]
 [JsonSerializable(typeof(JobDispatchRequest))]
 [JsonSerializable(typeof(JobDispatchResponse))]
 [JsonSerializable(typeof(JobTagRequest))]

@@ -131,3 +131,6 @@ internal sealed record ScalingPolicyListStub
 
     public required ulong ModifyIndex { get; init; }
 }
+
+/// <param name="Starting">The groups that had scaled to zero, and have no instance that serves yet.</param>
+internal sealed record WakeResponse(IReadOnlyList<string> Starting);

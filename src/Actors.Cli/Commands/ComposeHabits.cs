@@ -13,7 +13,8 @@ internal static class ComposeHabits
         {
             "ps" or "ls" or "top" => "pbm status [job]",
             "down" or "rm" or "kill" => "pbm stop <job>. Volumes stay until: pbm volume delete <name>",
-            "build" or "pull" or "create" => "pbm up",
+            "build" or "create" => "pbm up",
+            "pull" => "pbm up -pull",
             "run" when isCompose || words.Count(word => !word.StartsWith('-')) > 2 || words.Contains("--rm") => "pbm exec -new <job> <service> <command>",
             "exec" when isCompose || words.Exists(word => word is "-it" or "-T") => "pbm exec <job> <service> <command>. It detects a terminal",
             "up" when isCompose || words.Exists(word => word is "--file" or "--project-name") => "pbm up [-f <file>] [-env-file <file>] [-p <name>]",

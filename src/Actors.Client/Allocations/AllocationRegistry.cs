@@ -31,6 +31,9 @@ internal sealed record RegisteredAllocation(string Directory, TaskGroup Group, I
     /// <summary>Carries out its checks; null: it has none, or they have not begun.</summary>
     public CheckMonitor? Checks { get; set; }
 
+    /// <summary>What <see cref="GuessedPort"/> has found out; null: nothing yet.</summary>
+    public bool? OpensPort { get; set; }
+
     /// <summary>It waits until others have ended.</summary>
     public bool IsBlocked { get; set; }
 

@@ -296,7 +296,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
             else if (_heldTasks.Add(task)) _runners[task].Tell(new HookTold(Waiting, DescribeWaitForServers(), null));
         }
 
-        if (_checks is null && IsRunning && !IsIdle && CheckMonitor.For(_scope) is { Count: > 0 } checks)
+        if (_checks is null && IsRunning && !IsIdle && ResolvedCheck.AllOf(_scope) is { Count: > 0 } checks)
         {
             var self = Self;
             _checks = new CheckMonitor(
@@ -326,7 +326,8 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         }
 
         _scope.Facts.Updated = update.Allocation;
-        var (group, services) = (GroupOf(update.Job, update.Allocation), ServicesOf(Group));
+        var group = GroupOf(update.Job, update.Allocation);
+        var before = Group;
         _scope = _scope with
         {
             Allocation = update.Allocation,
@@ -340,7 +341,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (_scope.Facts.Names.Follow(_scope) && !Allocation.ServerTerminal) _ = _scope.Facts.Names.ApplyWhileRunningAsync(_scope, _life.Token);
         if (_runners.Count > 0) LimitRunTime();
         if (Allocation.ServerTerminal) StopAll();
-        else if (!services.SequenceEqual(ServicesOf(Group))) CheckAnew();
+        else if (before.Meta != Group.Meta || !ServicesOf(before).SequenceEqual(ServicesOf(Group))) CheckAnew();
         Tell();
     }
 

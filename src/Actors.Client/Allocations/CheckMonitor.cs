@@ -1,27 +1,20 @@
 using System.Globalization;
 using Actors.AkkaSupport;
-using Actors.Client.Allocations.Hooks;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Client.Allocations;
 
-/// <summary>A health check with its address worked out.</summary>
-/// <param name="Check">As the job has it.</param>
-/// <param name="Host">The address, asked each time: an allocation's own network may be made anew.</param>
-/// <param name="Port">The port at that address.</param>
-/// <param name="Service">The name of the service that it is about.</param>
-/// <param name="Task">The service's task; "": it is the group's.</param>
-/// <param name="Counts">The allocation's health depends on it; else it is carried out only to be looked at.</param>
-/// <param name="TaskName">The task in which a script runs and that <c>check_restart</c> restarts; "": all of the allocation.</param>
-internal sealed record ResolvedCheck(ServiceCheck Check, Func<string> Host, int Port, string Service, string Task, bool Counts, string TaskName = "");
-
 /// <summary>How a check last went.</summary>
 /// <param name="Passes">It passed; null: it was not carried out yet.</param>
 /// <param name="StatusCode">The status of an http answer, or the exit code of a script; 0: there is none.</param>
 /// <param name="Output">What was answered, or why nothing was.</param>
-internal sealed record CheckResult(ResolvedCheck Check, bool? Passes, int StatusCode, string Output, DateTimeOffset At);
+internal sealed record CheckResult(ResolvedCheck Check, bool? Passes, int StatusCode, string Output, DateTimeOffset At)
+{
+    /// <inheritdoc cref="ProbeAnswer.IsWaived"/>
+    public bool IsWaived { get; init; }
+}
 
 /// <summary>Carries out the checks of an allocation, each at its interval, and says whether all pass.</summary>
 internal sealed class CheckMonitor : IDisposable
@@ -30,6 +23,9 @@ internal sealed class CheckMonitor : IDisposable
     public const int MaxOutput = 1024;
 
     private static readonly TimeSpan ShortestPause = TimeSpan.FromMilliseconds(100);
+
+    // The probe of an image starts a process in the container.
+    private static readonly TimeSpan ShortestImagePause = TimeSpan.FromSeconds(1);
 
     private readonly CancellationTokenSource _stop = new();
     private readonly Lock _gate = new();
@@ -54,8 +50,8 @@ internal sealed class CheckMonitor : IDisposable
     {
         (_running, _changed, _failing, _probed, _time) = (running, changed, failing, probed, time);
         _results = [.. checks.Select(check => new CheckResult(check, check.Check.InitialStatus == "passing" ? true : null, 0, "", time.GetUtcNow()))];
-        foreach (var (index, check) in checks.Index())
-            _ = BackgroundLoop.Start(() => RunAsync(check, index), $"run check {check.Check.Name}", log, _stop.Token);
+        foreach (var indexes in Enumerable.Range(0, checks.Count).GroupBy(index => ProbeOf(checks[index]) ?? index).Select(same => same.ToArray()))
+            _ = BackgroundLoop.Start(() => RunAsync(checks[indexes[0]], indexes), $"run check {checks[indexes[0]].Check.Name}", log, _stop.Token);
     }
 
     /// <summary>How the checks last went.</summary>
@@ -65,49 +61,6 @@ internal sealed class CheckMonitor : IDisposable
         {
             lock (_gate) return [.. _results];
         }
-    }
-
-    /// <summary>The checks of a group, whatever the provider of its services: there is no Consul that would carry them out.</summary>
-    public static IReadOnlyList<ResolvedCheck> For(AllocationScope scope)
-    {
-        var checks = new List<ResolvedCheck>();
-        var owners = scope.Group.Services.Select(_ => "").Concat(scope.Group.Tasks.SelectMany(t => t.Services.Select(_ => t.Name)));
-        foreach (var (service, task) in ServiceInterpolation.Of(scope).Zip(owners))
-        {
-            foreach (var check in service.Checks)
-            {
-                var counts = check.OnUpdate is not "ignore" && service.OnUpdate is not "ignore";
-                var taskName = ((string[])[check.TaskName, service.TaskName, task]).FirstOrDefault(name => name.Length > 0, "");
-                if (check.Type == "script")
-                {
-                    checks.Add(new ResolvedCheck(check, () => "", 0, service.Name, task, counts, taskName));
-                    continue;
-                }
-
-                var label = check.PortLabel.Length > 0 ? check.PortLabel : service.PortLabel;
-                if (Target(scope, taskName, check.AddressMode, label, service.Address) is var (host, port)) checks.Add(new ResolvedCheck(check, host, port, service.Name, task, counts, taskName));
-            }
-        }
-
-        return checks;
-    }
-
-    /// <summary>
-    /// Where a port is reached: on the host, or inside the allocation's own network where it has one (<c>address_mode = "alloc"</c>), or at the address that the
-    /// task's driver gave it (<c>"driver"</c>, for ports that the host doesn't have); null: nowhere.
-    /// </summary>
-    private static (Func<string> Host, int Port)? Target(AllocationScope scope, string task, string mode, string label, string ofService)
-    {
-        var ports = scope.Allocation.Resources.Ports;
-        var port = scope.Allocation.Resources.FindPort(label, task);
-        var isNumber = int.TryParse(label, NumberStyles.None, CultureInfo.InvariantCulture, out var number);
-        if (mode == "alloc" && scope.Facts.Network?.Status is { } made && (port is not null || isNumber))
-            return (() => (scope.Facts.Network?.Status ?? made).AnyAddress, port is null ? number : port.To > 0 ? port.To : port.Value);
-        if (port is not null) return (() => port.HostIp, port.Value);
-        if (!isNumber) return null;
-        if (mode == "driver") return (() => scope.Facts.DriverAddresses.GetValueOrDefault(task, ""), number);
-        var address = ofService.Length > 0 ? ofService : ports.FirstOrDefault()?.HostIp ?? scope.Node.Resources.Networks.FirstOrDefault()?.Ip ?? "127.0.0.1";
-        return (() => address, number);
     }
 
     /// <summary>The tasks are about to be frozen. A check that fails meanwhile is repeated afterwards.</summary>
@@ -130,13 +83,18 @@ internal sealed class CheckMonitor : IDisposable
         var status = (answer.StatusCode, check.Type) switch
         {
             (0, _) => "",
-            (_, "script") => string.Create(CultureInfo.InvariantCulture, $"exit code {answer.StatusCode} "),
+            (_, "script" or ResolvedCheck.ImageType) => string.Create(CultureInfo.InvariantCulture, $"exit code {answer.StatusCode} "),
             _ => string.Create(CultureInfo.InvariantCulture, $"status {answer.StatusCode} "),
         };
         return $"Check \"{check.Name}\" failed: {(status + answer.Output.ReplaceLineEndings(" ")).Trim()}";
     }
 
-    private async Task RunAsync(ResolvedCheck check, int index)
+    /// <summary>Services that have the same script share one run of it.</summary>
+    private static object? ProbeOf(ResolvedCheck check) =>
+        check.Check.Type == "script" ? (check.TaskName, check.Counts, check.Check with { CheckRestart = null, PortLabel = "" }) : null;
+
+    /// <param name="indexes">The results that it stands for.</param>
+    private async Task RunAsync(ResolvedCheck check, int[] indexes)
     {
         var stop = _stop.Token;
         var interval = check.Check.Interval > TimeSpan.Zero ? check.Check.Interval : TimeSpan.FromSeconds(10);
@@ -150,14 +108,15 @@ internal sealed class CheckMonitor : IDisposable
             {
                 if (stop.IsCancellationRequested) return;
                 // One answer does not change the verdict when the job wants several in a row.
+                var before = _results[indexes[0]];
                 var passes = answer.Passes
-                    ? _results[index].Passes == true || successes >= check.Check.SuccessBeforePassing
-                    : _results[index].Passes == true && failures < check.Check.FailuresBeforeCritical;
-                var isNews = _results[index].Passes != passes;
-                _results[index] = new CheckResult(check, passes, answer.StatusCode, answer.Output.Length > MaxOutput ? answer.Output[..MaxOutput] : answer.Output, _time.GetUtcNow());
+                    ? before.Passes == true || successes >= check.Check.SuccessBeforePassing
+                    : before.Passes == true && failures < check.Check.FailuresBeforeCritical;
+                var isNews = before.Passes != passes || before.IsWaived != answer.IsWaived;
+                foreach (var index in indexes) Record(index, passes, answer);
                 var all = Array.TrueForAll(_results, r => r.Passes == true || !r.Check.Counts);
                 if (isNews || all != _allPassed) _changed(_allPassed = all);
-                if (check.Check.CheckRestart is { Limit: > 0 }) _probed(check, answer);
+                foreach (var index in indexes.Where(index => _results[index].Check.Check.CheckRestart is { Limit: > 0 })) _probed(_results[index].Check, answer);
 
                 // The first failure is normal: a program needs a moment until it listens.
                 hasPassed |= answer.Passes && passes;
@@ -165,6 +124,7 @@ internal sealed class CheckMonitor : IDisposable
                 if (beginsToFail && check.Counts) _failing(Problem(check.Check, answer));
             }
 
+            if (answer.IsFinal) return;
             isStarting &= !answer.Passes;
             var passed = answer.Passes;
             answer = await ProbeNextAsync(check, interval, isStarting ? interval * (failures - 1) : null, stop).ConfigureAwait(false);
@@ -175,12 +135,19 @@ internal sealed class CheckMonitor : IDisposable
         }
     }
 
+    private void Record(int index, bool passes, ProbeAnswer answer)
+    {
+        var output = answer.Output.Length > MaxOutput ? answer.Output[..MaxOutput] : answer.Output;
+        _results[index] = new CheckResult(_results[index].Check, passes, answer.StatusCode, output, _time.GetUtcNow()) { IsWaived = answer.IsWaived };
+    }
+
     private async Task<ProbeAnswer> ProbeNextAsync(ResolvedCheck check, TimeSpan interval, TimeSpan? startingFor, CancellationToken stop)
     {
         var (rest, begun) = (interval, _time.GetTimestamp());
         while (true)
         {
             var pause = startingFor is { } before ? PauseWhileStarting(before + interval - rest, rest) : rest;
+            if (check.IsOfImage && pause < ShortestImagePause) pause = ShortestImagePause;
             await Task.Delay(pause, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             rest -= pause;
             var answer = await ProbeAsync(check, stop).ConfigureAwait(false);
@@ -195,10 +162,15 @@ internal sealed class CheckMonitor : IDisposable
     {
         while (true)
         {
+            // Whether an image has a check is known only from its container.
+            while (check.IsOfImage && !_running.ContainsKey(check.TaskName) && !stop.IsCancellationRequested)
+                await Task.Delay(ShortestPause, _time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
             var thawed = _thawed;
             await thawed.ConfigureAwait(false);
-            var answer = await CheckProbe.RunAsync(check, _running.GetValueOrDefault(check.TaskName), stop).ConfigureAwait(false);
-            if (answer.Passes || thawed == _thawed) return answer;
+            var task = _running.GetValueOrDefault(check.TaskName);
+            var answer = await CheckProbe.RunAsync(check, task, stop).ConfigureAwait(false);
+            if (answer.Passes || thawed == _thawed) return check.Guess?.Judge(answer, task) ?? answer;
         }
     }
 }

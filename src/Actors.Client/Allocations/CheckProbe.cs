@@ -14,7 +14,14 @@ namespace Actors.Client.Allocations;
 /// <param name="StatusCode">The status of an http answer, or the exit code of a script; 0: there is none.</param>
 /// <param name="Output">What was answered, or why nothing was.</param>
 /// <param name="Warns">It is a warning: exit code 1, or http status 429.</param>
-internal readonly record struct ProbeAnswer(bool Passes, int StatusCode, string Output, bool Warns = false, bool TimedOut = false);
+internal readonly record struct ProbeAnswer(bool Passes, int StatusCode, string Output, bool Warns = false, bool TimedOut = false)
+{
+    /// <summary>It passes only because nobody has asked for the check.</summary>
+    public bool IsWaived { get; init; }
+
+    /// <summary>Further probes would find the same.</summary>
+    public bool IsFinal { get; init; }
+}
 
 internal static class CheckProbe
 {
@@ -22,6 +29,8 @@ internal static class CheckProbe
     private const int Warning = 1;
     private const int TooManyRequests = 429;
     private static readonly TimeSpan RefusedWithin = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan ClosedWithin = TimeSpan.FromMilliseconds(500);
+    private static readonly ProbeAnswer NotRunning = new(false, 0, "the task is not running");
 
     private static readonly SslClientAuthenticationOptions Unverified = new() { RemoteCertificateValidationCallback = (_, _, _, _) => true };
     private static readonly HttpClient Http = NewClient(new SslClientAuthenticationOptions());
@@ -38,7 +47,7 @@ internal static class CheckProbe
     /// <param name="stop">Ends it.</param>
     public static async Task<ProbeAnswer> RunAsync(ResolvedCheck check, IDriverTask? task, CancellationToken stop)
     {
-        if (check.Check.Type != "script" && check.Host().Length == 0) return new ProbeAnswer(false, 0, $"the driver of task \"{check.TaskName}\" has given it no address");
+        if (!RunsInTask(check) && check.Host().Length == 0) return new ProbeAnswer(false, 0, $"the driver of task \"{check.TaskName}\" has given it no address");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(check.Check.Timeout > TimeSpan.Zero ? check.Check.Timeout : TimeSpan.FromSeconds(2));
         try
@@ -49,6 +58,7 @@ internal static class CheckProbe
                 "udp" => await UdpAsync(check, deadline.Token).ConfigureAwait(false),
                 "grpc" => await GrpcAsync(check, deadline.Token).ConfigureAwait(false),
                 "script" => await ScriptAsync(check.Check, task, deadline.Token).ConfigureAwait(false),
+                ResolvedCheck.ImageType => await ImageAsync(task, deadline.Token).ConfigureAwait(false),
                 _ => await HttpAsync(check, deadline.Token).ConfigureAwait(false),
             };
         }
@@ -58,7 +68,7 @@ internal static class CheckProbe
         }
         catch (Exception e) when (e.GetBaseException() is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
         {
-            return new ProbeAnswer(false, 0, $"connection to {check.Host()}:{check.Port} refused");
+            return Refusal(check);
         }
         catch (Exception e) when (e is SocketException or HttpRequestException or IOException or DriverException or UriFormatException or FormatException)
         {
@@ -76,13 +86,52 @@ internal static class CheckProbe
         DefaultRequestHeaders = { UserAgent = { UserAgent.Value }, ConnectionClose = true },
     };
 
-    private static string From(ResolvedCheck check) => check.Check.Type == "script" ? "" : $" from {check.Host()}:{check.Port}";
+    private static bool RunsInTask(ResolvedCheck check) => check.Check.Type is "script" or ResolvedCheck.ImageType;
+
+    private static string From(ResolvedCheck check) => RunsInTask(check) ? ""
+        : $" from {check.Host()}:{check.Port}{(check.InsidePort > 0 ? $" (port {check.InsidePort} of the container)" : "")}";
+
+    private static ProbeAnswer Refusal(ResolvedCheck check)
+    {
+        var inside = check.InsidePort > 0 ? $": nothing listens on port {check.InsidePort} of the container, or only on its localhost" : "";
+        var advice = check.Guess is null ? "" : ". If that is intended, write: healthcheck: { disable: true }";
+        return new ProbeAnswer(false, 0, $"connection to {check.Host()}:{check.Port} refused{inside}{advice}");
+    }
 
     private static async Task<ProbeAnswer> TcpAsync(ResolvedCheck check, CancellationToken cancellationToken)
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(check.Host(), check.Port, cancellationToken).ConfigureAwait(false);
-        return new ProbeAnswer(true, 0, "nomad: tcp ok");
+        var isRefused = check.IsForwarded && await IsClosedAtOnceAsync(socket.Client, cancellationToken).ConfigureAwait(false);
+        return isRefused ? Refusal(check) : new ProbeAnswer(true, 0, "nomad: tcp ok");
+    }
+
+    // Docker's proxy closes the connection as soon as the container has refused it.
+    private static async Task<bool> IsClosedAtOnceAsync(Socket socket, CancellationToken cancellationToken)
+    {
+        using var patience = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        patience.CancelAfter(ClosedWithin);
+        try
+        {
+            return await socket.ReceiveAsync(new byte[1], patience.Token).ConfigureAwait(false) == 0;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            return e is SocketException;
+        }
+    }
+
+    private static async Task<ProbeAnswer> ImageAsync(IDriverTask? task, CancellationToken cancellationToken)
+    {
+        if (task is null) return NotRunning;
+        var found = (await task.InspectAsync(cancellationToken).ConfigureAwait(false)).Attributes;
+        if (found.GetValueOrDefault(TaskInspection.HealthCommand, "").Split('\0') is not [{ Length: > 0 } program, .. var arguments])
+            return new ProbeAnswer(true, 0, "the image has none") { IsFinal = true };
+        var health = found.GetValueOrDefault(TaskInspection.Health);
+        if (health is "healthy" or "unhealthy") return new ProbeAnswer(health == "healthy", 0, found.GetValueOrDefault(TaskInspection.HealthOutput, "").Trim());
+
+        // The engine's first probe may come only after minutes.
+        return await ScriptAsync(new ServiceCheck { Command = program, Args = [.. arguments] }, task, cancellationToken).ConfigureAwait(false);
     }
 
     private static async Task<ProbeAnswer> UdpAsync(ResolvedCheck check, CancellationToken cancellationToken)
@@ -141,7 +190,7 @@ internal static class CheckProbe
 
     private static async Task<ProbeAnswer> ScriptAsync(ServiceCheck check, IDriverTask? task, CancellationToken cancellationToken)
     {
-        if (task is null) return new ProbeAnswer(false, 0, "the task is not running");
+        if (task is null) return NotRunning;
         var output = new StringBuilder();
         await using var run = await task.ExecAsync(new ExecRequest([check.Command, .. check.Args]), cancellationToken).ConfigureAwait(false);
         await run.CloseInputAsync(cancellationToken).ConfigureAwait(false);

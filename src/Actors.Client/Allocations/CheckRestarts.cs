@@ -7,6 +7,7 @@ internal sealed class CheckRestarts
 {
     private readonly Dictionary<string, DateTimeOffset> _startedAt = [];
     private readonly Dictionary<(string Service, ServiceCheck Check), int> _failures = [];
+    private readonly Dictionary<(string Service, ServiceCheck Check), DateTimeOffset> _passedAt = [];
 
     /// <summary>A task runs again: its checks begin anew, with their time of grace.</summary>
     public void Started(string task, DateTimeOffset now)
@@ -22,11 +23,13 @@ internal sealed class CheckRestarts
         if (answer.Passes || (answer.Warns && rules.IgnoreWarnings))
         {
             _failures.Remove(key);
+            _passedAt[key] = now;
             return false;
         }
 
         var startedAt = check.TaskName.Length > 0 ? _startedAt.GetValueOrDefault(check.TaskName) : _startedAt.Values.DefaultIfEmpty().Max();
-        if (now - startedAt < rules.Grace) return false;
+        var isStarting = check.SparesStart && !(_passedAt.TryGetValue(key, out var passedAt) && passedAt >= startedAt);
+        if (isStarting || now - startedAt < rules.Grace) return false;
         return (_failures[key] = _failures.GetValueOrDefault(key) + 1) == rules.Limit;
     }
 }

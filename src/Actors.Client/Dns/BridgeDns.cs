@@ -3,6 +3,7 @@ using System.Net;
 using Actors.Client.Hosting;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Machine;
 
 namespace Actors.Client.Dns;
 

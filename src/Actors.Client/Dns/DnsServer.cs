@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.AkkaSupport;
 using Actors.Client.Services;
+using Actors.Ingress.Dns;
 using Actors.Machine;
 using Microsoft.Extensions.Logging;
 
@@ -11,9 +12,7 @@ namespace Actors.Client.Dns;
 /// <summary>Answers DNS questions from the node's table of services, over UDP and TCP, also while no server is reachable. Other names are passed on.</summary>
 internal sealed partial class DnsServer : IAsyncDisposable
 {
-    /// <summary>The largest answer over UDP. Larger ones would be cut into pieces on the way, of which some networks drop the second.</summary>
-    public const int MaxDatagram = 4096;
-
+    private const int MaxDatagram = DnsForwarder.MaxDatagram;
     private const int PlainDatagram = 512;
     private const int MaxStreams = 256;
     private static readonly TimeSpan ListenAgain = TimeSpan.FromSeconds(5);

@@ -1,4 +1,5 @@
 using Actors.Client.Services;
+using Actors.Ingress.Dns;
 
 namespace Actors.Client.Dns;
 

@@ -5,6 +5,7 @@ using Actors.Client.Services;
 using Actors.Contracts;
 using Actors.Contracts.Services;
 using Actors.Ingress;
+using Actors.Ingress.Dns;
 
 namespace Actors.Client.Dns;
 

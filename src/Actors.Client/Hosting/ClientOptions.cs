@@ -114,8 +114,8 @@ public sealed record ClientOptions
     /// <summary>How long a restarted agent waits for a server before it starts tasks that write to such volumes.</summary>
     public TimeSpan VolumeStartWait { get; init; } = TimeSpan.FromMinutes(1);
 
-    /// <summary>The longest time that a task's <c>kill_timeout</c> may ask for.</summary>
-    public TimeSpan MaxKillTimeout { get; init; } = TimeSpan.FromSeconds(30);
+    /// <summary>The longest time that a task's <c>kill_timeout</c> may ask for; null: the default for its group.</summary>
+    public TimeSpan? MaxKillTimeout { get; init; }
 
     /// <summary>What fetching a task's artifacts may cost.</summary>
     public ArtifactLimits Artifacts { get; init; } = new();

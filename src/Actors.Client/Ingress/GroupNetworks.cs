@@ -14,7 +14,10 @@ internal sealed record ProxyNetworks(IReadOnlyList<string> Paths, IReadOnlyList<
 {
     public static ProxyNetworks None { get; } = new([], []);
 
-    public bool IsSame(ProxyNetworks other) => Paths.SequenceEqual(other.Paths) && Upstreams.SequenceEqual(other.Upstreams);
+    public IReadOnlyList<GroupNetwork> Groups { get; init; } = [];
+
+    public bool IsSame(ProxyNetworks other) =>
+        Paths.SequenceEqual(other.Paths) && Upstreams.SequenceEqual(other.Upstreams) && Groups.SequenceEqual(other.Groups);
 }
 
 /// <summary>Finds the networks of this node's groups and what they want from the proxy.</summary>
@@ -24,14 +27,17 @@ internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry 
     private readonly Dictionary<AllocationId, (JobId Job, TaskGroup Group, IReadOnlyList<JobName> Names)> _remembered = remembered
         .Select(record => (record.Allocation, record.Job, Group: record.Job.TaskGroups.FirstOrDefault(group => group.Name == record.Allocation.TaskGroup)))
         .Where(found => found.Group is not null)
-        .Select(found => (found.Allocation, Group: found.Group!, Names: GroupNames.Of(found.Job, found.Group!)))
-        .Where(found => found.Names.Count > 0 || UpstreamsOf(found.Group).Any())
+        .Select(found => (found.Allocation, Group: found.Group!, Names: JobNames.Of(found.Job, found.Group!)))
         .ToDictionary(found => found.Allocation.Id, found => (found.Allocation.JobId, found.Group, found.Names));
 
     public ProxyNetworks Current()
     {
         var found = networks.Namespaces();
-        return found.Count == 0 ? ProxyNetworks.None : new ProxyNetworks([.. found.Select(network => network.Path)], [.. found.SelectMany(network => PortsOf(network.Allocation, network.Path))]);
+        if (found.Count == 0) return ProxyNetworks.None;
+        return new ProxyNetworks([.. found.Select(network => network.Path)], [.. found.SelectMany(network => PortsOf(network.Allocation, network.Path))])
+        {
+            Groups = [.. found.Select(network => Describe(network.Allocation, network.Path)).OfType<GroupNetwork>()],
+        };
     }
 
     /// <summary>The services that a group reaches by ports of its own.</summary>
@@ -41,19 +47,35 @@ internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry 
     /// <summary>Where tasks of the group reach the service.</summary>
     public static string AddressOf(ConsulUpstream upstream) => upstream.LocalBindAddress.Length > 0 ? upstream.LocalBindAddress : "127.0.0.1";
 
+    private (JobId Job, TaskGroup? Group, IReadOnlyList<JobName>? Names) Find(AllocationId id)
+    {
+        var known = _remembered.GetValueOrDefault(id);
+        return registry.Find(id) is { } running ? (running.Allocation.JobId, running.Group, running.Names?.Served ?? known.Names) : known;
+    }
+
+    private GroupNetwork? Describe(AllocationId id, string network)
+    {
+        if (Find(id) is not (var job, { } group, _)) return null;
+        var ports = group.Networks.SelectMany(asked => asked.ReservedPorts.Concat(asked.DynamicPorts)).Select(port => port.To).Where(port => port > 0);
+        return new GroupNetwork(network, job.Namespace, job.Id, [.. ports]);
+    }
+
     private IEnumerable<UpstreamPort> PortsOf(AllocationId id, string network)
     {
-        var (job, group, names) = _remembered.GetValueOrDefault(id);
-        if (registry.Find(id) is { } running) (job, group, names) = (running.Allocation.JobId, running.Group, running.Names?.Served ?? names);
+        var (job, group, names) = Find(id);
+        if (group is null) return [];
         var named = (names ?? []).Where(name => name.Port > 0)
             .Select(name => new UpstreamPort(network, name.Address, name.Port, new ServiceId(job.Namespace, name.Service), "")
             {
                 Job = job.Id,
                 PortLabel = name.PortLabel,
                 Instance = name.Instance,
+                Host = name.Host,
+                PrivateAddress = name.PrivateAddress,
+                DatagramAddress = name.DatagramAddress,
                 OpensRelay = name.Port == JobNames.RelayPort && name.Group == group.Name && JobNames.HasRelay(group),
             });
-        return group is null ? [] : UpstreamsOf(group).Select(upstream => new UpstreamPort(
+        return UpstreamsOf(group).Select(upstream => new UpstreamPort(
             network, AddressOf(upstream), upstream.LocalBindPort,
             new ServiceId(upstream.DestinationNamespace.Length > 0 ? upstream.DestinationNamespace : job.Namespace, upstream.DestinationName), upstream.Datacenter)).Concat(named);
     }

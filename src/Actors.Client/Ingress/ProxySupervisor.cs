@@ -206,7 +206,12 @@ internal sealed partial class ProxySupervisor(
             var services = _selection.Update(table.Current, current.Upstreams);
             var claims = _claims.Current is var latest && !ReferenceEquals(latest, toldClaims) ? latest : null;
             var update = isWhole || services.Count > 0 || claims is not null || !current.IsSame(told)
-                ? new ProxyUpdate(isWhole, isWhole ? _selection.All : services, settings, current.Paths) { Upstreams = current.Upstreams, Claims = claims }
+                ? new ProxyUpdate(isWhole, isWhole ? _selection.All : services, settings, current.Paths)
+                {
+                    Upstreams = current.Upstreams,
+                    Groups = current.Groups,
+                    Claims = claims,
+                }
                 : null;
             (needsWhole, told, toldClaims) = (needsWhole && !isWhole, current, latest);
             var reply = await proxy.AskAsync(new ProxyRequest { Update = update, Status = true }, _stop.Token).ConfigureAwait(false);

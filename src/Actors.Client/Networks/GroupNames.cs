@@ -1,7 +1,6 @@
 using Actors.Client.Allocations;
 using Actors.Client.Allocations.Hooks;
 using Actors.Contracts.Allocations;
-using Actors.Contracts.Jobs;
 using Actors.Ingress;
 using Actors.Machine;
 
@@ -16,8 +15,6 @@ internal sealed class GroupNames
     /// <summary>The names that the proxy serves; null: the network was not looked at yet.</summary>
     public IReadOnlyList<JobName>? Served { get; private set; }
 
-    public static IReadOnlyList<JobName> Of(Job job, TaskGroup group) => JobNames.AppliesTo(group) ? JobNames.Of(job) : [];
-
     public static string HostsFileOf(AllocationScope scope, string task) => Path.Combine(scope.Directory, AllocationDirectory.ControlName, ".hosts", task);
 
     /// <summary>Takes the names of the allocation's version of the job.</summary>
@@ -25,7 +22,7 @@ internal sealed class GroupNames
     public bool Follow(AllocationScope scope)
     {
         var before = _wanted;
-        _wanted = Of(scope.Job, scope.Group);
+        _wanted = JobNames.Of(scope.Job, scope.Group);
         return !before.SequenceEqual(_wanted);
     }
 
@@ -47,13 +44,16 @@ internal sealed class GroupNames
             }
 
             isNew |= !names.SequenceEqual(Served ?? []);
+            if (isNew && names.Any(name => name.PrivateAddress.Length > 0))
+                await RedirectPrivateAsync(network.Namespace, names, cancellationToken).ConfigureAwait(false);
             Served = names;
             if (isNew && scope.Client.Proxy is { } proxy) await proxy.OpenPortsAsync(names.Any(name => name.Port > 0), cancellationToken).ConfigureAwait(false);
 
             // A group finds itself without the proxy: programs listen on their own name, and check it before they are ready.
             bool IsOwn(JobName name) => name.Group == scope.Group.Name && (name.Instance.Length == 0 || name.Instance == $"{scope.Allocation.NameIndex}");
+            static string AddressOf(JobName name) => name.PrivateAddress.Length > 0 ? name.PrivateAddress : name.Address;
             List<(string, string)> hosts =
-                [.. names.GroupBy(name => name.Host).Select(host => (host.Key, host.Any(IsOwn) ? status.Address : host.First().Address))];
+                [.. names.GroupBy(name => name.Host).Select(host => (host.Key, host.Any(IsOwn) ? status.Address : AddressOf(host.First())))];
             foreach (var file in scope.Group.Tasks.Select(task => HostsFileOf(scope, task.Name)).Where(File.Exists)) HostsFile.Update(file, hosts);
         }
         finally
@@ -75,7 +75,27 @@ internal sealed class GroupNames
         }
     }
 
-    // Without the rule for UDP, datagrams for a name would reach the caller's own port. Nobody listens where they go now, so they are refused.
+    private static async Task RedirectPrivateAsync(string network, IReadOnlyList<JobName> names, CancellationToken cancellationToken)
+    {
+        const string Chain = "ACTORS-NAMES";
+        const string Jump = $"OUTPUT -t nat -w 5 -j {Chain}";
+        const string Script = $$"""printf '%s\n' "$@" | iptables-restore -w 5 --noflush && { iptables -C {{Jump}} 2>/dev/null || iptables -A {{Jump}}; }""";
+        var addresses = names.Select(name => name.PrivateAddress).Distinct().ToList();
+        IEnumerable<string> rules =
+        [
+            $"-d {JobNames.ResolverAddress} -p udp --dport 53 -j DNAT --to-destination {JobNames.ResolverAddress}:{JobNames.ResolverPort}",
+            .. names.Where(name => name.DatagramAddress.Length > 0)
+                .Select(name => $"-d {name.PrivateAddress} -p udp --dport {name.Port} -j DNAT --to-destination {name.DatagramAddress}:{JobNames.ProxyPort}"),
+            .. addresses.Select(address => $"-d {address} -p tcp -j REDIRECT --to-ports {JobNames.ProxyPort}"),
+            .. addresses.Select(address => $"-d {address} -p udp -j REDIRECT --to-ports {JobNames.ProxyPort}"),
+            .. addresses.Select(address => $"-d {address} -j REDIRECT"),
+        ];
+        string[] table = ["*nat", $":{Chain} - [0:0]", .. rules.Distinct().Select(rule => $"-A {Chain} {rule}"), "COMMIT"];
+        (await new HostCommand("nsenter", [$"--net={network}", "/bin/sh", "-c", Script, "sh", .. table]).RunAsync(cancellationToken).ConfigureAwait(false))
+            .Checked("iptables did not add the rules for the names to the group's network");
+    }
+
+    // Without the rule for UDP, datagrams for a name would reach the caller's own port. Where they go now, they reach no task.
     private static async Task RedirectAsync(string network, CancellationToken cancellationToken)
     {
         const string Script = """for protocol in tcp udp; do rule="OUTPUT -t nat -w 5 -d $0 -p $protocol -j REDIRECT --to-ports $1"; iptables -C $rule 2>/dev/null || iptables -A $rule || exit; done""";

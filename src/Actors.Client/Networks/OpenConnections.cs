@@ -15,15 +15,20 @@ internal static class OpenConnections
         while (ports.Count > 0 && time.GetElapsedTime(start) < within && Exist(network, ports)) await Task.Delay(LookAgain, time, cancellationToken).ConfigureAwait(false);
     }
 
-    internal static bool Exist(string network, IReadOnlyCollection<int> ports)
+    /// <summary>Whether a program in a network listens on a port.</summary>
+    public static bool HasListener(string network, int port) => AskIn(network, () => ThisMachine.Facts.HasListener(port));
+
+    internal static bool Exist(string network, IReadOnlyCollection<int> ports) => AskIn(network, () => ThisMachine.Facts.HasConnections(ports));
+
+    private static bool AskIn(string network, Func<bool> question)
     {
-        if (network.Length == 0) return ThisMachine.Facts.HasConnections(ports);
+        if (network.Length == 0) return question();
 
         // The thread that goes there is not used again.
-        var exist = false;
-        var thread = new Thread(() => exist = Libc.EnterNetwork(network) == 0 && ThisMachine.Facts.HasConnections(ports));
+        var isTrue = false;
+        var thread = new Thread(() => isTrue = Libc.EnterNetwork(network) == 0 && question());
         thread.Start();
         thread.Join();
-        return exist;
+        return isTrue;
     }
 }

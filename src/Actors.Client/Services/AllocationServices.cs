@@ -60,7 +60,7 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
 
     /// <summary>Whether the driver is to be asked for the address of a task that runs: once for each run.</summary>
     public bool AsksForAddress(AllocationScope scope, string task) =>
-        (scope.Group.Tasks.First(t => t.Name == task).Services.Any(s => s.AddressMode == "driver") || CheckMonitor.For(scope).Any(c => c.Check.AddressMode == "driver" && c.TaskName == task)) && _askedFor.Add(task);
+        (scope.Group.Tasks.First(t => t.Name == task).Services.Any(s => s.AddressMode == "driver") || ResolvedCheck.AllOf(scope).Any(c => c.Check.AddressMode == "driver" && c.TaskName == task)) && _askedFor.Add(task);
 
     /// <summary>The task's driver gave it an address of its own.</summary>
     public void AddressFound(string task, string address)
@@ -79,8 +79,14 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
 
         var offered = isStopping || states.Values.All(s => s.State == TaskRunState.Dead)
             ? []
-            : _resolved.Where(r => IsRegistered(r, states)).Select(r => r.Instance with { Ready = IsUp(scope.Group, r, states) && ChecksPass(r, checks) }).ToEquatableList();
+            : _resolved.Where(r => IsRegistered(r, states)).Select(Offer).ToEquatableList();
         return _last = ServiceInstance.SayTheSame(_last, offered) && _last is not null ? _last : offered;
+
+        ServiceInstance Offer(Resolved service) => service.Instance with
+        {
+            Ready = IsUp(scope.Group, service, states) && ChecksPass(scope.Group, service, checks),
+            Meta = IsWaived(service, checks) ? service.Instance.Meta.SetItem(GuessedPort.ClosedKey, "true") : service.Instance.Meta,
+        };
     }
 
     private bool IsRegistered(Resolved service, IReadOnlyDictionary<string, TaskState> states) => service.Task.Length > 0
@@ -95,10 +101,18 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
         bool Runs(string name) => states.GetValueOrDefault(name)?.State == TaskRunState.Running && !_stopping.Contains(name);
     }
 
-    private bool ChecksPass(Resolved service, IReadOnlyList<CheckResult> checks)
+    private static bool IsAbout(CheckResult result, Resolved service) => result.Check.Service == service.Service.Name && result.Check.Task == service.Task;
+
+    private bool IsWaived(Resolved service, IReadOnlyList<CheckResult> checks) =>
+        checks.FirstOrDefault(result => result.Passes is not null && IsAbout(result, service))?.IsWaived
+        ?? _last?.FirstOrDefault(service.Instance.IsSameService)?.Meta.ContainsKey(GuessedPort.ClosedKey) == true;
+
+    private bool ChecksPass(TaskGroup group, Resolved service, IReadOnlyList<CheckResult> checks)
     {
-        if (service.Service.Checks.IsEmpty) return true;
-        var own = checks.Where(c => c.Check.Service == service.Service.Name && c.Check.Task == service.Task).ToList();
+        // Instances reach each other through the relay before they are healthy.
+        var hasImageCheck = ResolvedCheck.ImageTaskOf(group) is not null && !service.Service.Meta.ContainsKey(JobNames.InstanceKey);
+        if (service.Service.Checks.IsEmpty && !hasImageCheck) return true;
+        var own = checks.Where(result => result.Check.IsOfImage ? hasImageCheck : IsAbout(result, service)).ToList();
         return own.Exists(c => c.Passes == false) ? false
             : own.Count > 0 && own.TrueForAll(c => c.Passes == true) ? true
             : (_last?.FirstOrDefault(service.Instance.IsSameService) ?? FormerNameOf(service.Instance))?.Ready == true;

@@ -15,10 +15,11 @@ internal static class RunEnding
     private static readonly TimeSpan KillWithin = TimeSpan.FromSeconds(30);
 
     /// <summary>How long a task has to end by itself: what it asks for, 5 s by default, and no more than the node allows.</summary>
-    public static TimeSpan KillTimeout(JobTask task, ClientOptions options)
+    public static TimeSpan KillTimeout(TaskOrigin origin, ClientOptions options)
     {
-        var asked = task.KillTimeout ?? TimeSpan.FromSeconds(5);
-        return asked < options.MaxKillTimeout ? asked : options.MaxKillTimeout;
+        var asked = origin.Task.KillTimeout ?? TimeSpan.FromSeconds(5);
+        var limit = GroupMeta.MaxKillTimeout(origin.Group, options.MaxKillTimeout);
+        return asked < limit ? asked : limit;
     }
 
     /// <summary>The wait before another attempt to stop a task, as in Nomad.</summary>

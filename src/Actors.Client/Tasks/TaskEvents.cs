@@ -9,7 +9,8 @@ namespace Actors.Client.Tasks;
 internal static class TaskEvents
 {
     /// <summary>A run is over.</summary>
-    public static TaskEvent Terminated(RunEnded ended, DateTimeOffset at)
+    /// <param name="failedCheck">The reason for which a check has ended it, or null.</param>
+    public static TaskEvent Terminated(RunEnded ended, TaskOrigin origin, string? failedCheck, DateTimeOffset at)
     {
         var exit = ended.Exit;
         var details = new Dictionary<string, string>
@@ -20,6 +21,8 @@ internal static class TaskEvents
         };
         if ((exit.Error ?? ended.LastErrorLine) is { } line) details[TaskEvent.LastErrorLine] = line;
         if (ended.Migrations is { } migrations) details[TaskEvent.AppliedMigrations] = migrations;
+        if (failedCheck is not null) details[TaskEvent.CheckError] = failedCheck;
+        ExitAdvice.AddTo(details, ended, origin);
         return new TaskEvent(
             TaskEventTypes.Terminated, at,
             exit.Error is null

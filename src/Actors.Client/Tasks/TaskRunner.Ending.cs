@@ -66,7 +66,7 @@ internal sealed partial class TaskRunner
     private void Stop(int attempt)
     {
         _phase = TaskPhase.Stopping;
-        var timeout = RunEnding.KillTimeout(_origin.Task, _context.Options);
+        var timeout = RunEnding.KillTimeout(_origin, _context.Options);
         var delay = attempt == 0 && !_origin.Allocation.NoShutdownDelay ? _origin.Task.ShutdownDelay : TimeSpan.Zero;
         if (delay > TimeSpan.Zero)
             Happened(Event(TaskEventTypes.WaitingForShutdownDelay, $"Waiting for shutdown_delay of {GoDuration.Format(delay)} before killing the task."));

@@ -180,7 +180,7 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
     private void Ended(RunEnded ended)
     {
         _context.Counters.Exited(_origin.Allocation, ended.Exit);
-        Happened(TaskEvents.Terminated(ended, _context.Time.GetUtcNow()));
+        Happened(TaskEvents.Terminated(ended, _origin, _runFailed ? _restartReason : null, _context.Time.GetUtcNow()));
         _phase = TaskPhase.Cleaning;
         RunEnding.CleanAsync(_running!, _hooks, _context.Time, _life.Token).PipeTo(Self, success: () => new RunCleaned(ended.Exit), failure: _ => new RunCleaned(ended.Exit));
     }

@@ -130,6 +130,11 @@ public sealed class ApiGroupHealth : ApiObject
     public long Wanted => Json.Number("Wanted");
 }
 
+public sealed class ApiWakeAnswer : ApiObject
+{
+    public IReadOnlyList<string> Starting => Texts("Starting");
+}
+
 public sealed class ApiSubmission : ApiObject
 {
     public string Commit => Json.Text("Commit");

@@ -6,6 +6,7 @@ public class ApiVolume : ApiObject
 {
     public IReadOnlyList<ApiAllocation> Allocations => List<ApiAllocation>("Allocations");
     public long CapacityBytes => Json.Number("CapacityBytes");
+    public DateTimeOffset? CreateTime => Json.Time("CreateTime");
     public string HostPath => Json.Text("HostPath");
     public string Id => Json.Text("ID");
     public string Name => Json.Text("Name");

@@ -131,6 +131,22 @@ public sealed class JobOperations(RegionClient client) : ApiArea(client)
             .Members(json => json.Add("Count", count).AddObject("Target", target => target.Add("Job", id).Add("Group", group)).Add("Message", message))
             .ReadAsync<ApiChange>(cancellation);
 
+    /// <summary>Starts the groups of a job that have scaled to zero.</summary>
+    /// <param name="names">Groups or tasks. If the job has none of them, all its groups are meant.</param>
+    /// <returns>Those that do not serve yet. None if the server cannot or may not start them.</returns>
+    public async Task<IReadOnlyList<string>> WakeAsync(string id, IEnumerable<string> names, string? jobNamespace, CancellationToken cancellation)
+    {
+        try
+        {
+            var request = Put($"/v1/job/{id}/wake").With("names", string.Join(',', names)).In(jobNamespace);
+            return (await request.ReadAsync<ApiWakeAnswer>(cancellation).ConfigureAwait(false)).Starting;
+        }
+        catch (ApiException)
+        {
+            return [];
+        }
+    }
+
     public Task<ApiScaleStatus> GetScaleStatusAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
         Get($"/v1/job/{id}/scale").In(jobNamespace).ReadAsync<ApiScaleStatus>(cancellation);
 

@@ -44,11 +44,15 @@ public static class RootCause
                 case TaskEventTypes.Killing or TaskEventTypes.RestartSignaled:
                     stopping = true;
                     break;
+                case TaskEventTypes.Terminated when happened.Details?.GetValueOrDefault(TaskEvent.CheckError) is { } reason:
+                    cause = check = $"Stopped by its {reason}";
+                    hasExited = true;
+                    break;
                 case TaskEventTypes.Terminated when task.State == TaskRunState.Running && happened == task.Events[^1] && IsCleanExit(happened):
                     // The next report says whether the task was meant to end.
                     break;
                 case TaskEventTypes.Terminated when !stopping:
-                    (cause, hasExited) = (Exit(happened, resources), true);
+                    (cause, hasExited) = (WithAdvice(Exit(happened, resources), happened), true);
                     break;
                 case TaskEventTypes.AllocUnhealthy when hasExited:
                     // The check fails because the program has ended.
@@ -81,11 +85,20 @@ public static class RootCause
 
     private static bool IsCleanExit(TaskEvent terminated) => terminated.Details?.GetValueOrDefault("exit_code") == "0";
 
+    private static string WithAdvice(string exit, TaskEvent terminated) =>
+        terminated.Details?.GetValueOrDefault(TaskEvent.Advice) is { } advice ? $"{exit.TrimEnd('.')}. {advice}" : exit;
+
+    // Clients of earlier releases do not name the limit.
+    private static string DescribeLimit(IReadOnlyDictionary<string, string> details, AllocatedTaskResources? resources)
+    {
+        var reserved = resources is null ? null : Math.Max(resources.MemoryMb, resources.MemoryMaxMb).ToString(CultureInfo.InvariantCulture);
+        return (details.GetValueOrDefault(TaskEvent.MemoryLimit) ?? reserved) is { } limit ? $" (limit {limit} MiB)" : "";
+    }
+
     private static string Exit(TaskEvent terminated, AllocatedTaskResources? resources)
     {
         if (terminated.Details is not { } details || !details.TryGetValue("exit_code", out var code)) return terminated.DisplayMessage;
-        if (details.GetValueOrDefault("oom_killed") == "true")
-            return string.Create(CultureInfo.InvariantCulture, $"Exit code {code}, out of memory{(resources is null ? "" : $" (limit {Math.Max(resources.MemoryMb, resources.MemoryMaxMb)} MiB)")}");
+        if (details.GetValueOrDefault("oom_killed") == "true") return $"Exit code {code}, out of memory{DescribeLimit(details, resources)}";
         var signal = details.GetValueOrDefault("signal") is { Length: > 0 } number and not "0" ? $", signal {number}" : "";
         var error = details.GetValueOrDefault(TaskEvent.LastErrorLine) is { Length: > 0 } line ? $": {line}" : "";
         return code == "0" && signal.Length == 0 ? "The program ended with exit code 0, but a service must keep running" : $"Exit code {code}{signal}{error}";

@@ -100,6 +100,12 @@ public sealed record TaskEvent(
 
     /// <summary>Key in <see cref="Details"/> for why a check fails.</summary>
     public const string CheckError = "check_error";
+
+    /// <summary>Key in <see cref="Details"/> for the limit, in MiB, at which a task was killed.</summary>
+    public const string MemoryLimit = "memory_limit_mb";
+
+    /// <summary>Key in <see cref="Details"/> for a sentence that says what to change after an exit.</summary>
+    public const string Advice = "advice";
 }
 
 /// <summary>Nomad's values of <see cref="TaskEvent.RestartReason"/> after a failure. Clients of all releases send them, so they do not change.</summary>

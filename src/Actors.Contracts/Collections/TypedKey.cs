@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Contracts.Jobs;
 
 namespace Actors.Contracts.Collections;
 
@@ -39,6 +40,12 @@ public static class TypedKey
         name,
         text => int.TryParse(text, CultureInfo.InvariantCulture, out var number) ? number : null,
         number => number?.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>A duration such as <c>1m30s</c>.</summary>
+    public static TypedKey<TimeSpan?> Duration(string name) => new(
+        name,
+        text => text is not null && GoDuration.TryParse(text, out var duration) ? duration : null,
+        duration => duration is { } value ? GoDuration.Format(value) : null);
 
     /// <summary>Texts with a separator between them.</summary>
     public static TypedKey<IReadOnlyList<string>> List(string name, char separator = ',') => new(

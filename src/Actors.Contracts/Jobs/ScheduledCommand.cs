@@ -6,7 +6,7 @@ using Actors.Contracts.Periodic;
 
 namespace Actors.Contracts.Jobs;
 
-/// <summary>A command that runs at set times inside the first instance of a task. It is stored in the task's <c>meta</c>.</summary>
+/// <summary>A command that runs at set times inside one instance of a task. It is stored in the task's <c>meta</c>.</summary>
 /// <param name="Cron">When it runs.</param>
 /// <param name="TimeZone">The zone of these times; "": UTC.</param>
 /// <param name="Command">The program and its arguments.</param>
@@ -22,6 +22,12 @@ public sealed partial record ScheduledCommand(string Cron, string TimeZone, Equa
     public const string FailedDetail = "failed";
 
     private const string KeyPrefix = "schedule_";
+
+    /// <summary>How long after its time a run may still begin.</summary>
+    public static TimeSpan LongestDelay { get; } = TimeSpan.FromMinutes(5);
+
+    /// <summary>How often a node tells the leader that a run goes on.</summary>
+    public static TimeSpan HeartbeatInterval { get; } = TimeSpan.FromSeconds(10);
 
     /// <summary>The commands of a task by name. Other values below such keys are free text.</summary>
     public static IEnumerable<(string Name, ScheduledCommand Command)> Of(JobTask task) =>

@@ -29,6 +29,9 @@ public static class TaskMeta
     /// <summary>In <see cref="Seed"/>: the <see cref="SeedArchive"/> also replaces files that no task has changed.</summary>
     public const string Update = "update";
 
+    /// <summary>The key that says from what <c>pbm up</c> builds the task.</summary>
+    public const string SourceKey = "build";
+
     /// <summary>Whether the task may end with 0 and stay ended.</summary>
     public static TypedKey<TaskCompletion> Completion { get; } = new(
         "task_completion",

@@ -45,6 +45,12 @@ public static class NodeKeys
     /// <summary>The percentage that the disk of the data directory has reached; only there from 90 on.</summary>
     public static TypedKey<int?> DiskFill { get; } = TypedKey.Number("unique.storage.full");
 
+    /// <summary>The node's <c>client.max-kill-timeout</c>; only there if it is set.</summary>
+    public static TypedKey<TimeSpan?> MaxKillTimeout { get; } = TypedKey.Duration("actors.max_kill_timeout");
+
+    /// <summary>The node asks the leader before it runs a scheduled command.</summary>
+    public static TypedKey<bool> TakesScheduleTurns { get; } = TypedKey.Flag("actors.schedule_turns");
+
     /// <summary>The node's main address.</summary>
     public static TypedKey<string?> IpAddress { get; } = TypedKey.Text("unique.network.ip-address");
 

@@ -79,12 +79,14 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     private async Task<BuiltApp> BuildDotnetAsync(string path, string root, string prefix, CancellationToken cancellation)
     {
         var build = new DotnetBuild(root, folder) { Kernel = nodes.Kernel };
+        var sites = await BlazorSite.PublishAllAsync(path, folder, cancellation).ConfigureAwait(false);
         var engine = driver ?? nodes.ContainerDriver;
         string? note = null;
         DotnetBuildResult? result = null;
         if (engine is not null && NodeSummary.IsContainerDriver(engine))
         {
-            result = await build.BuildImagesAsync(path, nodes.ArchitectureFor(engine), cancellation).ConfigureAwait(false);
+            var architecture = nodes.ArchitectureFor(engine);
+            result = await BuildWithSitesAsync(build, path, sites, (by, what) => by.BuildImagesAsync(what, architecture, cancellation)).ConfigureAwait(false);
             if (result.BaseImageProblem is { } problem)
             {
                 note = $"The base image of .NET cannot be fetched: {problem}.";
@@ -101,7 +103,11 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
             throw new DeployException($"{note} No node that is ready can run programs without one either: none has the driver exec or raw_exec.");
         var isProgram = !NodeSummary.IsContainerDriver(engine);
         if (isProgram)
-            result = await build.BuildProgramsAsync(path, nodes.ArchitectureFor(engine), cancellation).ConfigureAwait(false);
+        {
+            var architecture = nodes.ArchitectureFor(engine);
+            result = await BuildWithSitesAsync(build, path, sites, (by, what) => by.BuildProgramsAsync(what, architecture, cancellation)).ConfigureAwait(false);
+        }
+
         var services = result!.Projects.Where(project => project.Kind == ProjectKind.Service).ToList();
         var leftOut = result.Projects.Select(project => project.WhyLeftOut).OfType<string>().ToList();
         if (services.Count == 0)
@@ -110,6 +116,8 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
             note += $" The services run as programs with the driver {engine} and bring their .NET runtime.";
         foreach (var project in services.Where(project => project.LacksAot))
             note = $"{note} {project.Name} is built without PublishAot, which needs a machine with the system and architecture of the nodes.".TrimStart();
+        foreach (var host in result.Projects.Where(project => project.IsAppHost))
+            note = $"{note} {AppHostNote.Of(host)}".TrimStart();
         return new BuiltApp(
             [
                 .. services.Select(project =>
@@ -129,6 +137,26 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
             nodes.RestrictionFor(engine),
             leftOut,
             note);
+    }
+
+    /// <summary>The host of each site takes the place of that site's project.</summary>
+    private async Task<DotnetBuildResult> BuildWithSitesAsync(
+        DotnetBuild build, string path, List<BlazorSite> sites, Func<DotnetBuild, string, Task<DotnetBuildResult>> run)
+    {
+        var result = sites.Exists(site => site.Project == path)
+            ? new DotnetBuildResult([], new Dictionary<string, Images.LocalImage>(), null)
+            : await run(build, path).ConfigureAwait(false);
+        foreach (var site in sites.TakeWhile(_ => result.BaseImageProblem is null))
+        {
+            var home = Path.GetDirectoryName(site.Host)!;
+            var built = await run(new DotnetBuild(home, home) { Kernel = nodes.Kernel }, site.Host).ConfigureAwait(false);
+            result = new DotnetBuildResult(
+                [.. result.Projects.Where(project => project.Path != site.Project), built.Projects[0] with { Path = site.Project }],
+                result.Images.Concat(built.Images).ToDictionary(),
+                built.BaseImageProblem);
+        }
+
+        return result;
     }
 
     // "Shop.Web" of Shop.sln is "web".

@@ -77,7 +77,7 @@ public sealed partial class DotnetBuild(string root, string folder)
         var output = Directory.CreateDirectory(Path.Combine(folder, "programs")).FullName;
         var (code, log) = await PublishAsync(selection, output, $"-p:PbmRuntime={RuntimeOf(Kernel, architecture)}", cancellation).ConfigureAwait(false);
         if (code != 0)
-            throw Failed(path, ErrorsIn(log), log);
+            throw Failed(path, log);
         var projects = Projects(output, selection);
         var images = new Dictionary<string, LocalImage>(StringComparer.Ordinal);
         foreach (var service in projects.Where(project => project.Kind == ProjectKind.Service))
@@ -125,7 +125,7 @@ public sealed partial class DotnetBuild(string root, string folder)
         var filter = Path.Combine(folder, "projects.slnf");
         solution.WriteFilter(filter, usesSdk[true]);
         var (code, log) = await RunAsync(filter, output, ["-target:PbmDescribe"], cancellation).ConfigureAwait(false);
-        return code == 0 ? [.. Descriptions(output), .. legacy] : throw Failed(path, ErrorsIn(log), log);
+        return code == 0 ? [.. Descriptions(output), .. legacy] : throw Failed(path, log);
     }
 
     private async Task<(int Code, string Log)> PublishAsync(Selection selection, string output, string runtime, CancellationToken cancellation) =>
@@ -203,6 +203,8 @@ public sealed partial class DotnetBuild(string root, string folder)
         var first = texts.Find(text => !text.StartsWith("The \"", StringComparison.Ordinal)) ?? texts[0];
         return ExceptionName().Replace(first, "").TrimEnd('.');
     }
+
+    internal static DeployException Failed(string path, string log) => Failed(path, ErrorsIn(log), log);
 
     private static DeployException Failed(string path, List<string> errors, string log) => new(errors.Count == 0
         ? $"Cannot build {Path.GetFileName(path)}:\n{log.Trim()}"

@@ -35,6 +35,8 @@ public sealed record DotnetProject(string Name, string Path, ProjectKind Kind, s
     /// <summary>Its framework is one such as <c>net10.0-windows</c>, or its runtime one such as <c>win-x64</c>.</summary>
     public bool TargetsWindows { get; init; }
 
+    public bool IsAppHost { get; init; }
+
     /// <summary>Why it is no service, for users; null: it is one, or a library.</summary>
     public string? WhyLeftOut => Kind switch
     {
@@ -57,6 +59,7 @@ public sealed record DotnetProject(string Name, string Path, ProjectKind Kind, s
         {
             CompiledAssembly = values["compiled"],
             TargetsWindows = values["platform"].StartsWith("win", StringComparison.OrdinalIgnoreCase),
+            IsAppHost = values["app-host"].Equals("true", StringComparison.OrdinalIgnoreCase),
             LacksAot = values["without-aot"] == "true",
         };
     }

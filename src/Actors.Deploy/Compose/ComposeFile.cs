@@ -11,6 +11,9 @@ public sealed record ComposeOptions(IReadOnlyList<string> Files, IReadOnlyList<s
 /// <summary>A compose project: its files merged into one, with the variables of the environment and of <c>.env</c>.</summary>
 public sealed class ComposeFile
 {
+    /// <summary>The limit of each compose file and env file.</summary>
+    public const int MaxMegabytes = 4;
+
     private const string NameVariable = "COMPOSE_PROJECT_NAME";
 
     /// <summary>The names of a folder's compose file. The first that exists counts.</summary>

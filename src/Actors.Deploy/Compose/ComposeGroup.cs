@@ -1,3 +1,4 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -12,6 +13,8 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
 
     private ComposeService Service => main.Service;
+
+    private bool HasNoCheck => main.Health is { Script: null, IsDisabled: false } && Service is { MustComplete: false, Settings.Health: "" };
 
     /// <param name="tasks">The service's own task, and those that run before or beside it.</param>
     public AppService Read(IReadOnlyList<(ComposeTask Source, AppProgram Program)> tasks)
@@ -35,6 +38,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
         return new AppService(Service.TaskName, [.. tasks.Select(task => task.Program)], main.Policies.Updates(count, main.Health.StartPeriod))
         {
             Count = count,
+            Meta = GroupMeta.ImageCheck.With(GroupMeta.IsCompose.With(EquatableMap<string>.Empty, true), HasNoCheck ? Service.TaskName : null),
             After = [.. Service.After.Select(other => other.TaskName).Order(StringComparer.Ordinal)],
             Constraints = [.. tasks.SelectMany(task => task.Source.Constraints()).Distinct()],
             StaysFailed = !restarts,

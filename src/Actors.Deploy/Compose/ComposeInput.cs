@@ -49,6 +49,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
     // The images tell further ports and volumes.
     public override async Task<IReadOnlyList<LocalService>> BuildAsync()
     {
+        await PullAsync().ConfigureAwait(false);
         if (_result.Builds.Count == 0)
             return [];
         var nodes = (await Target.ReadNodesAsync().ConfigureAwait(false)).Summary;
@@ -125,11 +126,25 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
             ?? throw new DeployException("A compose file needs nodes with Docker or Podman, and no node that is ready has one.");
         if (!NodeSummary.IsContainerDriver(driver))
             throw new DeployException($"-driver: a compose file needs docker or podman, found {driver}") { IsUsage = true };
+        _known = _known with
+        {
+            Driver = driver,
+            Environment = Settings.Environment,
+            Running = Target.JobBefore,
+            Volumes = await Target.Volumes.ReadAsync().ConfigureAwait(false),
+            Counts = await Target.ReadCountsAsync().ConfigureAwait(false),
+            Nodes = nodes.AttributesOf(driver),
+        };
+        await ReadImagesAsync().ConfigureAwait(false);
+    }
+
+    private async Task ReadImagesAsync()
+    {
         var ports = new Dictionary<string, IReadOnlyList<int>>();
         var folders = new Dictionary<string, IReadOnlyList<string>>();
         foreach (var users in _result.Images.GroupBy(image => image.Value, image => image.Key))
         {
-            var (exposed, declared) = await Target.FindImageAsync(driver, users.Key).ConfigureAwait(false);
+            var (exposed, declared) = await Target.FindImageAsync(_known.Driver, users.Key).ConfigureAwait(false);
             foreach (var service in users)
             {
                 ports[service] = exposed;
@@ -138,17 +153,14 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
             }
         }
 
-        _known = _known with
-        {
-            Driver = driver,
-            Environment = Settings.Environment,
-            Running = Target.JobBefore,
-            ImagePorts = ports,
-            ImageVolumes = folders,
-            Volumes = await Target.Volumes.ReadAsync().ConfigureAwait(false),
-            Counts = await Target.ReadCountsAsync().ConfigureAwait(false),
-            Nodes = nodes.AttributesOf(driver),
-        };
+        _known = _known with { ImagePorts = ports, ImageVolumes = folders };
+    }
+
+    private async Task PullAsync()
+    {
+        _known = _known with { Pulled = await new ImagePulls(Target, _known.Driver, Repositories, User.ShowNote).RunAsync(_result).ConfigureAwait(false) };
+        if (_known.Pulled.Count > 0)
+            await ReadImagesAsync().ConfigureAwait(false);
     }
 
     // A second job would start on empty volumes.

@@ -48,7 +48,10 @@ public static class ComposeJob
             [.. sources.SelectMany(source => source.Environment.Secrets)],
             volumes,
             BackupPlan.Of(app).Concat(sources.SelectMany(source => source.Mounts.Backups)).DistinctBy(backup => backup.Key).ToDictionary(),
-            report);
+            report)
+        {
+            AlwaysPulled = [.. services.Where(service => reader.Text(service["pull_policy"]) == "always").Select(service => service.Name)],
+        };
 
         void ReportConflict(string volume, string problem)
         {

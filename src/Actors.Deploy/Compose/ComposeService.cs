@@ -44,5 +44,10 @@ internal sealed class ComposeService(YamlValue value, ComposeTarget target)
 
     public List<ServicePort> Ports { get; } = [];
 
+    /// <summary>The exact image that a pull has found for the name in the file, now or at an earlier deployment; null: there was none.</summary>
+    public string? FindPulled(string? written) => written is null ? null
+        : target.Pulled.GetValueOrDefault(Name)
+            ?? (Running is { } task && ImagePulls.Origin.Read(task.Meta) == written ? task.Config.GetValueOrDefault("image")?.AsString() : null);
+
     public YamlValue? this[string key] => value[key];
 }

@@ -35,6 +35,9 @@ public sealed record ComposeTarget(string JobId, string Namespace, string Driver
     /// <summary>The images that were built, by service.</summary>
     public IReadOnlyDictionary<string, StoredImage> Built { get; init; } = new Dictionary<string, StoredImage>();
 
+    /// <summary>The exact names of the images that were pulled, by service.</summary>
+    public IReadOnlyDictionary<string, string> Pulled { get; init; } = new Dictionary<string, string>();
+
     /// <summary>The .NET programs of the images that were built, by service.</summary>
     public IReadOnlyDictionary<string, DotnetProgram?> Dotnet { get; init; } = new Dictionary<string, DotnetProgram?>();
 
@@ -81,7 +84,11 @@ public sealed record ComposeResult(
     IReadOnlyList<ComposeSecret> Secrets,
     IReadOnlyList<VolumeSet> Volumes,
     IReadOnlyDictionary<string, BackupSettings> Backups,
-    AppReport Report);
+    AppReport Report)
+{
+    /// <summary>The services with <c>pull_policy: always</c>.</summary>
+    public IReadOnlyList<string> AlwaysPulled { get; init; } = [];
+}
 
 /// <param name="Task">The task that reads it.</param>
 /// <param name="Problem">What to report if the value is not given and the region has none, or null.</param>

@@ -63,7 +63,9 @@ internal sealed class ComposeTask
         Files.ReadSecretsAndConfigs();
         if (Service is { Host: null, MustComplete: false })
             Health = ServiceHealth.Read(_reader, Service, Environment);
-        var config = new ContainerConfig(_reader, Service, _target, _needs).Read(Image ?? Service.Name, Environment, Files, Mounts);
+        var pulled = Service.FindPulled(Image);
+        var meta = ImagePulls.Origin.With(Mounts.Meta, pulled is null ? null : Image);
+        var config = new ContainerConfig(_reader, Service, _target, _needs).Read(pulled ?? Image ?? Service.Name, Environment, Files, Mounts);
         var (resources, limit) = Policies.Resources(_target.Driver == "docker");
         var task = new JobTask
         {
@@ -72,7 +74,7 @@ internal sealed class ComposeTask
             User = _reader.Text(Service["user"]) ?? "",
             Config = limit is null ? config : config.SetItem("memory_hard_limit", ConfigValue.Of(limit.Value)),
             Env = Environment.Plain,
-            Meta = Build is null ? Mounts.Meta : Mounts.Meta.SetItem(ServiceJob.SourceKey, $"{_reader.File.FileName}#{Service.Name}"),
+            Meta = Build is null ? meta : meta.SetItem(TaskMeta.SourceKey, $"{_reader.File.FileName}#{Service.Name}"),
             Templates = [.. Environment.Templates, .. Files.Templates],
             Artifacts = [.. Files.Artifacts],
             VolumeMounts = [.. Mounts.Volumes.Select(mount => new VolumeMount { Volume = mount.Volume, Destination = mount.Inside, ReadOnly = mount.IsReadOnly ? true : null })],

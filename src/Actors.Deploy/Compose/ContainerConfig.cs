@@ -66,16 +66,25 @@ internal sealed class ContainerConfig(ComposeReader reader, ComposeService servi
     private void SetMemoryMounts(List<ComposeMount> mounts)
     {
         if (!IsDocker)
-        {
-            Set("tmpfs", [.. mounts.Select(mount => string.Create(CultureInfo.InvariantCulture, $"{mount.Inside}:mode={mount.Mode ?? "1777"}{(mount.Bytes is null ? "" : ",size=")}{mount.Bytes}"))]);
-        }
+            Set("tmpfs", mounts.ConvertAll(PodmanTmpfs));
         else if (mounts.Count > 0)
-        {
-            _values["mount"] = ConfigValue.Of(mounts.Select(mount => Block(
-                ("type", ConfigValue.Of("tmpfs")),
-                ("target", ConfigValue.Of(mount.Inside)),
-                ("tmpfs_options", Block(("size", ConfigValue.Of(mount.Bytes ?? 0)), ("mode", ConfigValue.Of(Convert.ToInt64(mount.Mode ?? "1777", 8))))))));
-        }
+            _values["mount"] = ConfigValue.Of(mounts.ConvertAll(DockerTmpfs));
+    }
+
+    private static string PodmanTmpfs(ComposeMount mount)
+    {
+        var size = mount.Bytes is { } bytes ? string.Create(CultureInfo.InvariantCulture, $",size={bytes}") : "";
+        return $"{mount.Inside}:mode={mount.Mode ?? "1777"}{size}{(mount.IsExecutable ? ",exec" : "")}";
+    }
+
+    private ConfigValue DockerTmpfs(ComposeMount mount)
+    {
+        List<(string, ConfigValue)> options = [("size", ConfigValue.Of(mount.Bytes ?? 0)), ("mode", ConfigValue.Of(Convert.ToInt64(mount.Mode ?? "1777", 8)))];
+        if (mount.IsExecutable && needs.TryExecutableMemory(mount.Place))
+            options.Add(("exec", ConfigValue.True));
+        else if (mount.IsExecutable)
+            reader.Note(mount.Place, "the option exec of tmpfs has no effect until all nodes are upgraded");
+        return Block(("type", ConfigValue.Of("tmpfs")), ("target", ConfigValue.Of(mount.Inside)), ("tmpfs_options", Block([.. options])));
     }
 
     private void SetRights()

@@ -21,6 +21,28 @@ internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
 
     public void ThisRelease(YamlValue place, string what) => Require(place, Release, "1", $"{what} needs a node of this release", "upgrade the nodes");
 
+    /// <summary>Asks for a node that shows a path of its system, if that takes no node from the service or the service is useless without.</summary>
+    /// <param name="setting">Offers the path as a host volume.</param>
+    /// <returns>False: the path is not mounted.</returns>
+    public bool TrySystemMount(YamlValue place, string path, bool isRequired, string setting)
+    {
+        const string Attribute = "system_mounts.enabled";
+        if (!Have(Attribute) || !(isRequired || _fitting?.TrueForAll(node => node[Attribute] == "true") != false))
+            return false;
+        Require(place, Attribute, "true", $"{path} needs a node that shows its system to containers", $"{Advice("allow_privileged = true")}, or {setting}");
+        return true;
+    }
+
+    /// <returns>False: a node runs an earlier release.</returns>
+    public bool TryExecutableMemory(YamlValue place)
+    {
+        const string Attribute = "tmpfs_exec";
+        if (!Have(Attribute))
+            return false;
+        Require(place, Attribute, "1", "exec of tmpfs needs a node of this release", "upgrade the nodes");
+        return true;
+    }
+
     public void Runtime(YamlValue place, string name)
     {
         RequireListed(place, "allowed_runtimes", "allow_runtimes", [name]);
@@ -29,10 +51,12 @@ internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
 
     public void Capabilities(YamlValue place, IReadOnlyList<string> names) => RequireListed(place, "allowed_caps", "allow_caps", names);
 
+    private bool Have(string attribute) => _fitting?.TrueForAll(node => node.ContainsKey(attribute)) != false;
+
     private void RequireListed(YamlValue place, string attribute, string setting, IReadOnlyList<string> names)
     {
         // Nodes of earlier releases do not say what they allow.
-        if (_fitting?.TrueForAll(node => node.ContainsKey(attribute)) == false)
+        if (!Have(attribute))
         {
             reader.Note(place, $"nodes refuse {string.Join(", ", names)} unless actors.client.drivers.{target.Driver}.{setting} allows it");
             return;

@@ -12,12 +12,12 @@ internal static partial class ServiceKeys
         "image", "build", "environment", "env_file", "ports", "expose", "volumes", "restart", "depends_on", "command", "entrypoint", "healthcheck", "user", "shm_size", "ulimits", "tmpfs",
         "read_only", "init", "security_opt", "pids_limit", "deploy", "networks", "container_name", "profiles", "secrets", "configs", "working_dir", "hostname", "links", "cap_add", "cap_drop",
         "sysctls", "privileged", "devices", "extra_hosts", "dns", "dns_search", "dns_opt", "tty", "stdin_open", "stop_signal", "stop_grace_period", "group_add", "mem_limit", "mem_reservation",
-        "scale", "network_mode", "volumes_from", "pid", "ipc", "uts", "userns_mode", "cgroup", "runtime",
+        "scale", "network_mode", "volumes_from", "pid", "ipc", "uts", "userns_mode", "cgroup", "runtime", "pull_policy",
     ];
 
     private static readonly string[] Ignored =
     [
-        "labels", "label_file", "annotations", "logging", "pull_policy", "platform", "develop", "attach", "domainname", "mac_address", "cpus", "cpu_shares", "cpu_count", "cpu_percent", "cpu_period",
+        "labels", "label_file", "annotations", "logging", "platform", "develop", "attach", "domainname", "mac_address", "cpus", "cpu_shares", "cpu_count", "cpu_percent", "cpu_period",
         "cpu_quota", "cpuset", "memswap_limit", "mem_swappiness", "oom_kill_disable", "oom_score_adj", "blkio_config", "storage_opt", "cgroup_parent", "isolation",
         "external_links", "device_cgroup_rules", "cpu_rt_period", "cpu_rt_runtime", "credential_spec", "pull_refresh_after",
     ];
@@ -62,6 +62,8 @@ internal static partial class ServiceKeys
             reader.Error(service.Value, $"\"{service.Name}\" cannot be the name of a service", "use up to 63 letters, digits, dots, dashes and underscores, and not \"alloc\"", DiagnosticCodes.InvalidName);
         foreach (var (key, help) in Refused.Where(refused => service[refused.Key] is not null))
             reader.Error(service[key]!, $"{key} is not supported", help, DiagnosticCodes.NotSupported);
+        if (reader.Text(service["pull_policy"]) is not (null or "always" or "missing" or "if_not_present" or "build"))
+            reader.Note(service["pull_policy"]!, "this pull_policy has no effect. To take newer images, use pbm up -pull");
         if (service["networks"] is { } networks)
             reader.Note(networks, "networks do not separate services: all services of the file reach each other");
         if (service["container_name"] is { } container)

@@ -45,6 +45,8 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
             reader.Error(devices, "reserved devices are not supported", "write \"runtime: nvidia\" or \"devices\" instead", DiagnosticCodes.NotSupported);
         var (limit, reserved) = (service.Settings.Memory ?? Megabytes(limits?["memory"] ?? service["mem_limit"]), service.Settings.Memory ?? Megabytes(reservations?["memory"] ?? service["mem_reservation"]));
         var memory = isDocker ? reserved ?? Math.Min(limit ?? ReservedMb, ReservedMb) : limit ?? Math.Max(reserved ?? 0, PodmanLimitMb);
+        if (limit is null)
+            NoteLargerHeaps(isDocker ? Math.Max(DockerLimitMb, memory) : memory);
         var cpu = service.Settings.Cpu ?? (reader.Cores(reservations?["cpus"]) is { } cores and > 0 ? (int)Math.Ceiling(cores * MhzPerCore) : null);
         return (new Resources { MemoryMb = memory, CpuMhz = cpu }, isDocker && (limit ?? DockerLimitMb) > memory ? limit ?? DockerLimitMb : null);
     }
@@ -127,7 +129,24 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
         }
     }
 
+    private void NoteLargerHeaps(int limitMb)
+    {
+        foreach (var (name, text, place) in service.Texts)
+        {
+            if (HeapSetting().Matches($"{name}={text}").FirstOrDefault(setting => MegabytesOf(setting) >= limitMb) is { } found)
+                reader.Note(place, $"{service.Name} is killed at the default limit of {limitMb} MB, and {found.Value} asks for more. Set mem_limit");
+        }
+
+        // Node.js counts megabytes.
+        static long? MegabytesOf(Match setting) => ComposeReader.BytesOf(setting.Groups["size"].Value + (setting.Groups["node"].Success ? "m" : "")) >> 20;
+    }
+
     private int? Megabytes(YamlValue? value) => reader.Bytes(value) is { } bytes and > 0 ? (int)Math.Clamp(bytes / 1024 / 1024, MinimumMb, int.MaxValue) : null;
+
+    [GeneratedRegex(
+        @"(-Xm[xs]|maxmemory[ =]|(shared_buffers|buffer[_-]pool[_-]size) ?= ?)(?<size>[0-9]+[mg])b?|(?<node>max[_-]old[_-]space[_-]size)=(?<size>[0-9]+)",
+        RegexOptions.IgnoreCase | RegexOptions.ExplicitCapture)]
+    private static partial Regex HeapSetting();
 
     [GeneratedRegex(@"^\s*(?<left>[\w.-]+)\s*(?<operator>==|!=|=)\s*(?<right>\S+)\s*$")]
     private static partial Regex Comparison();

@@ -36,6 +36,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>The service whose PostgreSQL may get another major version, or null.</summary>
     public string? Upgrade { get; init; }
 
+    /// <summary>Run the images that the tags of a compose file mean now.</summary>
+    public bool Pulls { get; init; }
+
     /// <summary>End as soon as the region has accepted the job.</summary>
     public bool Detaches { get; init; }
 }
@@ -152,6 +155,6 @@ public sealed class DeployTarget : IDisposable
                 return (stored.ExposedPorts, stored.Volumes);
         }
 
-        return ([], await EngineImage.FindVolumesAsync(engine, name, WorkFolder, Cancellation).ConfigureAwait(false));
+        return ([], (await EngineImage.FindAsync(engine, name, WorkFolder, Cancellation).ConfigureAwait(false))?.Volumes);
     }
 }

@@ -14,10 +14,14 @@ public sealed class RegionVolumes(DeployTarget target)
     {
         var nodes = await target.ReadNodesAsync().ConfigureAwait(false);
         var listed = await target.Region.Volumes.ListAsync(target.Namespace, target.Cancellation).ConfigureAwait(false);
-        List<NodeVolume> created = [.. listed.Select(volume => new NodeVolume(volume.Name, volume.NodeId, nodes.NameOf(volume.NodeId), ""))];
+        List<NodeVolume> created =
+            [.. listed.Select(volume => new NodeVolume(volume.Name, volume.NodeId, nodes.NameOf(volume.NodeId), "") { CreatedAt = volume.CreateTime })];
         var offered = nodes.Details.SelectMany(node => node.HostVolumes
             .Where(volume => volume.Value.Id.Length == 0 || created.Exists(own => own.Name == volume.Name && own.NodeId == node.Id))
-            .Select(volume => new NodeVolume(volume.Name, node.Id, node.Name, volume.Value.Path)));
+            .Select(volume => new NodeVolume(volume.Name, node.Id, node.Name, volume.Value.Path)
+            {
+                CreatedAt = created.Find(own => own.Name == volume.Name && own.NodeId == node.Id)?.CreatedAt,
+            }));
         return [.. offered.Concat(created).DistinctBy(volume => (volume.Name, volume.NodeId))];
     }
 

@@ -46,7 +46,9 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         var hasOnlyHttp = !addresses.Exists(PassesBytes);
         var isRunningWith = app.FindRunning(service.Name)?.Tasks.Any(task => task.Env.GetValueOrDefault(ForwardedHeaders) == "true") == true;
         var isWanted = addresses.Count > 0 && (hasOnlyHttp || (main.IsWebProject && isRunningWith));
-        return isWanted ? service.WithMain(_ => main.WithDefault(ForwardedHeaders, "true")) : service;
+        if (!isWanted)
+            return service;
+        return service.WithMain(_ => main.WithDefault(ForwardedHeaders, "true")) with { ReadsLastCaller = !main.Sets(ForwardedHeaders) };
     }
 
     /// <summary>Whether the ingress passes the bytes of a connection to one of these addresses as they are.</summary>

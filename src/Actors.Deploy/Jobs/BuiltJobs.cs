@@ -20,11 +20,11 @@ public static class BuiltJobs
         TaskGroups = job.TaskGroups.Map(group => !IsBuilt(group) ? group : group with
         {
             Constraints = Required(job, group).Contains(architecture) ? group.Constraints : [.. group.Constraints, ServiceJob.OnArchitecture(architecture)],
-            Tasks = group.Tasks.Map(task => services.FirstOrDefault(service => service.Source == task.Meta.GetValueOrDefault(ServiceJob.SourceKey)) is { } built ? ServiceJob.WithImage(task, built.Image, built.Program) : task),
+            Tasks = group.Tasks.Map(task => services.FirstOrDefault(service => service.Source == task.Meta.GetValueOrDefault(TaskMeta.SourceKey)) is { } built ? ServiceJob.WithImage(task, built.Image, built.Program) : task),
         }),
     };
 
-    private static bool IsBuilt(TaskGroup group) => group.Tasks.Any(task => task.Meta.ContainsKey(ServiceJob.SourceKey));
+    private static bool IsBuilt(TaskGroup group) => group.Tasks.Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey));
 
     private static IEnumerable<string> Required(Job job, TaskGroup group) => job.Constraints.Concat(group.Constraints).Concat(group.Tasks.SelectMany(task => task.Constraints))
         .Where(constraint => constraint.LeftTarget == ServiceJob.OnArchitecture("").LeftTarget && constraint.Operand is "" or "=" or "==" or "is")

@@ -21,6 +21,8 @@ public static partial class EnvFile
     internal static IEnumerable<(string Name, string? Value, int Line)> Entries(string text, bool escapesDollars, bool isRaw = false)
     {
         text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
+        if (!text.TrimEnd().Contains('\n', StringComparison.Ordinal))
+            text = text.Replace('\r', '\n');
         var dollar = escapesDollars ? "$$" : "$";
         for (int position = 0, line = 1, end; position < text.Length; line += text.AsSpan(position, end - position).Count('\n') + 1, position = end + 1)
         {

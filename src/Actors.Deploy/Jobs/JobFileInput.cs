@@ -69,6 +69,6 @@ public sealed class JobFileInput(DeployTarget target, App app, AppSettings setti
 
     private sealed record GroupTask(string Group, JobTask Task)
     {
-        public string? Source => Task.Meta.GetValueOrDefault(ServiceJob.SourceKey);
+        public string? Source => Task.Meta.GetValueOrDefault(TaskMeta.SourceKey);
     }
 }

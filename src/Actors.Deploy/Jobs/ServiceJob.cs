@@ -11,9 +11,6 @@ public static class ServiceJob
     /// <summary>The tag of all images that <c>pbm up</c> stores.</summary>
     public const string Tag = "latest";
 
-    /// <summary>A task's metadata says from what <c>pbm up</c> builds it.</summary>
-    public const string SourceKey = "build";
-
     /// <summary>Where a task has a program that is no container image.</summary>
     internal const string ProgramFolder = "${NOMAD_TASK_DIR}/app";
 

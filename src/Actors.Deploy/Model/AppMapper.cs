@@ -66,7 +66,7 @@ public static class AppMapper
         Name = service.Name,
         Count = service.Count,
         Scaling = service.Settings.Scale?.ToPolicy(),
-        Meta = service.After.Count == 0 ? EquatableMap<string>.Empty : EquatableMap.Of((GroupOrder.MetaKey, string.Join(',', service.After))),
+        Meta = service.After.Count == 0 ? service.Meta : service.Meta.SetItem(GroupOrder.MetaKey, string.Join(',', service.After)),
         Constraints = service.Constraints,
         Update = Update(service),
         ReschedulePolicy = service.StaysFailed ? new ReschedulePolicy { Attempts = 0, Unlimited = false }
@@ -119,7 +119,11 @@ public static class AppMapper
     {
         var settings = port.IsMain ? service.Settings : new ServiceSettings { Drain = service.Settings.Drain };
         var meta = EquatableMap<string>.Empty;
-        if (service.Hostnames is { } names && !port.IsUdp)
+        var isCompose = GroupMeta.IsCompose.Read(service.Meta);
+
+        // A name leads to both protocols of a port. The checks of the TCP port must not be passed by.
+        var isNamed = !port.IsUdp || (isCompose && !service.Ports.Any(other => other.Number == port.Number && !other.IsUdp));
+        if (service.Hostnames is { } names && isNamed)
             meta = meta.SetItem(JobNames.Key, string.Join(',', names));
         meta = settings.AddIngress(port.Address.Length > 0 ? IngressMeta.Address.With(meta, port.Address) : meta);
 
@@ -131,6 +135,10 @@ public static class AppMapper
         var protocol = port.IsUdp ? "udp" : settings.Protocol.Length > 0 ? settings.Protocol : port.Protocol;
         if (protocol.Length > 0 && (isPublic || port is { IsUdp: true, LocalPort: not null }))
             meta = IngressMeta.Protocol.With(meta, protocol);
+        if (isPublic && service.ReadsLastCaller)
+            meta = IngressMeta.NamesOnlyVisitor.With(meta, true);
+        if (isCompose && port.LocalPort is not null)
+            meta = IngressMeta.IsPortOfJob.With(meta, true);
         return IngressMeta.StablePort.With(meta, port.LocalPort);
     }
 

@@ -43,6 +43,12 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>The services that must be healthy, or have run once, before it starts.</summary>
     public IReadOnlyList<string> After { get; init; } = [];
 
+    /// <summary>Further metadata of its group.</summary>
+    public EquatableMap<string> Meta { get; init; } = EquatableMap<string>.Empty;
+
+    /// <summary>Its main program reads the visitor's address from the end of <c>X-Forwarded-For</c>.</summary>
+    public bool ReadsLastCaller { get; init; }
+
     /// <summary>Its main program runs to completion once for each version.</summary>
     public bool RunsOnce { get; init; }
 

@@ -6,7 +6,11 @@ namespace Actors.Deploy.Model;
 
 /// <summary>A host volume of a node.</summary>
 /// <param name="Path">Its folder on the node; "" if unknown.</param>
-public sealed record NodeVolume(string Name, string NodeId, string NodeName, string Path);
+public sealed record NodeVolume(string Name, string NodeId, string NodeName, string Path)
+{
+    /// <summary>Null: the region has not created it.</summary>
+    public DateTimeOffset? CreatedAt { get; init; }
+}
 
 /// <summary>Volumes that must be on one node, because services use them together.</summary>
 /// <param name="Missing">Those that must be created.</param>

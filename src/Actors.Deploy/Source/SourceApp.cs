@@ -131,7 +131,7 @@ public static class SourceApp
         {
             Name = built.Name,
             Driver = target.Driver,
-            Meta = EquatableMap.Of((ServiceJob.SourceKey, built.Source)),
+            Meta = EquatableMap.Of((TaskMeta.SourceKey, built.Source)),
             Env = settings.Env,
             Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? MemoryMb },
             KillTimeout = settings.StopTimeout,

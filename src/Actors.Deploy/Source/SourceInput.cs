@@ -1,3 +1,4 @@
+using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
@@ -57,7 +58,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     private async Task<IEnumerable<string>> ReadDriversAsync()
     {
         var groups = await Target.ReadRunningGroupsAsync(Target.JobId).ConfigureAwait(false);
-        var isBuilt = groups.SelectMany(group => group.Tasks).ToLookup(task => task.Meta.ContainsKey(ServiceJob.SourceKey));
+        var isBuilt = groups.SelectMany(group => group.Tasks).ToLookup(task => task.Meta.ContainsKey(TaskMeta.SourceKey));
         return isBuilt[isBuilt.Contains(true)].Select(task => task.Driver);
     }
 

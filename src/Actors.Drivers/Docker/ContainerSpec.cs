@@ -80,6 +80,7 @@ internal static class ContainerSpec
             PortBindings = ports.Count == 0 ? null : ports,
             Binds = binds,
             Mounts = mounts,
+            Tmpfs = ExecutableMemory(config),
             NetworkMode = network,
             IpcMode = Optional(config, "ipc_mode"),
             PidMode = Optional(config, "pid_mode"),
@@ -206,7 +207,9 @@ internal static class ContainerSpec
                 continue;
             }
 
-            parts[0] = HostPath(task, options, parts[0], named: !string.IsNullOrEmpty(config.Text("volume_driver")), "volumes");
+            // A privileged container could read these anyway.
+            var isShown = options.AllowPrivileged && parts is [['/', ..], _, "ro"];
+            if (!isShown) parts[0] = HostPath(task, options, parts[0], named: !string.IsNullOrEmpty(config.Text("volume_driver")), "volumes");
             binds.Add(Bind(parts[0], parts[1], parts.ElementAtOrDefault(2) ?? "", options));
         }
 
@@ -231,9 +234,31 @@ internal static class ContainerSpec
         return modes.Length > 0 ? $"{host}:{inside}:{modes}" : $"{host}:{inside}";
     }
 
+    private static IEnumerable<ConfigReader> MountBlocks(ConfigReader config) =>
+        config.Blocks("mount", DockerSchema.Mount).Concat(config.Blocks("mounts", DockerSchema.Mount));
+
+    private static ConfigReader? ExecOptionsOf(ConfigReader mount) => mount.Text("type") == "tmpfs"
+        ? mount.Blocks("tmpfs_options", DockerSchema.TmpfsOptions).FirstOrDefault(tmpfs => tmpfs.Flag("exec") == true)
+        : null;
+
+    // Engines before Docker 27 have no such option for a mount.
+    private static Dictionary<string, string>? ExecutableMemory(ConfigReader config)
+    {
+        var folders = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var mount in MountBlocks(config))
+        {
+            if (ExecOptionsOf(mount) is not { } tmpfs) continue;
+            var size = tmpfs.Integer("size") is > 0 and var bytes ? string.Create(CultureInfo.InvariantCulture, $",size={bytes}") : "";
+            var mode = tmpfs.Integer("mode") is > 0 and var bits ? $",mode={Convert.ToString(bits, 8)}" : "";
+            folders[mount.Text("target")!] = $"exec{size}{mode}{(mount.Flag("readonly") == true ? ",ro" : "")}";
+        }
+
+        return folders.Count > 0 ? folders : null;
+    }
+
     private static List<Mount>? Mounts(TaskConfig task, ConfigReader config, DockerOptions options)
     {
-        var blocks = config.Blocks("mount", DockerSchema.Mount).Concat(config.Blocks("mounts", DockerSchema.Mount)).ToList();
+        var blocks = MountBlocks(config).Where(block => ExecOptionsOf(block) is null).ToList();
         if (blocks.Count == 0) return null;
         return [.. blocks.Select(block =>
         {

@@ -89,6 +89,9 @@ internal sealed class ContainerTask : IDriverTask
             ["container_id"] = ContainerId,
             ["image"] = inspected.Image,
             ["status"] = inspected.State.Status,
+            [TaskInspection.HealthCommand] = string.Join('\0', HealthCommandOf(inspected.Config)),
+            [TaskInspection.Health] = inspected.State.Health?.Status ?? "",
+            [TaskInspection.HealthOutput] = inspected.State.Health?.Log?.LastOrDefault()?.Output ?? "",
             [TaskInspection.Address] = inspected.NetworkSettings?.Networks?.Values.Select(n => n.IPAddress?.ToString() ?? "").FirstOrDefault(ip => ip.Length > 0) ?? "",
         });
     });
@@ -120,9 +123,9 @@ internal sealed class ContainerTask : IDriverTask
             CpuPercent = total,
             CpuUserPercent = user,
             CpuSystemPercent = system,
-            // cgroup v1 says rss and cache, v2 anon and file.
+            // cgroup v1 says rss, v2 anon. Their figures for the cache include shared memory, which the kernel cannot drop.
             MemoryRss = (long)(Stat(memory, "rss") ?? Stat(memory, "anon") ?? 0),
-            MemoryCache = (long)(Stat(memory, "cache") ?? Stat(memory, "file") ?? 0),
+            MemoryCache = (long)((Stat(memory, "active_file") + Stat(memory, "inactive_file")) ?? Stat(memory, "cache") ?? Stat(memory, "file") ?? 0),
             MemoryUsage = (long)(memory.Usage ?? memory.PrivateWorkingSet ?? 0),
             Processes = (int)(stats.PidsStats?.Current ?? 0),
         };
@@ -208,6 +211,13 @@ internal sealed class ContainerTask : IDriverTask
         cancellationToken.ThrowIfCancellationRequested();
         return _exited.Task.IsCompleted;
     }
+
+    private static IEnumerable<string> HealthCommandOf(ContainerConfig? config) => config?.Healthcheck?.Test switch
+    {
+        ["CMD", ..] words => words.Skip(1),
+        ["CMD-SHELL", var line] => [.. config.Shell is { Count: > 0 } shell ? shell : ["/bin/sh", "-c"], line],
+        _ => [],
+    };
 
     private static ulong? Stat(MemoryStats memory, string name) => memory.Stats is not null && memory.Stats.TryGetValue(name, out var value) ? value : null;
 

@@ -25,7 +25,8 @@ internal static class DockerSchema
 
     public static ConfigSchema TmpfsOptions { get; } = new(
         new ConfigField("size", ConfigKind.Integer),
-        new ConfigField("mode", ConfigKind.Integer));
+        new ConfigField("mode", ConfigKind.Integer),
+        new ConfigField("exec", ConfigKind.Flag));
 
     public static ConfigSchema VolumeDriver { get; } = new(
         new ConfigField("name", ConfigKind.Text),

@@ -8,6 +8,8 @@ namespace Actors.Machine.Linux;
 internal sealed partial class LinuxFacts : IHostFacts
 {
     private const string Established = "01";
+    private const string Unconnected = "07";
+    private const string Listening = "0A";
     private const string NumaRoot = "/sys/devices/system/node";
 
     public string BootId => ProcessTable.BootId;
@@ -78,19 +80,23 @@ internal sealed partial class LinuxFacts : IHostFacts
     }
 
     // A line is "sl local_address rem_address st …", with addresses such as 0100007F:1F90.
-    public bool HasConnections(IReadOnlyCollection<int> ports) => ((string[])["/proc/thread-self/net/tcp", "/proc/thread-self/net/tcp6"])
-        .Where(File.Exists)
-        .SelectMany(File.ReadLines)
-        .Skip(1)
-        .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries))
-        .Any(words => words.Length > 3 && words[3] == Established
-            && int.TryParse(words[1].AsSpan(words[1].LastIndexOf(':') + 1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture, out var port)
-            && ports.Contains(port));
+    public bool HasConnections(IReadOnlyCollection<int> ports) => ReadPorts("tcp", Established).Any(ports.Contains);
+
+    public bool HasListener(int port) => ReadPorts("tcp", Listening).Concat(ReadPorts("udp", Unconnected)).Contains(port);
 
     /// <summary>Columns of /proc/net/route: interface, destination, …</summary>
     public string? FindDefaultInterface() => (ReadFile("/proc/net/route") ?? "").Split('\n').Skip(1)
         .Select(line => line.Split('\t'))
         .FirstOrDefault(columns => columns.Length > 7 && columns[1] == "00000000" && columns[7] == "00000000")?[0];
+
+    /// <summary>The local ports of the sockets that are in a state, in the network of this thread.</summary>
+    private static IEnumerable<int> ReadPorts(string protocol, string state) =>
+        from file in (string[])[$"/proc/thread-self/net/{protocol}", $"/proc/thread-self/net/{protocol}6"]
+        where File.Exists(file)
+        from line in File.ReadLines(file)
+        let words = line.Split(' ', StringSplitOptions.RemoveEmptyEntries)
+        where words.Length > 3 && words[3] == state
+        select int.Parse(words[1].AsSpan(words[1].LastIndexOf(':') + 1), NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture);
 
     private static string? ReadFile(string path)
     {

@@ -54,5 +54,11 @@ internal class PortableFacts : IHostFacts
     public bool HasConnections(IReadOnlyCollection<int> ports) => IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpConnections()
         .Any(connection => connection.State == TcpState.Established && ports.Contains(connection.LocalEndPoint.Port));
 
+    public bool HasListener(int port)
+    {
+        var network = IPGlobalProperties.GetIPGlobalProperties();
+        return network.GetActiveTcpListeners().Concat(network.GetActiveUdpListeners()).Any(listener => listener.Port == port);
+    }
+
     public HostUser? FindUser(string name) => null;
 }

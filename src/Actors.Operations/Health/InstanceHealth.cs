@@ -119,7 +119,8 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     // A check with on_update = "ignore" may fail by design, as on a standby. Clients write task events only for the others.
     private static bool PassesChecks(Allocation allocation, TaskGroup group)
     {
-        if (allocation.Services?.All(service => service.Ready) != false) return true;
+        if (allocation.Services?.All(service => service.Ready) != false)
+            return GroupMeta.ImageCheck.Read(group.Meta) is null || FailingCheck(allocation) is null;
         var hasIgnored = ServicesOf(group).Any(service => service.OnUpdate == "ignore" || service.Checks.Any(check => check.OnUpdate == "ignore"));
         return hasIgnored && FailingCheck(allocation) is null;
     }
@@ -138,13 +139,18 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     }
 
     private static bool IsInActiveDeployment(RegionState state, Allocation allocation) =>
-        allocation.DeploymentId is { } id && state.FindDeployment(id) is { Active: true };
+        allocation.DeploymentId is { } id && state.FindDeployment(id) is { Active: true } && !IsTakenOver(state, allocation);
+
+    // A deployment judges anew what it has updated in place, also if only the count has changed.
+    private static bool IsTakenOver(RegionState state, Allocation allocation) =>
+        allocation.DeploymentId is { } id && state.FindDeployment(id)?.CreateIndex > allocation.CreateIndex;
 
     // Checks also fail while a program starts. Clients judge only what is deployed or replaces something; elsewhere a reported failure ends the start.
     private static bool IsStarting(RegionState state, Allocation allocation, TaskGroup group)
     {
         if (allocation.Health is not null) return false;
-        var isJudged = IsInActiveDeployment(state, allocation) || (allocation.PreviousAllocation is not null && group.Update?.HealthCheck != "manual");
+        var isReplacement = allocation.PreviousAllocation is not null && group.Update?.HealthCheck != "manual" && !IsTakenOver(state, allocation);
+        var isJudged = IsInActiveDeployment(state, allocation) || isReplacement;
         return isJudged || FailingCheck(allocation) is null;
     }
 

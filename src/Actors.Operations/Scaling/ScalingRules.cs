@@ -10,6 +10,9 @@ public sealed record ScalingInput(int Count, IReadOnlyList<Reading> Readings, IR
 {
     /// <summary>All nodes have reported, and none has a request for the group.</summary>
     public bool IsIdle { get; init; }
+
+    /// <summary>Why the group must have an instance although it may have no load, or null. It completes "because".</summary>
+    public string? Need { get; init; }
 }
 
 /// <summary>What a leader remembers of a group.</summary>
@@ -39,7 +42,8 @@ public static class ScalingRules
         ArgumentNullException.ThrowIfNull(policy);
         ArgumentNullException.ThrowIfNull(input);
         ArgumentNullException.ThrowIfNull(memory);
-        var proposal = Limit(policy, Propose(policy, input));
+        var proposal = Propose(policy, input);
+        proposal = Limit(policy, proposal.Count == 0 && input.Need is { } need ? new Proposal(1, need) : proposal);
 
         // A new leader does not know why the count is as high as it is. Nor does a leader after somebody else has raised it.
         if (input.Count > memory.Count) memory = memory.With(input.Count, input.Now, policy.Cooldown);

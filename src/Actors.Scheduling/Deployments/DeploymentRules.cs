@@ -45,6 +45,10 @@ public static class DeploymentRules
     /// <summary>Whether a group of a deployment has yet to start after others. Then a change of any service or allocation may let it go on.</summary>
     public static bool HasUnstartedGroups(RegionState state, Deployment deployment) => deployment.Active && OrderGate.Of(state, deployment)?.Unstarted.Any() == true;
 
+    /// <summary>The services of other jobs after which groups of a deployment have yet to start.</summary>
+    public static IEnumerable<string> AwaitedServices(RegionState state, Deployment deployment) =>
+        deployment.Active ? OrderGate.Of(state, deployment)?.AwaitedServices ?? [] : [];
+
     private static DeploymentChange? Change(RegionState state, Job job, Deployment deployment, Progress progress, DateTimeOffset now)
     {
         if (progress.Failure(deployment, now) is { } failure) return Failed(state, job, deployment, failure);

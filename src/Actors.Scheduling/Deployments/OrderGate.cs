@@ -32,6 +32,10 @@ internal sealed class OrderGate(Job job, Deployment? deployment, IEnumerable<All
     /// <summary>The groups of the deployment that have a start order and no allocation of its version yet.</summary>
     public IEnumerable<TaskGroup> Unstarted => job.TaskGroups.Where(group => deployment?.TaskGroups.ContainsKey(group.Name) == true && IsUnstarted(group));
 
+    /// <summary>The services of other jobs that these groups name.</summary>
+    public IEnumerable<string> AwaitedServices =>
+        Unstarted.SelectMany(group => GroupOrder.NamesOf(job, group)).Where(name => GroupOrder.FindGroup(job, name) is null);
+
     /// <summary>The latest index at which something became ready that an unstarted group, which may start now, waited for; 0: there is no such group.</summary>
     public ulong OpenedIndex => Unstarted.Where(group => !WaitsFor(group).Any()).SelectMany(group => GroupOrder.NamesOf(job, group)).Max(name => GroupOrder.FindGroup(job, name) is { } other
         ? Current(other).Max(a => (ulong?)a.ModifyIndex)

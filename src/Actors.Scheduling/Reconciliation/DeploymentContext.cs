@@ -11,6 +11,8 @@ namespace Actors.Scheduling.Reconciliation;
 /// <summary>The rollout of the job's version: the deployment that is under way, or the one that begins with this plan.</summary>
 internal sealed class DeploymentContext
 {
+    private const int MostVersions = 1000;
+
     private static readonly TimeSpan DefaultProgressDeadline = TimeSpan.FromMinutes(10);
 
     private readonly ReconcileInput _input;
@@ -107,6 +109,20 @@ internal sealed class DeploymentContext
     {
         if (_succeeded || !UsesDeployment(group) || group.Count == 0) return null;
         return WorkingVersion.Find(allocations, version => IsOutdated(version, group)) is { } found ? _input.FindVersion(found) : null;
+    }
+
+    /// <summary>The last version that worked, if its group had scaled to zero and the job's own has yet to prove itself with canaries; else null.</summary>
+    public Job? SleepingVersionOf(TaskGroup group)
+    {
+        var isUntested = !_succeeded && _job.Stable != true && (GroupOf(group.Name) is null || IsCanarying(group.Name));
+        if (!isUntested || !UsesDeployment(group) || group.Update!.Canary is not > 0 || !ScaledCounts.MaySleep(group)) return null;
+        for (var version = _job.Version; version > 0 && _job.Version - version < MostVersions;)
+        {
+            if (_input.FindVersion(--version) is not { Stable: true } stable) continue;
+            return stable is { Stop: not true } && stable.GroupNamed(group.Name) is { Count: 0 } && IsOutdated(version, group) ? stable : null;
+        }
+
+        return null;
     }
 
     /// <summary>Whether allocations of a version must be replaced to take the job's: what runs the same tasks has the same faults.</summary>

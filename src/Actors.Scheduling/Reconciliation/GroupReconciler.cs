@@ -59,15 +59,25 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var lost = Replaceable(sets);
         var names = new NameIndexes(() => Names(sets, lost));
         Update(sets);
-        canarying = deployments.Begin(group, allocations, _destructive.Count, _inPlace, _count - sets.Keep.Count(a => a.JobVersion == job.Version)) || canarying;
+        var sleeping = _count > 0 && Filled(sets) + lost.Count == 0 ? deployments.SleepingVersionOf(group) : null;
+        var outdated = sleeping is null ? _destructive.Count : 1;
+        canarying = deployments.Begin(group, allocations, outdated, _inPlace, _count - sets.Keep.Count(a => a.JobVersion == job.Version)) || canarying;
+        if (canarying && sleeping is not null) Wake(sleeping);
         _deployment = deployments.IdFor(group.Name);
         var running = canaries is null ? 0 : KeepCanaries(canaries);
         var waits = deployments.WaitsForOthers(group);
-        if (!waits && deployments.CanariesToPlace(group, running, _destructive.Count) is > 0 and var wanted) PlaceCanaries(wanted, names);
+        if (!waits && deployments.CanariesToPlace(group, running, outdated) is > 0 and var wanted) PlaceCanaries(wanted, names);
 
         PlaceMissing(sets, lost, names, isHeld: canarying || waits);
         draft.RescheduleLater(sets.RescheduleLater);
         Finish(sets);
+    }
+
+    // It answers until the canaries are promoted, as if it had been awake.
+    private void Wake(Job sleeping)
+    {
+        Place(new PlacementSlot(0), sleeping.Version);
+        _placed++;
     }
 
     private void StopStaleCanaries(AllocationSets sets)
@@ -230,13 +240,14 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             .ThenBy(a => !IsOutdated(a))
             .ThenBy(a => a.ClientStatus != AllocationClientStatus.Failed)
             .ThenBy(a => firstHolders.Contains(a.Id))
+            .ThenBy(a => ScaledCounts.HasPolicy(group) && a.Serves())
             .ThenBy(a => ScaledCounts.HasPolicy(group) && WorkingVersion.Works(a))
             .ThenBy(a => ScaledCounts.HasPolicy(group) && a.ClientStatus == AllocationClientStatus.Running)
             .ThenByDescending(a => a.NameIndex)
             .ThenBy(a => a.JobVersion)
             .ThenByDescending(a => a.CreateIndex)
             .ThenBy(a => a.Id);
-        foreach (var surplus in order.Take(excess).ToList())
+        foreach (var surplus in SpareLastServing([.. order], excess))
         {
             sets.Keep.Remove(surplus);
             sets.RescheduleLater.RemoveAll(l => l.Allocation.Id == surplus.Id);
@@ -250,6 +261,15 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
             sets.RescheduleNow.Remove(failed);
             Stop(failed, StopReasons.NotNeeded);
         }
+    }
+
+    // An instance with a volume stands for its data, so another one cannot stay in its place.
+    private List<Allocation> SpareLastServing(List<Allocation> order, int excess)
+    {
+        var isLosingAll = job.Type == JobTypes.Service && group.Volumes.Values.All(volume => !volume.PerAlloc)
+            && excess < order.Count && !order.Skip(excess).Any(Serving.Serves);
+        var spared = isLosingAll ? order.FindLast(a => a.Serves() && WorkingVersion.HasWorked(a)) : null;
+        return [.. order.Where(a => a.Id != spared?.Id).Take(excess)];
     }
 
     private void Update(AllocationSets sets)
@@ -281,7 +301,9 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         }
 
         // What does not work anyway is replaced first: it costs nothing.
-        if (_working is not null) _destructive.Sort((a, b) => (WorkingVersion.Works(a), a.NameIndex).CompareTo((WorkingVersion.Works(b), b.NameIndex)));
+        if (_working is not null) _destructive.Sort((a, b) => RankOf(a).CompareTo(RankOf(b)));
+
+        static (bool, bool, int) RankOf(Allocation allocation) => (WorkingVersion.Works(allocation), allocation.Serves(), allocation.NameIndex);
     }
 
     private void PlaceCanaries(int wanted, NameIndexes names)

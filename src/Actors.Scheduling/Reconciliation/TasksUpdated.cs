@@ -27,9 +27,7 @@ public static class TasksUpdated
         if (!Same(Connected(old.Services), Connected(@new.Services))) return "a connect block changed";
         if ((old.RestartPolicy?.RenderTemplates ?? false) != (@new.RestartPolicy?.RenderTemplates ?? false)) return "restart.render_templates changed";
         if (MetaChanged(before, after) is { } job) return job;
-
-        // That key is only for the servers.
-        if (old.Meta.Remove(VolumeWriters.MetaKey) != @new.Meta.Remove(VolumeWriters.MetaKey)) return "the group's meta changed";
+        if (GroupMeta.OfTasks(old) != GroupMeta.OfTasks(@new)) return "the group's meta changed";
 
         foreach (var task in @new.Tasks)
         {

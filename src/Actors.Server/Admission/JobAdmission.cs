@@ -79,6 +79,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             .. NamespaceRules.Check(job, found),
             .. AddressRules.Check(state, job),
             .. AwaitedServices.Check(state, job),
+            .. KillTimeoutRules.Check(state, job),
             .. VaultRules.Check(state, job),
             .. ImagePins.Check(state, job),
             .. Resizing.FindProblems(job).Select(problem => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, problem)),

@@ -46,6 +46,8 @@ public sealed record AlertKind(string Name, string Several)
 
     public static AlertKind PeriodicStuck { get; } = new("periodic-job-stuck", "periodic jobs are stuck");
 
+    public static AlertKind ScalingFailed { get; } = new("scaling-failed", "scaling checks have no data");
+
     public static AlertKind DiskFull { get; } = new("disk-full", "disks are filling up");
 
     public static AlertKind BackupFailed { get; } = new("backup-failed", "backups failed or are overdue");

@@ -8,6 +8,7 @@ using Actors.Operations.Health;
 using Actors.Operations.Releases;
 using Actors.Server.Following;
 using Actors.Server.Releases;
+using Actors.Server.Usage;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Tls;
@@ -28,6 +29,10 @@ public sealed record AlertFacts(RegionState State, DateTimeOffset Now, IExplaine
     public IReadOnlyList<Followed> Followed { get; init; } = [];
 
     public IReadOnlyList<ReleaseRecord> Releases { get; init; } = [];
+
+    public IReadOnlyList<GroupProblem> ScalingProblems { get; init; } = [];
+
+    public IReadOnlyList<GroupProblem> ScheduleProblems { get; init; } = [];
 
     public bool HasBackupTarget { get; init; }
 
@@ -73,6 +78,9 @@ public static class AlertRules
     /// <summary>A program that crashes often works for some seconds in between.</summary>
     private static readonly TimeSpan ServiceSettle = TimeSpan.FromSeconds(15);
 
+    /// <summary>Long enough for the source of a scaling check to restart.</summary>
+    private static readonly TimeSpan SourceDelay = TimeSpan.FromMinutes(2);
+
     /// <summary>A disk may be just at a limit for long.</summary>
     private static readonly TimeSpan DiskSettle = TimeSpan.FromMinutes(5);
 
@@ -86,6 +94,8 @@ public static class AlertRules
         .. FailedRuns(facts, settings),
         .. PeriodicAlerts.Find(facts),
         .. PeriodicAlerts.FindFailedCommands(facts),
+        .. PeriodicAlerts.FindSkippedCommands(facts),
+        .. BrokenSources(facts),
         .. StuckFolders(facts.Followed),
         .. FullDisks(facts),
         .. StoppedPools(facts),
@@ -164,6 +174,15 @@ public static class AlertRules
         where JobReports.Find(facts.State, run.Id)!.Health == JobHealth.Failed && facts.State.AllocationsOfJob(run.Id).Any(allocation => allocation.ModifyIndex > settings.SinceIndex)
         select new Finding($"run {run.Id}", () => new Alert(
             AlertKind.PeriodicFailed, run.Job.ParentId, run.Id.Namespace, $"Periodic job {run.Job.ParentId}{In(run.Id.Namespace)} failed", string.Join('\n', facts.Explainer.Explain(facts.State, run.Job, facts.Now))));
+
+    private static IEnumerable<Finding> BrokenSources(AlertFacts facts) =>
+        from problem in facts.ScalingProblems
+        let job = problem.Job
+        let incident = $"scaling {job} {problem.Group} {problem.Subject}"
+        select new Finding(incident, () => new Alert(
+            AlertKind.ScalingFailed, job.Id, job.Namespace, $"Group {problem.Group} of job {job.Id}{In(job.Namespace)} cannot follow its load",
+            $"{problem.Text}\nDetails: pbm why {ShellWord.InNamespace(job.Namespace, job.Id)}"))
+        { Incident = incident, Delay = SourceDelay, Settle = SourceDelay };
 
     // A service that fails after it was registered is reported as a deployment. Its folder is reported if other jobs keep waiting for it.
     private static IEnumerable<Finding> StuckFolders(IEnumerable<Followed> all) =>

@@ -87,6 +87,8 @@ internal sealed class AlertService(
             Followed = Followed.All(records, state),
             Releases = [.. ReleaseRecords.All(records, state)],
             Pools = [.. machines.LedgersIn(state)],
+            ScalingProblems = region.Usage?.ScalingProblems ?? [],
+            ScheduleProblems = region.Usage?.ScheduleProblems ?? [],
             HasBackupTarget = region.HasBackupTarget,
             RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,
         };

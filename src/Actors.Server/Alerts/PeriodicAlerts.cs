@@ -8,14 +8,14 @@ using Actors.Tls;
 
 namespace Actors.Server.Alerts;
 
-/// <summary>Finds runs of periodic jobs that do not fail, but do not finish either, and scheduled commands that fail.</summary>
+/// <summary>Finds runs of periodic jobs that do not fail, but do not finish either, and scheduled commands that fail or do not run.</summary>
 internal static class PeriodicAlerts
 {
     /// <summary>A run may wait a moment for another one to make room.</summary>
     private static readonly TimeSpan PlacementDelay = TimeSpan.FromMinutes(1);
 
     /// <summary>A job that is launched every minute may take longer now and then.</summary>
-    private static readonly TimeSpan ShortestHang = TimeSpan.FromMinutes(10);
+    public static readonly TimeSpan ShortestHang = TimeSpan.FromMinutes(10);
 
     public static IEnumerable<Finding> Find(AlertFacts facts)
     {
@@ -46,6 +46,19 @@ internal static class PeriodicAlerts
             job.Id.Namespace,
             $"A scheduled command of job {job.Id.Id}{AlertRules.In(job.Id.Namespace)} failed",
             $"{result.DisplayMessage}\nDetails: pbm logs -timestamps {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)} {ShellWord.Quote(log)}"));
+
+    // A new leader hears of a run that hangs with its next heartbeat.
+    public static IEnumerable<Finding> FindSkippedCommands(AlertFacts facts) =>
+        from problem in facts.ScheduleProblems
+        let job = problem.Job
+        let incident = $"schedule {job} {problem.Group} {problem.Subject}"
+        select new Finding(incident, () => new Alert(
+            AlertKind.PeriodicStuck,
+            job.Id,
+            job.Namespace,
+            $"A scheduled command of job {job.Id}{AlertRules.In(job.Namespace)} does not run",
+            $"{problem.Text}\nDetails: pbm why {ShellWord.InNamespace(job.Namespace, job.Id)}"))
+        { Incident = incident, Settle = ScheduledCommand.HeartbeatInterval * 3 };
 
     private static DateTimeOffset? NextLaunch(JobState? parent, DateTimeOffset after) => parent?.Job.Periodic is { } periodic ? PeriodicSchedule.Of(periodic)?.Next(after) : null;
 

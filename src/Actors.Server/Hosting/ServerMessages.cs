@@ -37,6 +37,10 @@ internal interface IServerMessage;
 [JsonSerializable(typeof(GarbageCollected))]
 [JsonSerializable(typeof(TakeRestartTurn))]
 [JsonSerializable(typeof(RestartTurnAnswer))]
+[JsonSerializable(typeof(TakeScheduleTurn))]
+[JsonSerializable(typeof(ScheduleTurnAnswer))]
+[JsonSerializable(typeof(SchedulesExplained))]
+[JsonSerializable(typeof(GroupNeeded))]
 [JsonSerializable(typeof(UsageForwarded))]
 [JsonSerializable(typeof(ServicesAwaited))]
 [JsonSerializable(typeof(ScalingExplained))]
@@ -91,6 +95,10 @@ internal sealed class ServerMessageSerializer(ExtendedActorSystem system) : Seri
         ("garbage-collected/1", typeof(GarbageCollected)),
         ("take-restart-turn/1", typeof(TakeRestartTurn)),
         ("restart-turn-answer/1", typeof(RestartTurnAnswer)),
+        ("take-schedule-turn/1", typeof(TakeScheduleTurn)),
+        ("schedule-turn-answer/1", typeof(ScheduleTurnAnswer)),
+        ("schedules-explained/1", typeof(SchedulesExplained)),
+        ("group-needed/1", typeof(GroupNeeded)),
         ("usage-forwarded/1", typeof(UsageForwarded)),
         ("services-awaited/1", typeof(ServicesAwaited)),
         ("scaling-explained/1", typeof(ScalingExplained)),

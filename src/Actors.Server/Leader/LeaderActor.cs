@@ -92,13 +92,17 @@ internal sealed class LeaderActor : UntypedActor
             case IOperatorCommand:
                 Operators().Forward(message);
                 break;
-            case NodeBeats or PlaceRequest or ReleaseReservation or CollectGarbage or DeleteEvaluations or TakeRestartTurn when _term is not null && !_isEnding:
+            case NodeBeats or PlaceRequest or ReleaseReservation or CollectGarbage or DeleteEvaluations or TakeRestartTurn or TakeScheduleTurn
+                when _term is not null && !_isEnding:
                 _term.Forward(message);
                 break;
             case NodeBeats or ReleaseReservation:
                 break;
             case PlaceRequest:
                 Sender.Tell(new CommandRefused(RefusalKind.Unavailable, "the region has no scheduler now: its leader is changing, or does not accept changes"));
+                break;
+            case TakeScheduleTurn:
+                Sender.Tell(new ScheduleTurnAnswer(Contracts.Link.ScheduleVerdict.Unknown));
                 break;
             case TakeRestartTurn:
                 Sender.Tell(new RestartTurnAnswer("the region has no leader now"));

@@ -12,6 +12,7 @@ internal sealed class TermActor : UntypedActor
     private readonly IActorRef _liveness;
     private readonly IActorRef _garbage;
     private readonly IActorRef _restarts;
+    private readonly IActorRef _schedules;
 
     public TermActor(LeaderTerm term)
     {
@@ -19,6 +20,7 @@ internal sealed class TermActor : UntypedActor
         _liveness = Context.ActorOf(Akka.Actor.Props.Create(() => new LivenessSweeper(term)).WithDispatcher(ServerConfig.LivenessDispatcher), "liveness");
         _garbage = Context.ActorOf(Akka.Actor.Props.Create(() => new GarbageCollector(term)), "garbage");
         _restarts = Context.ActorOf(Akka.Actor.Props.Create(() => new RestartTurnKeeper(term)), "restarts");
+        _schedules = Context.ActorOf(Akka.Actor.Props.Create(() => new ScheduleKeeper(term)), "schedules");
         Context.ActorOf(Akka.Actor.Props.Create(() => new EvaluationBrokerActor(term)), "evaluations");
         Context.ActorOf(Akka.Actor.Props.Create(() => new DrainWatcher(term)), "drains");
         Context.ActorOf(Akka.Actor.Props.Create(() => new Scaling.Scaler(term)), "scaling");
@@ -50,6 +52,9 @@ internal sealed class TermActor : UntypedActor
                 break;
             case TakeRestartTurn:
                 _restarts.Forward(message);
+                break;
+            case TakeScheduleTurn:
+                _schedules.Forward(message);
                 break;
             default:
                 Unhandled(message);

@@ -1,6 +1,9 @@
 using System.Text.Json;
+using Actors.Contracts;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
+using Actors.Operations.Schedules;
 using Actors.Server.Access;
 using Actors.Server.Certificates;
 using Actors.Server.Entities;
@@ -113,17 +116,37 @@ internal sealed class ClientLinkService(
 
     public override async Task<RestartAnswer> TakeRestartTurn(RestartQuery request, ServerCallContext context)
     {
-        if (NodeTask.Find(server.Region.State, new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task)) is not { } task)
-        {
-            AuditRefusal($"node {request.NodeId}", $"task {request.Task} of allocation {request.AllocId}", context.Peer, "RESTART", "the secret of the allocation's node");
-            throw new RpcException(new Grpc.Core.Status(StatusCode.PermissionDenied, "This node does not run this task."));
-        }
+        var allocation = Prove(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), "RESTART", context);
+        var answer = await AskLeaderAsync<RestartTurnAnswer>(new TakeRestartTurn(allocation), context).ConfigureAwait(false);
+        return new RestartAnswer { WaitsFor = answer.WaitsFor };
+    }
 
+    public override async Task<ScheduleAnswer> TakeScheduleTurn(ScheduleQuery request, ServerCallContext context)
+    {
+        var allocation = Prove(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), "SCHEDULE", context);
+        var report = new ScheduleReport(allocation, (SchedulePhase)request.Phase, TimeOf(request.DueUnixMs), TimeOf(request.NowUnixMs));
+        var answer = await AskLeaderAsync<ScheduleTurnAnswer>(new TakeScheduleTurn(request.Task, request.Name, report), context).ConfigureAwait(false);
+        return new ScheduleAnswer { Verdict = (int)answer.Verdict };
+
+        // A time far ahead would count as handled all times before it.
+        DateTimeOffset TimeOf(long milliseconds) =>
+            DateTimeOffset.FromUnixTimeMilliseconds(Math.Clamp(milliseconds, 0, (time.GetUtcNow() + ScheduledCommand.LongestDelay).ToUnixTimeMilliseconds()));
+    }
+
+    private AllocationId Prove(TaskProof proof, string method, ServerCallContext context)
+    {
+        if (NodeTask.Find(server.Region.State, proof) is { } task) return task.Allocation.Id;
+        AuditRefusal($"node {proof.NodeId}", $"task {proof.Task} of allocation {proof.AllocationId}", context.Peer, method, "the secret of the allocation's node");
+        throw new RpcException(new Grpc.Core.Status(StatusCode.PermissionDenied, "This node does not run this task."));
+    }
+
+    private async Task<T> AskLeaderAsync<T>(IServerMessage question, ServerCallContext context)
+    {
         if (server.Current is not { Leader: { } leader })
             throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "this server is still starting"));
         try
         {
-            return new RestartAnswer { WaitsFor = (await leader.Ask<RestartTurnAnswer>(new TakeRestartTurn(task.Allocation.Id), TurnTimeout, context.CancellationToken).ConfigureAwait(false)).WaitsFor };
+            return await leader.Ask<T>(question, TurnTimeout, context.CancellationToken).ConfigureAwait(false);
         }
         catch (AskTimeoutException e)
         {

@@ -9,7 +9,7 @@ using Akka.Event;
 
 namespace Actors.Server.Scaling;
 
-/// <summary>Evaluates the scaling policies of all groups after each round of samples, and starts groups for which requests wait.</summary>
+/// <summary>Evaluates the scaling policies of all groups after each round of samples, and starts sleeping groups that are needed.</summary>
 internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
 {
     private static readonly TimeSpan CommandWithin = TimeSpan.FromSeconds(10);
@@ -17,6 +17,7 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
 
     private readonly Dictionary<JobId, (ulong ModifyIndex, List<GroupWatch> Groups)> _jobs = [];
     private ExternalSources? _sources;
+    private object? _volumes;
     private bool _isQuerying;
     private bool _hadNotes = true;
 
@@ -27,6 +28,7 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
         base.PreStart();
         Context.System.EventStream.Subscribe<UsageRound>(Self);
         Context.System.EventStream.Subscribe<ServicesAwaited>(Self);
+        Context.System.EventStream.Subscribe<GroupNeeded>(Self);
     }
 
     protected override void PostStop()
@@ -40,6 +42,8 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
     {
         if (update.Changes is null) _jobs.Clear();
         foreach (var id in update.Changes?.Jobs ?? State.Jobs.Select(job => job.Id)) ReadPolicies(id);
+        if (update.Changes is { Deployments.Count: > 0 } || !ReferenceEquals(_volumes, State.Operator.HostVolumes)) MeetNeeds();
+        _volumes = State.Operator.HostVolumes;
     }
 
     protected override void Handle(object message)
@@ -47,6 +51,7 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
         switch (message)
         {
             case UsageRound round:
+                MeetNeeds();
                 Query(round);
                 Evaluate(round, NoReadings, isExternal: false);
                 break;
@@ -56,6 +61,9 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
                 break;
             case ServicesAwaited awaited:
                 Wake(awaited);
+                break;
+            case GroupNeeded needed:
+                Meet(needed.Need);
                 break;
             case Scaled scaled:
                 OnScaled(scaled);
@@ -109,7 +117,7 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
         }
 
         var notes = Watches.Select(NoteOf).Where(note => note.Text.Length > 0).ToList();
-        if (notes.Count > 0 || _hadNotes) Term.Usage.Broadcast(new ScalingExplained(notes));
+        if (notes.Count > 0 || _hadNotes) Term.Usage.Broadcast(new ScalingExplained(notes) { Problems = [.. Watches.SelectMany(watch => watch.Problems)] });
         _hadNotes = notes.Count > 0;
     }
 
@@ -126,9 +134,21 @@ internal sealed class Scaler(LeaderTerm term) : LeaderWorker(term)
         {
             var groups = _jobs.GetValueOrDefault(new JobId(service.Namespace, service.Job)).Groups;
             var owner = groups?.Find(watch => watch.Group.Policy?.Services.Contains(service.Name) == true);
-            if (owner is { IsChanging: false, Group: { Count: 0, Obstacle: null, Policy.IsOnDemand: true } })
-                Scale(owner, 1, $"a request arrived at node {State.FindNode(awaited.Node)?.Name}");
+            if (owner is { IsAsleep: true, Group.Policy.IsOnDemand: true }) Scale(owner, 1, $"a request arrived at node {State.FindNode(awaited.Node)?.Name}");
         }
+    }
+
+    private void MeetNeeds()
+    {
+        if (!Watches.Any(watch => watch.Group.Policy is { Min: 0 })) return;
+        foreach (var need in SleepRules.NeedsOf(State)) Meet(need);
+    }
+
+    private void Meet(GroupNeed need)
+    {
+        if (_jobs.GetValueOrDefault(need.Job).Groups?.Find(known => known.Group.Name == need.Group) is not { } watch) return;
+        watch.KeepAwake(need.Reason, Now);
+        if (watch.IsAsleep) Scale(watch, 1, need.Reason);
     }
 
     private void Scale(GroupWatch watch, int count, string reason)

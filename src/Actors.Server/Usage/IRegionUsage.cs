@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Operations.Scaling;
 using Actors.State;
 
 namespace Actors.Server.Usage;
@@ -13,6 +14,15 @@ public interface IRegionUsage
     Task<IReadOnlyList<HistoryPoint>> ReadHistoryAsync(UsageSeries series, HistoryRange range);
 
     IEnumerable<ScalingNote> ScalingNotesOf(JobId job);
+
+    /// <summary>The scaling checks whose sources give no data.</summary>
+    IReadOnlyList<GroupProblem> ScalingProblems { get; }
+
+    /// <summary>The scheduled commands that were missed, or that hang.</summary>
+    IReadOnlyList<GroupProblem> ScheduleProblems { get; }
+
+    /// <summary>Starts a group that has scaled to zero, and keeps it awake for half a minute.</summary>
+    void KeepAwake(GroupNeed need);
 }
 
 public interface IUsageObserver

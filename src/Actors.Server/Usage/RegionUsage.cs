@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Actors.Contracts;
 using Actors.Contracts.Link;
+using Actors.Operations.Scaling;
 using Actors.Server.Hosting;
 using Actors.State;
 using Akka.Actor;
@@ -29,6 +30,10 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
 
     public UsageRound? Latest { get; private set; }
 
+    public IReadOnlyList<GroupProblem> ScalingProblems { get; private set; } = [];
+
+    public IReadOnlyList<GroupProblem> ScheduleProblems { get; private set; } = [];
+
     /// <summary>The <see cref="UsageActor"/> of this server's current actor system.</summary>
     public IActorRef Actor { get; set; } = ActorRefs.Nobody;
 
@@ -56,7 +61,11 @@ internal sealed class RegionUsage(ServerOptions options, TimeProvider time, ILog
         foreach (var peer in Peers()) peer.Tell(message, ActorRefs.NoSender);
     }
 
-    public void Take(ScalingExplained explained) => _notes = explained.Notes;
+    public void KeepAwake(GroupNeed need) => Broadcast(new GroupNeeded(need));
+
+    public void Take(ScalingExplained explained) => (_notes, ScalingProblems) = (explained.Notes, explained.Problems);
+
+    public void Take(SchedulesExplained explained) => ScheduleProblems = explained.Problems;
 
     public IEnumerable<ScalingNote> ScalingNotesOf(JobId job) => _notes.Where(note => note.Job == job.Id && note.Namespace == job.Namespace);
 

@@ -43,10 +43,13 @@ internal sealed class UsageActor(RegionUsage usage, IReplica replica, TimeProvid
             case UsageForwarded forwarded:
                 foreach (var (node, report) in forwarded.Reports) usage.TakeFromServer(node, UsageReport.Parser.ParseFrom(report));
                 break;
-            case ServicesAwaited:
+            case ServicesAwaited or GroupNeeded:
                 Context.System.EventStream.Publish(message);
                 break;
             case ScalingExplained explained:
+                usage.Take(explained);
+                break;
+            case SchedulesExplained explained:
                 usage.Take(explained);
                 break;
             case AskHistory ask when HistoryRange.Find(ask.Range) is { } range:

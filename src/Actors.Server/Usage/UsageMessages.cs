@@ -1,5 +1,6 @@
 using Actors.Contracts;
 using Actors.Ingress;
+using Actors.Operations.Scaling;
 using Actors.Server.Hosting;
 
 namespace Actors.Server.Usage;
@@ -13,8 +14,23 @@ internal sealed record ForwardedReport(NodeId Node, byte[] Report);
 /// <summary>The ingress of a node holds requests for services without instances.</summary>
 internal sealed record ServicesAwaited(NodeId Node, IReadOnlyList<JobService> Services) : IServerMessage;
 
+/// <summary>Starts a group that has scaled to zero, or keeps it from doing so. It is repeated while the need lasts.</summary>
+internal sealed record GroupNeeded(GroupNeed Need) : IServerMessage;
+
+/// <summary>Something that only the leader notices about a group.</summary>
+/// <param name="Subject">The scheduled command or the scaling check.</param>
+/// <param name="Text">Whole sentences.</param>
+public sealed record GroupProblem(JobId Job, string Group, string Subject, string Text);
+
+/// <summary>The scheduled commands that do not run. It replaces the last message.</summary>
+internal sealed record SchedulesExplained(IReadOnlyList<GroupProblem> Problems) : IServerMessage;
+
 /// <summary>What the leader says about each group with a scaling policy. It replaces the last message.</summary>
-internal sealed record ScalingExplained(IReadOnlyList<ScalingNote> Notes) : IServerMessage;
+internal sealed record ScalingExplained(IReadOnlyList<ScalingNote> Notes) : IServerMessage
+{
+    /// <summary>The checks whose sources give no data.</summary>
+    public IReadOnlyList<GroupProblem> Problems { get; init => field = value ?? []; } = [];
+}
 
 /// <summary>Why a group has its count.</summary>
 public sealed record ScalingNote(string Namespace, string Job, string Group, int Count, string Text);

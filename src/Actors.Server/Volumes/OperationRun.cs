@@ -4,6 +4,7 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
+using Actors.Operations.Scaling;
 using Actors.Operations.Volumes;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
@@ -107,6 +108,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
 
+        await WaitForSleepersAsync().ConfigureAwait(false);
         var answer = await AskWithRepositoriesAsync(VolumeMethods.Backup).ConfigureAwait(false);
         var made = before.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
         await ChangeAsync((state, volume, _) => BackupInventory.Add(volume, made[volume.Id], MayDelete(state, volume))).ConfigureAwait(false);
@@ -124,6 +126,15 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             var cleaned = pruned.Contains(volume.Id) ? BackupInventory.WithoutExpired(volume) : volume;
             return cleaned.End(null, Now);
         }).ConfigureAwait(false);
+    }
+
+    // The scaler starts them for the dump. If it does not, the node says that no task runs.
+    private async Task WaitForSleepersAsync()
+    {
+        for (var began = services.Time.GetTimestamp(); IsAnyAsleep(_region.State) && services.Time.GetElapsedTime(began) < PullWithin;)
+            await Task.Delay(LookInterval, services.Time, cancellationToken).ConfigureAwait(false);
+
+        bool IsAnyAsleep(RegionState state) => _volumes.SelectMany(volume => SleepRules.OfDump(state, volume)).Any(need => !SleepRules.IsMet(state, need));
     }
 
     // The first backup of a new volume must not begin on the wrong disk either.

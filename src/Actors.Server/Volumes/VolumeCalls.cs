@@ -45,12 +45,14 @@ public static class VolumeCalls
 
     /// <summary>Ends the input, and waits for the whole answer.</summary>
     public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken) =>
-        (await call.FinishAsync(MaxAnswerBytes, cancellationToken).ConfigureAwait(false)).ToArray();
+        (await call.FinishAsync(new ArrayBufferWriter<byte>(), MaxAnswerBytes, cancellationToken).ConfigureAwait(false)).ToArray();
 
-    internal static async Task<ReadOnlyMemory<byte>> FinishAsync(this IClientCall call, int maxBytes, CancellationToken cancellationToken)
+    /// <param name="answer">Its content is replaced.</param>
+    internal static async Task<ReadOnlyMemory<byte>> FinishAsync(
+        this IClientCall call, ArrayBufferWriter<byte> answer, int maxBytes, CancellationToken cancellationToken)
     {
         await call.CompleteAsync(cancellationToken).ConfigureAwait(false);
-        var answer = new ArrayBufferWriter<byte>();
+        answer.ResetWrittenCount();
         await foreach (var piece in call.ReadAllAsync(cancellationToken).ConfigureAwait(false))
         {
             if (answer.WrittenCount + piece.Length > maxBytes) throw new VolumeException($"The node's answer is larger than {maxBytes} bytes");

@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using System.Text.Json;
 using Actors.Contracts;
@@ -33,9 +34,11 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         if (BackupInventory.CountMissing(volume) > 0) return "The target lacks its backups";
         try
         {
+            // A segment has megabytes, which only the rare full collections of the heap would free.
+            var buffer = new ArrayBufferWriter<byte>();
             for (var collection = new WalCollection(Stored: null, flushes); ;)
             {
-                var (report, gzipped) = await AskAsync(volume, collection, cancellationToken).ConfigureAwait(false);
+                var (report, gzipped) = await AskAsync(volume, collection, buffer, cancellationToken).ConfigureAwait(false);
                 if (report.File is null) return report.IsOn ? report.Problem : ProblemOfSilence(volume);
                 await StoreAsync(volume, new ArchivedSegment(report.Line, report.Number, report.ClosedAt), gzipped, cancellationToken).ConfigureAwait(false);
                 collection = new WalCollection(report.File, Flushes: false);
@@ -126,11 +129,11 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
     }
 
     private async Task<(WalReport Report, ReadOnlyMemory<byte> Gzipped)> AskAsync(
-        HostVolume volume, WalCollection collection, CancellationToken cancellationToken)
+        HostVolume volume, WalCollection collection, ArrayBufferWriter<byte> buffer, CancellationToken cancellationToken)
     {
         var work = new VolumeWork([volume]) { Collection = collection };
         await using var call = await region.OpenAsync(NodeId.Parse(volume.NodeId), VolumeMethods.CollectWal, work, cancellationToken).ConfigureAwait(false);
-        var answer = await call.FinishAsync(WalReport.MaxBytes, cancellationToken).ConfigureAwait(false);
+        var answer = await call.FinishAsync(buffer, WalReport.MaxBytes, cancellationToken).ConfigureAwait(false);
         var end = answer.Span.IndexOf((byte)'\n');
         if (end < 0) throw new InvalidDataException("The node's answer broke off");
         return (JsonSerializer.Deserialize(answer.Span[..end], StreamJson.Default.WalReport)!, answer[(end + 1)..]);

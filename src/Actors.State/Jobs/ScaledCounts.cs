@@ -15,6 +15,9 @@ public static class ScaledCounts
 
     public static bool HasPolicy(TaskGroup group) => group.Scaling is { Enabled: not false } scaling && scaling.Policy.ContainsKey("check");
 
+    /// <summary>The region's scaler may stop all instances of the group, and start one when it is needed.</summary>
+    public static bool MaySleep(TaskGroup group) => HasPolicy(group) && group.Scaling is { Min: 0, Max: not 0 };
+
     /// <summary>A release without a scaler registered the policy, and nobody has changed it since.</summary>
     public static bool IsInherited(JobState job, string group) => job.SubmittedCounts?.ContainsKey(group) != true;
 

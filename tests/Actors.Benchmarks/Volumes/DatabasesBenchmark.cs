@@ -29,7 +29,9 @@ internal sealed partial class DatabasesBenchmark : IBenchmark
         {
             await DeployAsync(region, folder);
             report.Title($"pgbench with 4 clients, median of {Rounds} runs of {Seconds} s");
-            var small = await MeasureMemoryAsync(region, Scale);
+
+            // An agent's first backup, move and archive compile their code and grow its heap, whatever the size of the data.
+            report.Note($"largest agent, just started: {await MeasureMemoryAsync(region, Scale):0} MiB");
             var rates = Kinds.ToDictionary(kind => kind, _ => new Samples());
             foreach (var kind in Enumerable.Repeat(Kinds, Rounds).SelectMany(round => round))
                 rates[kind].Add(await MeasureRateAsync(region, kind));
@@ -37,7 +39,9 @@ internal sealed partial class DatabasesBenchmark : IBenchmark
             var plain = ("plain", rates["plain"].Median);
             report.AtLeast("with an archive", rates["archive"].Median, "transactions/s", bar: 0.95 * plain.Median, plain);
             report.AtLeast("with a standby", rates["standby"].Median, "transactions/s", baseline: plain);
+            var small = await MeasureMemoryAsync(region, Scale);
             report.AtMost("largest agent, with ten times the data", await MeasureMemoryAsync(region, 10 * Scale), "MiB", baseline: ($"scale {Scale}", small));
+            report.AtMost("with thirty times", await MeasureMemoryAsync(region, 30 * Scale), "MiB", baseline: ($"scale {Scale}", small));
         }
         finally
         {

@@ -1,4 +1,3 @@
-using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
 using Actors.Testing;
 using Actors.Testing.Volumes;
@@ -18,9 +17,6 @@ public sealed class ReleaseRegion : ContainerRegion
 
     protected override bool HasBackups => true;
 
-    /// <summary>The machine that commands and requests go to first.</summary>
-    public int Entrance { get; set; }
-
     /// <summary>Gives all engines this machine's PostgreSQL under the name of the official image.</summary>
     public Task ImportPostgresAsync() => _import ??= ImportPostgresAsync(Bank.Programs);
 
@@ -28,22 +24,6 @@ public sealed class ReleaseRegion : ContainerRegion
     public Task ImportLaterPostgresAsync() => _laterImport ??= ImportPostgresAsync(
         Environment.GetEnvironmentVariable("PATH")!.Split(':').FirstOrDefault(folder => File.Exists(Path.Combine(folder, "pg_combinebackup")))
         ?? throw new InvalidOperationException($"This test needs PostgreSQL {LaterVersion} in the PATH. tests/run installs it with micromamba."));
-
-    /// <summary>Reads a route from the first server that answers it. That is much faster than a start of <c>pbm</c>.</summary>
-    public async Task<JsonNode> GetAsync(string route) => JsonNode.Parse(await GetTextAsync(route))!;
-
-    public Task<string> GetTextAsync(string route)
-    {
-        var attempt = Entrance;
-        return Eventually.DespiteHttpErrors.BecomesAsync(ReadAsync, _ => true, $"a server answers {route}", TimeSpan.FromMinutes(3));
-
-        async Task<string> ReadAsync()
-        {
-            using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
-            using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Nomad-Token", User["NOMAD_TOKEN"] } } };
-            return await http.GetStringAsync(new Uri($"https://{Address(attempt++ % Machines)}:4646{route}"));
-        }
-    }
 
     public async Task<int> FindLeaderAsync()
     {

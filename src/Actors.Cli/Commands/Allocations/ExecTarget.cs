@@ -26,7 +26,8 @@ internal sealed record ExecTarget(string Allocation, string? Task, IReadOnlyList
 
     private static async Task<ExecTarget?> OfJobAsync(Invocation invocation, ApiClient api, string name, string? task, List<string> rest)
     {
-        if (await AllocationsAsync(invocation, api, name, invocation.Setting("namespace")).ConfigureAwait(false) is not [_, ..] all)
+        string[] names = task is null ? [rest[0], name] : [task];
+        if (await AllocationsAsync(invocation, api, name, invocation.Setting("namespace"), names).ConfigureAwait(false) is not [_, ..] all)
             return null;
         var tasks = all.SelectMany(AllocationArgument.TasksOf).Distinct().Order(StringComparer.Ordinal).ToList();
         if (task is null && rest.Count > 1 && FindTask(tasks, rest[0]) is { } second)
@@ -45,7 +46,7 @@ internal sealed record ExecTarget(string Allocation, string? Task, IReadOnlyList
                 return null;
             var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
             var job = settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false));
-            var all = await AllocationsAsync(invocation, api, job, settings.Namespace(invocation)).ConfigureAwait(false);
+            var all = await AllocationsAsync(invocation, api, job, settings.Namespace(invocation), [name]).ConfigureAwait(false);
             return FindTask(all.SelectMany(AllocationArgument.TasksOf), name) is { } task ? new(AllocationArgument.LatestWith(all, task), task, rest) : null;
         }
         catch (DeployException)
@@ -58,16 +59,28 @@ internal sealed record ExecTarget(string Allocation, string? Task, IReadOnlyList
     // Compose services with dots have tasks with dashes.
     private static string? FindTask(IEnumerable<string> tasks, string name) => tasks.FirstOrDefault(task => task == name || task == name.Replace('.', '-'));
 
-    private static async Task<List<ApiAllocation>> AllocationsAsync(Invocation invocation, ApiClient api, string job, string? place)
+    /// <param name="names">What may be the name of the task.</param>
+    private static async Task<List<ApiAllocation>> AllocationsAsync(Invocation invocation, ApiClient api, string id, string? jobNamespace, string[] names)
     {
-        try
+        var job = (id, jobNamespace ?? JobId.DefaultNamespace);
+        var all = await ListAsync().ConfigureAwait(false);
+        var running = all.Where(allocation => allocation.ClientStatus == "running").SelectMany(AllocationArgument.TasksOf).ToList();
+        if (names.Any(name => FindTask(running, name) is not null))
+            return all;
+        var hasWoken = await SleepingGroups.WakeAsync(invocation, api, job, [.. names.Select(name => name.Replace('.', '-'))]).ConfigureAwait(false);
+        return hasWoken ? await ListAsync().ConfigureAwait(false) : all;
+
+        async Task<List<ApiAllocation>> ListAsync()
         {
-            return await AllocationArgument.OfJobAsync(invocation, api, (job, place ?? JobId.DefaultNamespace)).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is ApiException or CommandFailedException)
-        {
-            // The name may still be that of an allocation, whose lookup reports what is wrong.
-            return [];
+            try
+            {
+                return await AllocationArgument.OfJobAsync(invocation, api, job).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is ApiException or CommandFailedException)
+            {
+                // The name may still be that of an allocation, whose lookup reports what is wrong.
+                return [];
+            }
         }
     }
 }

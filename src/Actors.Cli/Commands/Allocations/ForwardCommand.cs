@@ -88,7 +88,8 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
     }
 
     /// <summary>Prefers instances that are ready. Others are used too, because people connect to find out what is wrong.</summary>
-    private async Task<(string Allocation, string Label)> ChooseInstanceAsync()
+    /// <param name="mayWake">A group that has scaled to zero is started.</param>
+    private async Task<(string Allocation, string Label)> ChooseInstanceAsync(bool mayWake = true)
     {
         var services = await api.Jobs.ListServicesAsync(job, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         var ready = services.Where(service => service.Ready == true).Select(service => service.AllocId).ToHashSet();
@@ -98,6 +99,8 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
             .OrderByDescending(allocation => ready.Contains(allocation.Id))
             .DistinctBy(allocation => allocation.TaskGroup)
             .ToList();
+        if (instances.Count == 0 && mayWake && await SleepingGroups.WakeAsync(invocation, api, (job, jobNamespace), [group ?? ""]).ConfigureAwait(false))
+            return await ChooseInstanceAsync(mayWake: false).ConfigureAwait(false);
         if (instances.Count == 0)
             throw new CommandFailedException($"No instance of {invocation.Arguments[0]} is running. See: pbm status {Output.JobArgument(jobNamespace, job)}");
 

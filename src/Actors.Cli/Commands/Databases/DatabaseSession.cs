@@ -70,6 +70,7 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
         var wanted = invocation.Flags.Text("service");
         if (servers.Where(candidate => wanted is null || candidate.Task.Name == wanted).ToList() is not [var server])
             throw new UsageException($"Choose a database with -service: {string.Join(", ", servers.Select(candidate => candidate.Task.Name))}");
+        await SleepingGroups.WakeAsync(invocation, job.Api, (job.Id, job.Namespace), [server.Group]).ConfigureAwait(false);
         var running = await data.FindAsync(server).ConfigureAwait(false)
             ?? throw new CommandFailedException($"{server.Task.Name} does not run. To see why: pbm why {job.Argument}");
         return new DatabaseSession(invocation, job, data, server, running);

@@ -14,6 +14,7 @@ internal static class ComposeProject
         Flag.List("env-file", "file", "File with the variables of a compose file. Can be repeated. Default: .env."),
         Flag.Text("p", "name", "Name of a compose project, and so of its job."),
         Flag.List("profile", "name", "Profile of a compose file whose services run too. Can be repeated."),
+        Flag.Switch("pull", "Pull the images of a compose file on this machine, and run those that their tags mean now."),
     ];
 
     /// <summary>The application of <c>pbm up</c>. Flags and <c>COMPOSE_FILE</c> can name compose files that have no default name.</summary>
@@ -49,5 +50,5 @@ internal static class ComposeProject
 
     private static List<string> PathsOf(Invocation invocation, string flag) => [.. invocation.Flags.List(flag).Select(invocation.Cli.FullPath)];
 
-    private static string ReadText(string file) => TextFile.Read(file, Path.GetFileName(file));
+    private static string ReadText(string file) => TextFile.Read(file, Path.GetFileName(file), maxMegabytes: ComposeFile.MaxMegabytes);
 }

@@ -5,6 +5,7 @@ using Actors.Agent;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Contracts;
+using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.Deploy.Ci;
 using Actors.Deploy.Compose;
@@ -88,7 +89,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
                     Volumes = [.. volumes.Distinct()],
                     StoresSecrets = KeyRings.AreUsedBy(job),
                 },
-                job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta.ContainsKey(ServiceJob.SourceKey)));
+                job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey)));
         }
 
         var access = new GitHubAccess(repository, branch, settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false)), place ?? JobId.DefaultNamespace);

@@ -34,6 +34,8 @@ internal static class UpPlan
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
         foreach (var sharing in job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>())
             Output.Note(cli, sharing);
+        foreach (var warning in FollowUp.Warnings(plan.Changes.Warnings, plan.Document.Warnings))
+            Output.Note(cli, warning);
         foreach (var line in plan.Changes.Sizing)
             cli.Out.WriteLine("Sizing   " + line);
     }

@@ -79,6 +79,7 @@ internal static partial class UpSettings
         Forces = invocation.Flags.IsOn("force"),
         RollsBack = settings.Values.Rollback,
         SkipsMarks = invocation.Flags.IsOn("skip-backup"),
+        Pulls = invocation.Flags.IsOn("pull"),
         Upgrade = invocation.Flags.Text("upgrade"),
         Detaches = invocation.Flags.IsOn("detach"),
     };

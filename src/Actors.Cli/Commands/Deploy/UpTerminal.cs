@@ -20,6 +20,7 @@ namespace Actors.Cli.Commands.Deploy;
 internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) : IFolderUser
 {
     private readonly CliContext _cli = invocation.Cli;
+    private IReadOnlyList<Diagnostic> _planWarnings = [];
 
     public ComposeFile ReadCompose(string path) => ComposeProject.Read(invocation, path);
 
@@ -74,6 +75,7 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     public Task<bool> ConfirmAsync(DeploymentPlan plan)
     {
         UpPlan.Show(invocation, plan);
+        _planWarnings = [.. plan.Changes.Warnings.Select(text => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, text))];
         return Task.FromResult(plan.IsUnchanged || Confirmation.Ask(invocation));
     }
 
@@ -87,7 +89,8 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     }
 
     public async Task<RolloutEnd> FollowRolloutAsync(Registration registration) => (RolloutEnd)await FollowUp
-        .RunAsync(invocation, api, registration.Change, "Job registration successful", registration.Document.Warnings).ConfigureAwait(false);
+        .RunAsync(invocation, api, registration.Change, "Job registration successful", [.. registration.Document.Warnings, .. _planWarnings])
+        .ConfigureAwait(false);
 
     public static void ShowResult(CliContext cli, DeploymentResult result)
     {

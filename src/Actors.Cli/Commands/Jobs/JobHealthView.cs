@@ -22,8 +22,8 @@ internal sealed class JobHealthView(IReadOnlyList<ApiGroupHealth> groups)
     /// <param name="job">A job, or its entry in the list of jobs.</param>
     public string StatusOf(ApiJob job, ApiJobSummary summary)
     {
-        var status = JobStatusText.Of(job, summary);
         var remarks = _failing[(job.Namespace, job.Id)].Select(group => $"{group.Group} is {group.Status}").ToList();
+        var status = JobStatusText.Of(job, summary, isFailing: remarks.Count > 0);
         return status is "running" or "starting" && remarks.Count > 0 ? $"{status} ({string.Join(", ", remarks)})" : status;
     }
 

@@ -8,7 +8,8 @@ internal static class JobStatusText
 {
     /// <param name="job">A job, or its entry in the list of jobs.</param>
     /// <param name="summary">The allocations of the job by group and status, or undefined.</param>
-    public static string Of(ApiJob job, ApiJobSummary summary)
+    /// <param name="isFailing">The region calls one of its groups degraded or down.</param>
+    public static string Of(ApiJob job, ApiJobSummary summary, bool isFailing = true)
     {
         var status = job.Status;
         if (job.Stop)
@@ -25,7 +26,10 @@ internal static class JobStatusText
             return groups.Any(group => group.Complete > 0) ? "dead (complete)" : status;
         if (groups.Count == 0 || groups.Any(group => group.Running > 0))
             return status;
-        return groups.Any(HasFailed) ? "failing" : groups.Any(group => group.Starting > 0) ? "starting" : status;
+
+        // The summary also counts failures from which a service has recovered before it scaled to zero.
+        var hasRecovered = !isFailing && job.Type == "service" && groups.Any(group => group.Complete > 0);
+        return groups.Any(HasFailed) && !hasRecovered ? "failing" : groups.Any(group => group.Starting > 0) ? "starting" : status;
     }
 
     private static bool HasFailed(ApiGroupSummary group) => group.Failed + group.Lost > 0;

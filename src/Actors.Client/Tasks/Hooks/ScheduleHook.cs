@@ -20,7 +20,7 @@ internal sealed class ScheduleHook : ITaskHook
 
     public Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
     {
-        foreach (var (name, command) in start.Origin.Allocation.NameIndex == 0 ? ScheduledCommand.Of(start.Origin.Task) : [])
+        foreach (var (name, command) in ScheduledCommand.Of(start.Origin.Task))
         {
             var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
             start.StartLoop(() => KeepAsync(start, task, name, command, stop), $"run schedule {name}", stop);
@@ -47,19 +47,30 @@ internal sealed class ScheduleHook : ITaskHook
         }
 
         var (time, schedule) = (start.Client.Time, command.ToSchedule()!);
+        var turns = new ScheduleTurns(start, name);
         string? reported = null;
-        while (schedule.Next(time.GetUtcNow()) is { } due)
+
+        // The task may have started because a run is due.
+        var began = time.GetUtcNow();
+        var next = schedule.LatestDue(began - ScheduledCommand.LongestDelay, began) ?? schedule.Next(began);
+        while (next is { } due)
         {
             while (due - time.GetUtcNow() is { Ticks: > 0 } left)
                 await Task.Delay(left < LongestPause ? left : LongestPause, time, stop).ConfigureAwait(false);
 
-            // During an update, two allocations have the first index.
-            if ((start.Scope.Facts.Updated ?? start.Origin.Allocation) is { Canary: true } or { ServerTerminal: true }) continue;
-            var failure = await RunAsync(start, task, name, command, stop).ConfigureAwait(false);
+            var following = schedule.Next(due);
+            if (!await turns.TakeAsync(due, isOverdue: due <= began, following, stop).ConfigureAwait(false))
+            {
+                next = schedule.LatestDue(due, time.GetUtcNow()) ?? following;
+                continue;
+            }
+
+            var failure = await turns.HoldAsync(due, RunAsync(start, task, name, command, stop), stop).ConfigureAwait(false);
             stop.ThrowIfCancellationRequested();
 
             // A task keeps few events, and one for each run would displace the others.
             if (failure != reported) Report(start, name, reported = failure);
+            next = schedule.Next(time.GetUtcNow()) is { } later && later > due ? later : following;
         }
     }
 

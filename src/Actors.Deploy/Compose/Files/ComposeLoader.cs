@@ -7,7 +7,7 @@ namespace Actors.Deploy.Compose;
 /// <param name="root">The folder of the project.</param>
 internal sealed class ComposeLoader(string root, Func<string, string> read)
 {
-    private const int MaxBytes = 4 * 1024 * 1024;
+    private const int MaxBytes = ComposeFile.MaxMegabytes * 1024 * 1024;
     private const int MaxFiles = 200;
     private const int MaxDepth = 16;
     private const int MaxServices = 500;

@@ -34,6 +34,9 @@ internal sealed record ComposeMount(MountKind Kind, string Source, string Inside
 
     /// <summary>The permissions of a mount in memory in octal digits, or null.</summary>
     public string? Mode { get; init; }
+
+    /// <summary>Programs can be started from this mount in memory.</summary>
+    public bool IsExecutable { get; init; }
 }
 
 /// <summary>Reads <c>volumes</c>, <c>volumes_from</c> and <c>tmpfs</c> in all their forms.</summary>
@@ -106,6 +109,7 @@ internal sealed partial class MountSyntax(ComposeReader reader)
         return new ComposeMount(MountKind.Memory, "", parts[0], false, item)
         {
             Bytes = ComposeReader.BytesOf(Option("size") ?? ""),
+            IsExecutable = parts.Skip(1).Contains("exec"),
             Mode = Option("mode") is { } mode && MemoryOption().IsMatch($"mode={mode}") ? mode : null,
         };
     }
@@ -158,6 +162,6 @@ internal sealed partial class MountSyntax(ComposeReader reader)
     [GeneratedRegex(@"[\\/]+")]
     private static partial Regex Slashes();
 
-    [GeneratedRegex("^(size=[0-9]+[kmgKMG]?|mode=[0-7]{3,4}|rw|noexec|nosuid|nodev)$")]
+    [GeneratedRegex("^(size=[0-9]+[kmgKMG]?|mode=[0-7]{3,4}|rw|exec|noexec|nosuid|nodev)$")]
     private static partial Regex MemoryOption();
 }

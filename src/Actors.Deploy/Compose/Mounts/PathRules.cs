@@ -31,4 +31,8 @@ internal static partial class PathRules
     [GeneratedRegex(@"^/(etc|var/log)?$|\.sock(et)?$|^/(proc|sys|dev|boot|lib|bin|(var/)?run|usr/(src|lib|bin|local/bin|share/zoneinfo)|var/lib/docker"
         + "|etc/(passwd|group|hosts|hostname|machine-id|os-release|ssl|pki))(/|$)", Options)]
     public static partial Regex OfSystem();
+
+    /// <summary>Those of them that a program mounts in order to watch the machine, so that it is useless without them.</summary>
+    [GeneratedRegex("^/($|(proc|sys)(/|$))", Options)]
+    public static partial Regex OfKernel();
 }

@@ -37,6 +37,15 @@ public static class ProjectFiles
         }
     }
 
+    /// <summary>The files that were written after a time, among the first ones at a path.</summary>
+    internal static IEnumerable<string> ChangedSince(string path, DateTimeOffset time)
+    {
+        const int Examined = 10_000;
+        var readable = new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint | FileAttributes.Hidden };
+        var files = Directory.Exists(path) ? Directory.EnumerateFiles(path, "*", readable) : [path];
+        return files.Take(Examined).Where(file => File.GetLastWriteTimeUtc(file) > time.UtcDateTime);
+    }
+
     internal static IEnumerable<string> EntriesOf(ProjectUpload upload, bool followsLinks) =>
         new FileSystemEnumerable<string>(upload.Path, (ref entry) => entry.ToFullPath(), Everything)
         {

@@ -63,7 +63,7 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
             reader.Note(service.Value, "there is no volume, so an update starts with the files of the image. If the service stores data, give it a volume");
 
         var kept = RunningMount.Of(service).Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
-        var isRunning = isAlone && image is not null && ImageFolders.IsRunning(target.Running, service.Running, image);
+        var isRunning = isAlone && image is not null && ImageFolders.IsRunning(target.Running, service.Running, service.FindPulled(image) ?? image);
         var place = service["image"] ?? service.Value;
         foreach (var folder in ImageFolders.Of(image, declared, [.. kept.Select(mount => mount.Target)], mounted))
         {
@@ -139,6 +139,8 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
                 { Seed: TaskMeta.Update, Archive: null } => ". Files that you change are copied again. With \":ro\", the service could run on any node",
                 _ => "",
             });
+            if (volume is not ({ Seed: TaskMeta.Update } or { Seed: TaskMeta.Once, Archive: null }))
+                NoteNewerFiles(mount, volume.Name);
             if (volume.Seed is not null)
                 files.AddSeed(Volumes.Count, storage.UploadOf(volume.Origin, isSeed: true), volume.Archive);
             AddVolume(mount, volume.Name, volume.Subpath, volume.Seed);
@@ -161,6 +163,19 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
         {
             reader.Note(mount.Place, $"{mount.Written} does not exist, so nothing is mounted at {mount.Target}");
         }
+    }
+
+    private void NoteNewerFiles(ComposeMount mount, string volume)
+    {
+        const int Shown = 3;
+        if (target.Volumes?.FirstOrDefault(known => known.Name == volume)?.CreatedAt is not { } created)
+            return;
+        var newer = ProjectFiles.ChangedSince(mount.Source, created).Select(path => Path.GetRelativePath(reader.File.Folder, path)).Take(Shown + 1).ToList();
+        if (newer.Count == 0)
+            return;
+        var names = string.Join(", ", newer.Take(Shown).Order(StringComparer.Ordinal)) + (newer.Count > Shown ? " and others" : "");
+        reader.Note(mount.Place, $"changes of {names} are not copied, because the volume {volume} is filled only once. "
+            + $"To replace all its files: pbm volume import {volume} <archive>");
     }
 
     private void AddOfMachine(ComposeMount mount, ProjectStorage storage)
@@ -194,10 +209,24 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
             reader.Note(mount.Place, $"{mount.Written} is {Describe(volume)}{advice}");
             AddVolume(mount, volume.Name, volume.Subpath, seed: null, isManaged: true);
         }
-        else
+        else if (!PathRules.OfSystem().IsMatch(path) || !TryAddOfSystem(mount, setting))
         {
             reader.Note(mount.Place, $"{mount.Written} is not mounted. Put it into the project, or list its folder in actors.client.host-volumes of a node");
         }
+    }
+
+    /// <returns>False: the service goes without it.</returns>
+    private bool TryAddOfSystem(ComposeMount mount, string setting)
+    {
+        // A service that runs without the mount must not lose its node for it.
+        var runsWithout = service.Running is not null && RunningMount.CopyAt(service, mount.Target) is null;
+        var isRequired = !runsWithout && PathRules.OfKernel().IsMatch(mount.Source);
+        if (!needs.TrySystemMount(mount.Place, mount.Written, isRequired, setting))
+            return false;
+        if (!mount.IsReadOnly)
+            reader.Note(mount.Place, $"{mount.Written} is mounted read-only. To write there, add to the configuration of a node: {setting}");
+        files.Bind(mount.Source, mount.Inside, isReadOnly: true);
+        return true;
     }
 
     private void AddVolume(ComposeMount mount, string volume, string subpath, string? seed, bool isManaged = false)

@@ -1,15 +1,17 @@
 using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
-using Actors.Machine;
 
-namespace Actors.Client.Dns;
+namespace Actors.Machine;
 
 /// <summary>Passes questions about other names on to the machine's own name servers.</summary>
 /// <param name="resolvers">The name servers; null: the machine's.</param>
 /// <param name="own">Where this server listens: it must not ask itself.</param>
-internal sealed class DnsForwarder(IReadOnlyList<IPEndPoint>? resolvers, IReadOnlyCollection<IPEndPoint> own)
+public sealed class DnsForwarder(IReadOnlyList<IPEndPoint>? resolvers, IReadOnlyCollection<IPEndPoint> own)
 {
+    /// <summary>The largest answer over UDP. Larger ones would be cut into pieces on the way, of which some networks drop the second.</summary>
+    public const int MaxDatagram = 4096;
+
     private const int DnsPort = 53;
     private const int MostAtOnce = 1_000;
     private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
@@ -46,7 +48,7 @@ internal sealed class DnsForwarder(IReadOnlyList<IPEndPoint>? resolvers, IReadOn
         if (!TryBegin()) return [];
         try
         {
-            return await System.Net.Dns.GetHostAddressesAsync(name, family, cancellationToken).WaitAsync(AnswerWithin, cancellationToken).ConfigureAwait(false);
+            return await Dns.GetHostAddressesAsync(name, family, cancellationToken).WaitAsync(AnswerWithin, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SocketException or ArgumentException or TimeoutException)
         {
@@ -89,7 +91,7 @@ internal sealed class DnsForwarder(IReadOnlyList<IPEndPoint>? resolvers, IReadOn
     private static async Task<byte[]> AskDatagramAsync(Socket socket, ReadOnlyMemory<byte> request, CancellationToken cancellationToken)
     {
         await socket.SendAsync(request, cancellationToken).ConfigureAwait(false);
-        var answer = new byte[DnsServer.MaxDatagram];
+        var answer = new byte[MaxDatagram];
         while (true)
         {
             var length = await socket.ReceiveAsync(answer, cancellationToken).ConfigureAwait(false);

@@ -1,13 +1,13 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Actors.Client.Dns;
+namespace Actors.Ingress.Dns;
 
 /// <summary>Writes a DNS answer, with compressed names. What does not fit is left out: if it is an answer, the caller is told to ask again over TCP.</summary>
 /// <param name="buffer">Where to.</param>
 /// <param name="limit">How many bytes the caller accepts.</param>
 /// <param name="ttl">How many seconds a caller may remember a record.</param>
-internal ref struct DnsWriter(Span<byte> buffer, int limit, uint ttl)
+public ref struct DnsWriter(Span<byte> buffer, int limit, uint ttl)
 {
     private const int HeaderLength = 12;
     private const int OptLength = 11;

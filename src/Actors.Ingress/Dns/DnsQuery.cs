@@ -1,10 +1,10 @@
 using System.Buffers.Binary;
 using System.Text;
 
-namespace Actors.Client.Dns;
+namespace Actors.Ingress.Dns;
 
 /// <summary>Types of DNS records (RFC 1035, 2782, 3596, 6891).</summary>
-internal enum DnsType : ushort
+public enum DnsType : ushort
 {
     A = 1,
     Ns = 2,
@@ -20,7 +20,7 @@ internal enum DnsType : ushort
 }
 
 /// <summary>The result of a DNS request.</summary>
-internal enum DnsStatus : byte
+public enum DnsStatus : byte
 {
     NoError = 0,
     FormatError = 1,
@@ -38,7 +38,7 @@ internal enum DnsStatus : byte
 /// <param name="Type">Which records.</param>
 /// <param name="Class">1: the internet.</param>
 /// <param name="PayloadSize">How many bytes the caller accepts over UDP; null: it knows no EDNS.</param>
-internal sealed record DnsQuery(ushort Id, int Operation, bool RecursionDesired, string Name, DnsType Type, ushort Class, int? PayloadSize)
+public sealed record DnsQuery(ushort Id, int Operation, bool RecursionDesired, string Name, DnsType Type, ushort Class, int? PayloadSize)
 {
     private const int HeaderLength = 12;
     private const int MaxNameLength = 255;

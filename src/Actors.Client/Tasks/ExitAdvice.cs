@@ -1,0 +1,39 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+
+namespace Actors.Client.Tasks;
+
+/// <summary>Names the setting that helps after a task has run out of memory, or could not write a file.</summary>
+internal static partial class ExitAdvice
+{
+    private const string HardLimit = "memory_hard_limit";
+
+    public static void AddTo(Dictionary<string, string> details, RunEnded ended, TaskOrigin origin)
+    {
+        var isCompose = GroupMeta.IsCompose.Read(origin.Group.Meta);
+        var isBuilt = origin.Task.Meta.ContainsKey(TaskMeta.SourceKey);
+        if (ended.Exit.OutOfMemory)
+        {
+            var (limit, key) = FindLimit(origin);
+            details[TaskEvent.MemoryLimit] = limit.ToString(CultureInfo.InvariantCulture);
+            details[TaskEvent.Advice] = isCompose ? "Raise mem_limit of the service: without that key, it has a default limit" : $"To raise it, set {key}";
+        }
+        else if (isBuilt && !isCompose && FailedWrite().IsMatch(ended.LastErrorLine ?? ""))
+        {
+            details[TaskEvent.Advice] = "If it writes beside its program, give it a folder that lasts, such as volume = \"data\" in deploy.hcl";
+        }
+    }
+
+    private static (long Megabytes, string Key) FindLimit(TaskOrigin origin)
+    {
+        var resources = origin.Allocation.Resources.Tasks.GetValueOrDefault(origin.Task.Name) ?? new AllocatedTaskResources(0, 0);
+        var configured = origin.Task.Config.GetValueOrDefault(HardLimit)?.ToText();
+        if (long.TryParse(configured, CultureInfo.InvariantCulture, out var hard) && hard > resources.MemoryMb) return (hard, HardLimit);
+        return resources.MemoryMaxMb > resources.MemoryMb ? (resources.MemoryMaxMb, "memory_max") : (resources.MemoryMb, "memory");
+    }
+
+    [GeneratedRegex("unable to open database file|write a readonly database|Access to the path .* is denied|Read-only file system", RegexOptions.IgnoreCase)]
+    private static partial Regex FailedWrite();
+}
