@@ -165,6 +165,51 @@ public sealed class CheckTests
     }
 
     [Fact]
+    public void The_check_of_a_compose_service_restarts_only_a_run_in_which_it_has_passed()
+    {
+        var restarts = new CheckRestarts();
+        var once = Tcp with { CheckRestart = new CheckRestart { Limit = 1, Grace = TimeSpan.Zero } };
+        var check = new ResolvedCheck(once, () => "", 0, "web", "", Counts: true, "main") { SparesStart = true };
+        var now = DateTimeOffset.UnixEpoch;
+        bool Restarts(bool passes) => restarts.Exceeds(check, new ProbeAnswer(passes, 0, ""), now += TimeSpan.FromMinutes(1));
+
+        restarts.Started("main", now);
+        Assert.Equal([false, false, true], [Restarts(false), Restarts(true), Restarts(false)]);
+        restarts.Started("main", now);
+        Assert.False(Restarts(false));
+    }
+
+    [Fact]
+    public async Task A_port_that_an_engine_accepts_and_closes_at_once_is_not_open()
+    {
+        using var engine = new TcpListener(IPAddress.Loopback, 0);
+        engine.Start();
+        var port = ((IPEndPoint)engine.LocalEndpoint).Port;
+        var check = new ResolvedCheck(Tcp, () => "127.0.0.1", port, "web", "", Counts: true) { InsidePort = 8080, IsForwarded = true };
+        var closing = Task.Factory.StartNew(() => engine.AcceptTcpClient().Dispose(), TaskCreationOptions.LongRunning);
+
+        var answer = await CheckProbe.RunAsync(check, null, CancellationToken.None);
+
+        await closing;
+        Assert.Contains("nothing listens on port 8080 of the container", answer.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_built_program_that_cannot_write_its_database_gets_the_hint_to_a_volume()
+    {
+        await using var client = await TestClient.StartAsync();
+        var task = Given.Shell("main", "echo \"SQLite Error 14: 'unable to open database file'.\" >&2; exit 1");
+        var job = Given.Job(task with { Meta = EquatableMap.Of((TaskMeta.SourceKey, "Shop.csproj")) });
+        var allocation = Given.Allocation(job);
+
+        client.Server.Want(allocation, job);
+        var report = await client.Until(allocation.Id, AllocationClientStatus.Failed);
+
+        var cause = RootCause.Of(allocation with { ClientStatus = report.ClientStatus, TaskStates = report.TaskStates });
+        Assert.Contains("give it a folder that lasts, such as volume = \"data\"", cause, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Checks_end_with_the_allocation_since_its_port_may_soon_be_anothers()
     {
         await using var client = await TestClient.StartAsync();

@@ -9,6 +9,7 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Services;
 using Actors.Ingress.Dns;
+using Actors.Machine;
 using Actors.Testing;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -168,7 +169,7 @@ public sealed class DnsTests : IAsyncLifetime
         var random = new Random(7);
         var names = new ServiceNames(["consul", "actors"]);
         string[] parts = ["web", "_web", "_tcp", "service", "node", "addr", "consul", "actors", "nomad", "dc", "ns", "dc1", "arpa", "in-addr", "ip6", "10", "0", "f", "a.b", new string('x', 63), "\u00ff"];
-        var answer = new byte[DnsServer.MaxDatagram];
+        var answer = new byte[DnsForwarder.MaxDatagram];
         for (var i = 0; i < 50_000; i++)
         {
             var labels = Enumerable.Range(0, random.Next(0, 8)).Select(_ => parts[random.Next(parts.Length)]).SelectMany(part => (byte[])[(byte)part.Length, .. System.Text.Encoding.Latin1.GetBytes(part)]);
@@ -176,7 +177,7 @@ public sealed class DnsTests : IAsyncLifetime
             if (i % 2 == 0) request[random.Next(request.Length)] = (byte)random.Next(256);
             if (DnsQuery.Read(request.AsSpan(0, i % 3 == 0 ? random.Next(request.Length) : request.Length)) is not { } query || names.Answer(query, _table.Current) is not { } found) continue;
 
-            var length = new DnsWriter(answer, 512, 0).Write(query, found, DnsServer.MaxDatagram);
+            var length = new DnsWriter(answer, 512, 0).Write(query, found, DnsForwarder.MaxDatagram);
             Assert.InRange(length, 12, 512);
         }
     }

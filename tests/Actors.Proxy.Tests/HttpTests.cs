@@ -64,6 +64,18 @@ public sealed class HttpTests
         Assert.Contains("|X-Forwarded-For=1.2.3.4, 127.0.0.1|X-Forwarded-Proto=https|X-Forwarded-Host=shop.test|X-Forwarded-Port=443|", await client.GetStringAsync("http://shop.test/"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_program_that_reads_only_the_last_address_gets_that_of_the_visitor()
+    {
+        await using var proxy = await RunningProxy.StartAsync(settings => settings with { TrustedProxies = ["127.0.0.0/8"] });
+        var port = await proxy.ServeAsync(Headers);
+        await proxy.TellAsync(RunningProxy.Instance("web", port, ("ingress", "http://shop.test"), ("ingress_forwarded_for", "visitor")));
+        using var client = proxy.Client();
+        client.DefaultRequestHeaders.Add("X-Forwarded-For", "6.6.6.6, 1.2.3.4");
+
+        Assert.Contains("|X-Forwarded-For=1.2.3.4|", await client.GetStringAsync("http://shop.test/"), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("GET /a%2Fb/%FC?x=%2F HTTP/1.1", "/a%2Fb/%FC?x=%2F")]
     [InlineData("GET /strip/a%2Fb HTTP/1.1", "/a%2Fb")]

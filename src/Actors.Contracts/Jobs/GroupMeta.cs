@@ -6,8 +6,6 @@ namespace Actors.Contracts.Jobs;
 public static class GroupMeta
 {
     private static readonly TimeSpan KillLimit = TimeSpan.FromSeconds(30);
-
-    // A deployment has six minutes to replace an instance.
     private static readonly TimeSpan ComposeKillLimit = TimeSpan.FromMinutes(5);
 
     /// <summary>Its names have private addresses and a resolver, a check restarts a task only after it has passed, and tasks get longer to stop.</summary>

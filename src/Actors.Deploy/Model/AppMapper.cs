@@ -14,6 +14,7 @@ public static class AppMapper
     private const string RelayLabel = "relay";
     private const int HelperMemoryMb = 32;
     private const int HelperCpuMhz = 10;
+    private static readonly TimeSpan UsualStop = TimeSpan.FromMinutes(1);
 
     /// <summary>Adds what follows from the images: volumes for their data, and migrations. A deployment needs to know that before the job.</summary>
     /// <exception cref="DeployException">The input contradicts the images, or the job that runs.</exception>
@@ -84,6 +85,10 @@ public static class AppMapper
         var all = Math.Max(1, service.Count);
         var parallel = service.Updates.Parallel ?? (overlaps ? all : 1);
         var update = service.Updates.Limits with { MaxParallel = parallel };
+
+        // A new instance may have to wait until the old one has stopped.
+        if (service.Programs.Max(program => program.Task.KillTimeout) is { } stop && stop > UsualStop)
+            update = update with { HealthyDeadline = update.HealthyDeadline + stop, ProgressDeadline = update.ProgressDeadline + stop };
         return overlaps ? update with { Canary = Math.Min(parallel, all), AutoPromote = true } : update;
     }
 

@@ -60,7 +60,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var names = new NameIndexes(() => Names(sets, lost));
         Update(sets);
         var sleeping = _count > 0 && Filled(sets) + lost.Count == 0 ? deployments.SleepingVersionOf(group) : null;
-        var outdated = sleeping is null ? _destructive.Count : 1;
+
+        // An instance of the old version may start before the new one does. Canaries keep it from being stopped first.
+        var startsOld = sleeping is not null || (_working is not null && GroupOrder.NamesOf(job, group).Count > 0);
+        var outdated = Math.Max(_destructive.Count, startsOld ? 1 : 0);
         canarying = deployments.Begin(group, allocations, outdated, _inPlace, _count - sets.Keep.Count(a => a.JobVersion == job.Version)) || canarying;
         if (canarying && sleeping is not null) Wake(sleeping);
         _deployment = deployments.IdFor(group.Name);
@@ -83,6 +86,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     private void StopStaleCanaries(AllocationSets sets)
     {
         var stale = sets.Take(deployments.IsStaleCanary);
+
+        // A newer version must not cost the last instance that serves.
+        var isNeeded = _count > 0 && !sets.Keep.Exists(Serving.Serves);
+        if (isNeeded && stale.Keep.Find(canary => canary.Serves() && deployments.IsSuperseded(canary)) is { } last) stale.Keep.Remove(last);
         foreach (var canary in stale.Keep.Concat(stale.Migrate).Concat(stale.RescheduleNow))
         {
             sets.RescheduleLater.RemoveAll(l => l.Allocation.Id == canary.Id);

@@ -63,6 +63,24 @@ public sealed class AlertRulesTests
     }
 
     [Fact]
+    public void A_scaling_check_without_data_and_a_command_that_does_not_run_are_reported()
+    {
+        var job = new JobId("shop", "web");
+        var facts = new AlertFacts(_region.State, _now, new Explainer())
+        {
+            ScheduleProblems = [new(job, "app", "main-report", "It did not run.")],
+            ScalingProblems = [new(job, "app", "queue", "It has no data.")],
+        };
+
+        Assert.Equal(
+            [
+                (AlertKind.PeriodicStuck, "It did not run.\nDetails: pbm why -namespace=shop web"),
+                (AlertKind.ScalingFailed, "It has no data.\nDetails: pbm why -namespace=shop web"),
+            ],
+            AlertRules.Find(facts, Settings).Select(finding => finding.Describe()).Select(alert => (alert.Kind, alert.Reason)));
+    }
+
+    [Fact]
     public void A_pool_is_reported_when_failures_have_stopped_it()
     {
         var failing = Operations.Capacity.PoolLedger.Empty.Fail("timeout", _now).Fail("timeout", _now);

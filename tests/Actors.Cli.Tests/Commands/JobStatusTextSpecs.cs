@@ -26,5 +26,14 @@ public sealed class JobStatusTextSpecs
     [InlineData("""{"Status":"running","ParameterizedJob":{},"Dispatched":true}""", "running")]
     public void A_job_that_launches_others_says_so(string job, string expected) => Assert.Equal(expected, JobStatusText.Of(Json<ApiJob>(job), new()));
 
+    [Theory]
+    [InlineData(true, "failing")]
+    [InlineData(false, "running")]
+    public void A_service_that_has_recovered_and_sleeps_is_not_failing(bool isFailing, string expected)
+    {
+        var summary = Json<ApiJobSummary>("""{"Summary":{"web":{"Complete":2,"Failed":1}}}""");
+        Assert.Equal(expected, JobStatusText.Of(Json<ApiJob>("""{"Status":"running","Type":"service"}"""), summary, isFailing));
+    }
+
     private static T Json<T>(string text) where T : ApiObject, new() => new() { Json = JsonDocument.Parse(text).RootElement };
 }

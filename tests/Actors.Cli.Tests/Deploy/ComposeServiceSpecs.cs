@@ -23,6 +23,28 @@ public sealed class ComposeServiceSpecs : TestCompose
     }
 
     [Fact]
+    public void A_deployment_waits_for_a_service_that_stops_slowly()
+    {
+        var update = Valid(Service("stop_grace_period: 10m")).Job.TaskGroups[0].Update!;
+        Assert.Equal((TimeSpan.FromMinutes(15), TimeSpan.FromMinutes(16)), (update.HealthyDeadline, update.ProgressDeadline));
+    }
+
+    [Theory]
+    [InlineData("environment: { JAVA_OPTS: '-Xms1g -Xmx6g' }", "default limit of 4096 MB, and -Xmx6g asks for more")]
+    [InlineData("command: node --max-old-space-size=8192 app.js", "max-old-space-size=8192 asks for more")]
+    [InlineData("pull_policy: daily", "use pbm up -pull")]
+    public void What_would_differ_from_Compose_is_named(string setting, string note) => AssertSays(Valid(Service(setting)), note);
+
+    [Fact]
+    public void A_path_of_the_kernel_is_refused_if_no_node_shows_it()
+    {
+        var text = Service("volumes: ['/proc:/host/proc:ro']");
+        static Dictionary<string, string> Node(string shows) => new() { ["system_mounts.enabled"] = shows };
+        AssertSays(Create(text, Target with { Nodes = [Node("false")] }), "/proc needs a node that shows its system to containers");
+        Assert.Single(Valid(text, Target with { Nodes = [Node("false"), Node("true")] }).Job.TaskGroups[0].Constraints);
+    }
+
+    [Fact]
     public void One_off_services_can_wait_for_each_other()
     {
         var groups = Valid(Service("""

@@ -1,5 +1,6 @@
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
+using Actors.Machine;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -17,6 +18,13 @@ public sealed class EnvFileSpecs
     [Fact]
     public void A_backslash_that_begins_no_escape_and_a_colon_in_a_name_are_kept() =>
         Assert.Equal(@"Server=.\MAIN", EnvFile.Parse(@"Db:Shop=""Server=.\MAIN""")["Db:Shop"]);
+
+    [Fact]
+    public void Lines_may_end_with_a_carriage_return_alone() => Assert.Equal(["1", "2"], EnvFile.Parse("A=1\rB=2\r").Select(variable => variable.Value));
+
+    [Fact]
+    public void An_endless_file_ends_at_the_limit() =>
+        Assert.Equal("app.env has more than 4 MB", Assert.Throws<IOException>(() => TextFile.Read("/dev/zero", "app.env", maxMegabytes: 4)).Message);
 
     [Theory]
     [InlineData("A=1\nnonsense", "Line 2: expected NAME=value, found \"nonsense\".")]

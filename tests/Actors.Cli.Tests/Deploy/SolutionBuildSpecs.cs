@@ -44,6 +44,29 @@ public sealed class SolutionBuildSpecs : IDisposable
     }
 
     [Fact]
+    public void A_Blazor_project_is_a_site_unless_a_server_hosts_it()
+    {
+        Write("Site/Site.csproj", "<Project Sdk='Microsoft.NET.Sdk.BlazorWebAssembly' />");
+        Write("Site/wwwroot/index.html", "");
+        Write("Client/Client.csproj", "<Project Sdk='Microsoft.NET.Sdk.BlazorWebAssembly' />");
+        Write("Client/wwwroot/index.html", "");
+        Write("Server/Server.csproj", @"<Project Sdk='Microsoft.NET.Sdk.Web'><ProjectReference Include='..\Client\Client.csproj' /></Project>");
+        Solution.Write(_folder.At("Shop.sln"), Directory.EnumerateFiles(_folder.Path, "*.csproj", SearchOption.AllDirectories));
+
+        Assert.Equal([_folder.At("Site", "Site.csproj")], BlazorSite.Find(_folder.At("Shop.sln")));
+    }
+
+    [Fact]
+    public void What_an_AppHost_would_add_is_named()
+    {
+        Write("Host/AppHost.cs", """builder.AddPostgres("db").AddDatabase("shop"); builder.AddRedis(name: "cache"); builder.AddProject<Web>("web");""");
+
+        var note = AppHostNote.Of(new DotnetProject("Host", _folder.At("Host", "Host.csproj"), ProjectKind.Library, "Host", IsWeb: false));
+
+        Assert.Contains("leaves out what it adds: db (Postgres), cache (Redis), and its references", note, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_filter_names_projects_from_the_folder_of_its_solution()
     {
         Project("App", "");
@@ -68,10 +91,12 @@ public sealed class SolutionBuildSpecs : IDisposable
         Assert.Contains(name, Assert.Throws<DeployException>(() => Solution.Read(_folder.At(name))).Message, StringComparison.Ordinal);
     }
 
-    private void Project(string name, string properties, string items = "")
+    private void Project(string name, string properties, string items = "") => Write(
+        $"{name}/{name}.csproj", $"<Project Sdk='Microsoft.NET.Sdk'><PropertyGroup>{properties}</PropertyGroup><ItemGroup>{items}</ItemGroup></Project>");
+
+    private void Write(string name, string text)
     {
-        Directory.CreateDirectory(_folder.At(name));
-        var text = $"<Project Sdk='Microsoft.NET.Sdk'><PropertyGroup>{properties}</PropertyGroup><ItemGroup>{items}</ItemGroup></Project>";
-        File.WriteAllText(_folder.At(name, $"{name}.csproj"), text);
+        Directory.CreateDirectory(Path.GetDirectoryName(_folder.At(name))!);
+        File.WriteAllText(_folder.At(name), text);
     }
 }

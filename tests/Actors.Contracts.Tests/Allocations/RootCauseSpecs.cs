@@ -16,6 +16,21 @@ public sealed class RootCauseSpecs
     public void A_task_that_ran_out_of_memory_is_told_its_limit() => Assert.Equal("Exit code 137, out of memory (limit 64 MiB)", Cause(Failed(0, Exit("137", signal: "9", oom: true))));
 
     [Fact]
+    public void The_limit_that_the_node_names_counts_more_than_the_reservation()
+    {
+        var exit = Event(
+            TaskEventTypes.Terminated, "", ("exit_code", "137"), ("oom_killed", "true"), (TaskEvent.MemoryLimit, "4096"), (TaskEvent.Advice, "Raise it"));
+        Assert.Equal("Exit code 137, out of memory (limit 4096 MiB). Raise it", Cause(Failed(0, exit)));
+    }
+
+    [Fact]
+    public void A_check_that_has_stopped_a_task_says_more_than_the_exit_code()
+    {
+        var exit = Event(TaskEventTypes.Terminated, "", ("exit_code", "137"), (TaskEvent.CheckError, "healthcheck: check \"alive\" unhealthy"));
+        Assert.Equal("Stopped by its healthcheck: check \"alive\" unhealthy", Cause(Failed(0, exit)));
+    }
+
+    [Fact]
     public void An_image_that_is_missing_is_named() =>
         Assert.Equal("Image shop:1 not found", Cause(Failed(0, Event(TaskEventTypes.DriverFailure, "x", ("driver_error", "Image shop:1 not found")), Event(TaskEventTypes.NotRestarting, "Error was unrecoverable"))));
 

@@ -47,7 +47,7 @@ public sealed class ScaledServiceTests(ComposeRegion region, ITestOutputHelper l
         await UpAsync("nightly");
         await UntilAsleepAsync("nightly");
 
-        await UntilSaysAsync("report done", "logs", "nightly", "web-report");
+        await UntilSaysAsync("report done", "logs", "-timestamps", "nightly", "web-report");
         await UntilAsleepAsync("nightly");
     }
 
