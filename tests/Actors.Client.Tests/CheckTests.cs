@@ -185,7 +185,7 @@ public sealed class CheckTests
         using var engine = new TcpListener(IPAddress.Loopback, 0);
         engine.Start();
         var port = ((IPEndPoint)engine.LocalEndpoint).Port;
-        var check = new ResolvedCheck(Tcp, () => "127.0.0.1", port, "web", "", Counts: true) { InsidePort = 8080, IsForwarded = true };
+        var check = new ResolvedCheck(Tcp, () => "127.0.0.1", port, "web", "", Counts: true) { InsidePort = 8080, ForwardedTo = "main" };
         var closing = Task.Factory.StartNew(() => engine.AcceptTcpClient().Dispose(), TaskCreationOptions.LongRunning);
 
         var answer = await CheckProbe.RunAsync(check, null, CancellationToken.None);

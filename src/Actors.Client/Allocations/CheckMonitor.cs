@@ -168,6 +168,9 @@ internal sealed class CheckMonitor : IDisposable
 
             var thawed = _thawed;
             await thawed.ConfigureAwait(false);
+
+            // While a container starts, Docker holds connections to it.
+            if (check.ForwardedTo is { } container && !_running.ContainsKey(container)) return CheckProbe.NotRunning;
             var task = _running.GetValueOrDefault(check.TaskName);
             var answer = await CheckProbe.RunAsync(check, task, stop).ConfigureAwait(false);
             if (answer.Passes || thawed == _thawed) return check.Guess?.Judge(answer, task) ?? answer;

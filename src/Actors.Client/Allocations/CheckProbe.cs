@@ -30,7 +30,8 @@ internal static class CheckProbe
     private const int TooManyRequests = 429;
     private static readonly TimeSpan RefusedWithin = TimeSpan.FromMilliseconds(300);
     private static readonly TimeSpan ClosedWithin = TimeSpan.FromMilliseconds(500);
-    private static readonly ProbeAnswer NotRunning = new(false, 0, "the task is not running");
+
+    public static ProbeAnswer NotRunning { get; } = new(false, 0, "the task is not running");
 
     private static readonly SslClientAuthenticationOptions Unverified = new() { RemoteCertificateValidationCallback = (_, _, _, _) => true };
     private static readonly HttpClient Http = NewClient(new SslClientAuthenticationOptions());
@@ -102,7 +103,7 @@ internal static class CheckProbe
     {
         using var socket = new TcpClient();
         await socket.ConnectAsync(check.Host(), check.Port, cancellationToken).ConfigureAwait(false);
-        var isRefused = check.IsForwarded && await IsClosedAtOnceAsync(socket.Client, cancellationToken).ConfigureAwait(false);
+        var isRefused = check.ForwardedTo is not null && await IsClosedAtOnceAsync(socket.Client, cancellationToken).ConfigureAwait(false);
         return isRefused ? Refusal(check) : new ProbeAnswer(true, 0, "nomad: tcp ok");
     }
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Actors.Client.Allocations.Hooks;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Client.Allocations;
@@ -31,8 +32,8 @@ internal sealed record ResolvedCheck(ServiceCheck Check, Func<string> Host, int 
     /// <summary>The port of the container to which <see cref="Port"/> leads; 0: it is the same.</summary>
     public int InsidePort { get; init; }
 
-    /// <summary>A container engine passes the port on with a program of its own, which accepts every connection.</summary>
-    public bool IsForwarded { get; init; }
+    /// <summary>The task to which Docker passes the port on with a program of its own, which accepts every connection; null: there is none.</summary>
+    public string? ForwardedTo { get; init; }
 
     /// <summary>Its <c>check_restart</c> ends only a run in which it has passed.</summary>
     public bool SparesStart { get; init; }
@@ -83,7 +84,7 @@ internal sealed record ResolvedCheck(ServiceCheck Check, Func<string> Host, int 
         }
 
         if (port is not null)
-            return this with { Host = () => port.HostIp, Port = port.Value, InsidePort = Math.Max(port.To, 0), IsForwarded = IsForwardedAt(scope, port.HostIp) };
+            return this with { Host = () => port.HostIp, Port = port.Value, InsidePort = Math.Max(port.To, 0), ForwardedTo = FindForwarded(scope, port) };
         if (!isNumber) return null;
         if (Check.AddressMode == "driver") return this with { Host = () => scope.Facts.DriverAddresses.GetValueOrDefault(TaskName, ""), Port = number };
         var ofNode = scope.Allocation.Resources.Ports.FirstOrDefault()?.HostIp ?? scope.Node.Resources.Networks.FirstOrDefault()?.Ip ?? "127.0.0.1";
@@ -91,7 +92,11 @@ internal sealed record ResolvedCheck(ServiceCheck Check, Func<string> Host, int 
     }
 
     // At other addresses, rules of the kernel lead to the container.
-    private static bool IsForwardedAt(AllocationScope scope, string address) =>
-        scope.Facts.Network is null && IPAddress.TryParse(address, out var ip) && IPAddress.IsLoopback(ip)
-        && scope.Group.Tasks.Any(task => task.Driver == "docker" && (task.Config.ContainsKey("ports") || task.Config.ContainsKey("port_map")));
+    private static string? FindForwarded(AllocationScope scope, AllocatedPort port)
+    {
+        if (scope.Facts.Network is not null || !IPAddress.TryParse(port.HostIp, out var ip) || !IPAddress.IsLoopback(ip)) return null;
+        return scope.Group.Tasks.FirstOrDefault(task => task.Driver == "docker" && Publishes(task))?.Name;
+
+        bool Publishes(JobTask task) => task.Config.GetValueOrDefault("ports")?.AsList().Any(label => label.ToText() == port.Label) == true;
+    }
 }

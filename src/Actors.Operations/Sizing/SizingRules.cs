@@ -64,7 +64,12 @@ public static class SizingRules
     public static MemoryFailure? FindFailure(Allocation allocation, string task, TaskState state)
     {
         if (state is { Restarts: 0, State: TaskRunState.Running } || state.Events.LastOrDefault(IsOutOfMemory) is not { } ended) return null;
-        return allocation.Resources.Tasks.TryGetValue(task, out var resources) ? new MemoryFailure(ended.At, Math.Max(resources.MemoryMb, resources.MemoryMaxMb)) : null;
+        if (!allocation.Resources.Tasks.TryGetValue(task, out var resources)) return null;
+        var limit = Math.Max(resources.MemoryMb, resources.MemoryMaxMb);
+
+        // A higher limit is a setting of the driver, which no reservation changes.
+        var isOfDriver = int.TryParse(ended.Details!.GetValueOrDefault(TaskEvent.MemoryLimit), CultureInfo.InvariantCulture, out var named) && named > limit;
+        return isOfDriver ? null : new MemoryFailure(ended.At, limit);
     }
 
     private static bool IsOutOfMemory(TaskEvent happened) => happened is { Type: TaskEventTypes.Terminated, Details: { } details }

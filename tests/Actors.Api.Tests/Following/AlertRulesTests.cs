@@ -74,8 +74,8 @@ public sealed class AlertRulesTests
 
         Assert.Equal(
             [
-                (AlertKind.PeriodicStuck, "It did not run.\nDetails: pbm why -namespace=shop web"),
-                (AlertKind.ScalingFailed, "It has no data.\nDetails: pbm why -namespace=shop web"),
+                (AlertKind.PeriodicStuck, "It did not run.\nDetails: pbm why -namespace shop web"),
+                (AlertKind.ScalingFailed, "It has no data.\nDetails: pbm why -namespace shop web"),
             ],
             AlertRules.Find(facts, Settings).Select(finding => finding.Describe()).Select(alert => (alert.Kind, alert.Reason)));
     }

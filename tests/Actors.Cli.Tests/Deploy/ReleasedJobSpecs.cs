@@ -2,6 +2,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Model;
+using Actors.Ingress;
 using Actors.JobSpec;
 
 namespace Actors.Cli.Tests.Deploy;
@@ -43,7 +44,7 @@ public sealed class ReleasedJobSpecs : TestSource
         };
         var groups = job.TaskGroups.Zip(released.TaskGroups, (group, before) => group with
         {
-            Meta = group.Meta.Remove(VolumeWriters.MetaKey),
+            Meta = GroupMeta.OfTasks(group),
             ReschedulePolicy = before.ReschedulePolicy,
             Update = group.Volumes.Count > before.Volumes.Count ? before.Update : group.Update,
             Volumes = group.Volumes.Where(volume => volumes.Contains(volume.Key)).ToEquatableMap(),
@@ -73,11 +74,14 @@ public sealed class ReleasedJobSpecs : TestSource
     private static void AssertIsReleased(string name, Job job) =>
         Assert.Equal(Normalize(File.ReadAllText(Path.Combine(Folder, "ReleasedJobs", $"{name}.nomad.hcl"))), Normalize(JobHcl.Write(job)));
 
-    // The order of services means nothing.
+    // The order of services means nothing, and their further keys restart nothing.
     private static string Normalize(string text)
     {
         var job = JobCanonicalizer.Canonicalize(JobFile.Parse(text).Job!);
-        var groups = job.TaskGroups.Map(group => group with { Services = [.. group.Services.OrderBy(service => service.Name)] });
+        var groups = job.TaskGroups.Map(group => group with { Services = [.. group.Services.Select(WithoutAdditions).OrderBy(service => service.Name)] });
         return JobHcl.Write(job with { TaskGroups = groups });
+
+        static Service WithoutAdditions(Service service) =>
+            service with { Meta = service.Meta.Remove(IngressMeta.IsPortOfJob).Remove(IngressMeta.NamesOnlyVisitor) };
     }
 }

@@ -29,8 +29,8 @@ public sealed class ServiceJobSpecs : TestSource
             }
             """);
 
-        Assert.Equal("ingress=https://shop.test ingress_drain=2m0s ingress_redirect=www", MetaOf(settings));
-        Assert.Equal("ingress=https://staging.test ingress_drain=2m0s", MetaOf(settings.In(settings.Environments["staging"])));
+        Assert.Equal("ingress=https://shop.test ingress_drain=2m0s ingress_forwarded_for=visitor ingress_redirect=www", MetaOf(settings));
+        Assert.Equal("ingress=https://staging.test ingress_drain=2m0s ingress_forwarded_for=visitor", MetaOf(settings.In(settings.Environments["staging"])));
 
         string MetaOf(DeploySettings settings) => string.Join(' ', Map(Target() with { Settings = settings }, Web())
             .TaskGroups[0].Services[0].Meta.Select(pair => $"{pair.Key}={pair.Value}").Order(StringComparer.Ordinal));
