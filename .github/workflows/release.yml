@@ -21,6 +21,9 @@ jobs:
       - name: Compare the tag with the version
         run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
       - name: Build the packages
+        env:
+          # From there, "pbm machine init" takes the Debian package of its own version.
+          ACTORS_RELEASE_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
         run: |
           src/packaging/build deb artifacts amd64
           src/packaging/build deb artifacts arm64

@@ -30,6 +30,18 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
+      # With cgroup v2, a group that has processes cannot give its controllers to the containers below it.
+      - name: Move the processes of this container out of its root control group
+        run: |
+          cd /sys/fs/cgroup
+          [ -e cgroup.controllers ] || exit 0
+          mkdir -p init
+          for attempt in 1 2 3 4 5; do
+            for process in $(cat cgroup.procs); do echo "$process" >init/cgroup.procs 2>/dev/null || true; done
+            sed 's/[^ ]*/+&/g' cgroup.controllers >cgroup.subtree_control && exit 0
+            echo "Attempt $attempt failed"
+          done
+          exit 1
       - run: tests/run
 
   drivers:
@@ -50,3 +62,7 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - run: dotnet run --project tests/Actors.DriverRun -c Release -- ${{ matrix.absent }}
+      - run: dotnet publish src/Actors.Cli -c Release -o artifacts/pbm
+      - name: Let a client join an encrypted region
+        shell: bash
+        run: tests/Actors.Windows.Tests/join-encrypted-region "$PWD/artifacts/pbm/pbm" "$PWD/artifacts/pbm/pbm"

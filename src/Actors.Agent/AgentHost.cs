@@ -35,6 +35,7 @@ namespace Actors.Agent;
 internal sealed class AgentHost : IAsyncDisposable
 {
     private static readonly TimeSpan ShutdownLimit = TimeSpan.FromSeconds(60);
+    private static readonly TimeSpan TaskStopLimit = TimeSpan.FromMinutes(10);
     private static readonly TimeSpan DrainLimit = TimeSpan.FromSeconds(5);
     private readonly WebApplication _app;
     private readonly DataFolder _folder;
@@ -62,7 +63,7 @@ internal sealed class AgentHost : IAsyncDisposable
     /// <returns>The exit code.</returns>
     /// <exception cref="AgentException">It can't start; the message says why.</exception>
     public static async Task<int> RunAsync(
-        AgentSettings settings, IReadOnlyList<string> files, TextWriter output, Action onReady, TimeProvider time, CancellationToken stop)
+        AgentSettings settings, IReadOnlyList<string> files, TextWriter output, ServiceManager manager, TimeProvider time, CancellationToken stop)
     {
         foreach (var file in files)
             await output.WriteLineAsync($"==> Loaded configuration from {file}").ConfigureAwait(false);
@@ -86,7 +87,7 @@ internal sealed class AgentHost : IAsyncDisposable
                 await output.WriteLineAsync("==> This region has no access tokens yet. \"pbm acl bootstrap\" creates the first one\n").ConfigureAwait(false);
             await output.WriteLineAsync("==> Actors agent started! Log data will stream in below:\n").ConfigureAwait(false);
             await output.FlushAsync(stop).ConfigureAwait(false);
-            onReady();
+            manager.ReportReady();
             var region = agent.Settings.ServerEnabled ? agent._app.Services.GetRequiredService<IRegion>() : null;
             var ended = stopped.Token;
             var tidying = BackgroundLoop.Start(() => IdleMemory.KeepAsync(() => region?.State.Index ?? 0, time, ended), "release memory", agent.Log, ended);
@@ -99,6 +100,8 @@ internal sealed class AgentHost : IAsyncDisposable
         }
 
         await output.WriteLineAsync("==> Stopping Actors agent...").ConfigureAwait(false);
+        if (settings.ClientEnabled && await manager.BeginShutdownAsync(TaskStopLimit + ShutdownLimit).ConfigureAwait(false))
+            await agent.StopTasksAsync().ConfigureAwait(false);
         await agent.StopAsync().ConfigureAwait(false);
         await output.WriteLineAsync("==> Actors agent stopped").ConfigureAwait(false);
         return 0;
@@ -266,6 +269,19 @@ internal sealed class AgentHost : IAsyncDisposable
         lines.Add(("Version", AgentVersion.Current));
         var width = lines.Max(line => line.Name.Length) + 4;
         return string.Join('\n', lines.Select(line => $"{line.Name.PadLeft(width)}: {line.Value}"));
+    }
+
+    private async Task StopTasksAsync()
+    {
+        using var limit = new CancellationTokenSource(TaskStopLimit);
+        try
+        {
+            await _app.Services.GetRequiredService<ClientStatus>().StopForShutdown(limit.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException e)
+        {
+            Log.LogWarning(e, "Some tasks did not stop within {Limit}", TaskStopLimit);
+        }
     }
 
     private string DescribePorts(string host) => $"HTTP: {HostText.WithPort(host, Settings.HttpPort)}"

@@ -1,10 +1,12 @@
+using System.Globalization;
 using System.Net.Sockets;
 using System.Text;
 using Actors.Agent.Configuration;
+using Actors.Machine;
 
 namespace Actors.Agent;
 
-/// <summary>Reports the agent's start to systemd, as sd_notify(3) describes. Without a unit of <c>Type=notify</c> it does nothing.</summary>
+/// <summary>Reports the agent's start and stop to systemd, as sd_notify(3) describes. Without a unit of <c>Type=notify</c> it does nothing.</summary>
 /// <param name="socketPath">The value of <see cref="SocketVariable"/>.</param>
 internal sealed class ServiceManager(string? socketPath) : IDisposable
 {
@@ -32,6 +34,25 @@ internal sealed class ServiceManager(string? socketPath) : IDisposable
     {
         _deadline?.Dispose();
         Send("READY=1\nSTATUS=Ready");
+    }
+
+    /// <summary>Tells a shutdown of the machine from a stop of the agent alone, and then asks systemd for more time.</summary>
+    public async Task<bool> BeginShutdownAsync(TimeSpan limit)
+    {
+        if (!IsPresent) return false;
+        try
+        {
+            var state = await new HostCommand("systemctl", "is-system-running").RunAsync(CancellationToken.None).ConfigureAwait(false);
+            if (state.Output.Trim() != "stopping") return false;
+        }
+        catch (HostCommandException)
+        {
+            // Another manager speaks systemd's protocol.
+            return false;
+        }
+
+        Send(string.Create(CultureInfo.InvariantCulture, $"STATUS=Stopping tasks\nEXTEND_TIMEOUT_USEC={limit.TotalMicroseconds:0}"));
+        return true;
     }
 
     /// <summary>Reports an error that another start would not cure.</summary>

@@ -36,7 +36,7 @@ internal sealed class AgentTrust(X509Certificate2Collection? authorities, X509Ce
                 throw new ConnectionException("-client-cert and -client-key belong together");
             return new AgentTrust(
                 authorities.Count > 0 ? authorities : null,
-                cert is null ? null : PemFiles.Load(Path.GetFullPath(cert, start), Path.GetFullPath(key!, start)),
+                cert is null ? null : PemFiles.LoadForTls(Path.GetFullPath(cert, start), Path.GetFullPath(key!, start)),
                 variable("NOMAD_TLS_SERVER_NAME") ?? context?.ServerName,
                 variable("NOMAD_SKIP_VERIFY") is "true" or "1",
                 time);

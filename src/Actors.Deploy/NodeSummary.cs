@@ -7,6 +7,9 @@ public sealed record ReadyNode(string Name, string Architecture, IReadOnlySet<st
 {
     /// <summary>As in its attribute <c>kernel.name</c>; "": not known.</summary>
     public string Kernel { get; init; } = "";
+
+    /// <summary>Its engine runs in a virtual machine, which reaches neither the images of the region nor the networks of groups.</summary>
+    public bool HasDockerDesktop { get; init; }
 }
 
 /// <summary>How applications run on the nodes of a region.</summary>
@@ -24,7 +27,14 @@ public sealed record NodeSummary(IReadOnlyList<ReadyNode> Nodes)
     public string? Architecture { get; init; }
 
     /// <summary>The driver for container images, or null.</summary>
-    public string? ContainerDriver => Engines.FirstOrDefault(Has);
+    public string? ContainerDriver => Engines.FirstOrDefault(engine => Nodes.Any(node => node.Drivers.Contains(engine) && !node.HasDockerDesktop));
+
+    /// <summary>Why there is no <see cref="ContainerDriver"/>, and what to do.</summary>
+    /// <param name="what">The subject of the sentence, such as "A compose file".</param>
+    public string DescribeMissingEngine(string what) => Nodes.Any(node => node.HasDockerDesktop)
+        ? $"{what} does not run with Docker Desktop, whose virtual machine does not reach the agent. There, pbm up runs .NET projects as programs, "
+            + "and pbm run starts the images of a registry. For all else, use Linux with Docker Engine: in WSL, or with pbm machine init."
+        : $"{what} needs nodes with Docker or Podman, and no node that is ready has one.";
 
     /// <summary>The driver for programs, or null.</summary>
     public string? ProcessDriver => Processes.FirstOrDefault(Has);

@@ -62,6 +62,20 @@ public static class ProcessTable
     /// <summary>Identifies this run of the machine: process ids and start times mean nothing after another boot.</summary>
     public static string BootId { get; } = File.Exists("/proc/sys/kernel/random/boot_id") ? File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim() : "";
 
+    /// <summary>Whether a process has loaded a library of the system that an update has replaced since.</summary>
+    public static bool UsesRemovedLibrary(int pid)
+    {
+        try
+        {
+            return OperatingSystem.IsLinux() && File.ReadLines($"/proc/{pid}/maps").Any(line => line.EndsWith(" (deleted)", StringComparison.Ordinal)
+                && (line.Contains(" /usr/lib/", StringComparison.Ordinal) || line.Contains(" /lib/", StringComparison.Ordinal)));
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return false;
+        }
+    }
+
     /// <summary>A process, or null when it is not there.</summary>
     public static ProcessStat? Find(int pid)
     {

@@ -10,6 +10,9 @@ public sealed class Restic(string repository, string password)
     /// <summary>Restic begins with half a second on one core, to derive its key. More than two would take too much memory from the tasks.</summary>
     public const int MostAtOnce = 2;
 
+    /// <summary>What to do on a machine whose restic is too old, as that of Ubuntu 22.04.</summary>
+    public const string HowToUpdate = "Backups need restic 0.14 or later. Run there: restic self-update";
+
     private const int KeptLines = 3;
     private const int MaxLineLength = 300;
 
@@ -21,6 +24,22 @@ public sealed class Restic(string repository, string password)
     /// <summary>A repository behind the HTTP API of the agent that calls this. Its certificate need not name the local address.</summary>
     public static Restic OfOwnAgent(Uri agent, string path, string credentials, string password) =>
         new($"rest:{agent.Scheme}://{credentials}@{agent.Authority}{path}", password) { IsOfOwnAgent = true };
+
+    /// <param name="version">Such as 0.12.1.</param>
+    public static bool IsTooOld(string version) => Version.TryParse(version.Split('-', '+')[0], out var number) && number < new Version(0, 14);
+
+    /// <returns>Null: it is not installed.</returns>
+    public static async Task<string?> FindVersionAsync(CancellationToken cancellationToken)
+    {
+        try
+        {
+            return (await new HostCommand("restic", "version").RunAsync(cancellationToken).ConfigureAwait(false)).Output.Split(' ').ElementAtOrDefault(1);
+        }
+        catch (HostCommandException)
+        {
+            return null;
+        }
+    }
 
     /// <summary>Saves files. An incomplete snapshot counts as a failure.</summary>
     /// <param name="directory">To which the paths are relative.</param>
@@ -77,6 +96,8 @@ public sealed class Restic(string repository, string password)
         // If restic has named a reason, the reader's failure only follows from it.
         if (process.ExitCode == 0 || (await errors.ConfigureAwait(false)).Count == 0) await output.ConfigureAwait(false);
         if (process.ExitCode == 0) return;
+        if (await FindVersionAsync(cancellationToken).ConfigureAwait(false) is { } version && IsTooOld(version))
+            throw new IOException($"Machine {Environment.MachineName} has restic {version}. {HowToUpdate}");
 
         var said = (await errors.ConfigureAwait(false)).Select(line => line.Replace(repository, "the repository", StringComparison.Ordinal));
         var reason = string.Join("; ", said.Select(line => line[..Math.Min(line.Length, MaxLineLength)]));

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Actors.Ingress;
+using Actors.Machine;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Proxy;
@@ -60,7 +61,7 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
         var all = new X509Certificate2Collection();
         all.ImportFromPem(pem);
         all.RemoveAt(0);
-        return SslStreamCertificateContext.Create(certificate.CopyWithPrivateKey(), all, offline: true);
+        return SslStreamCertificateContext.Create(certificate.CopyForTls(), all, offline: true);
     }
 
     /// <param name="hasOrdered">A file for many hosts that is not valid for this one gives way.</param>
@@ -109,12 +110,6 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         foreach (var extension in extensions) request.CertificateExtensions.Add(extension);
         using var made = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddHours(-1), DateTimeOffset.UtcNow + OwnValidity);
-        return SslStreamCertificateContext.Create(made.CopyWithPrivateKey(), additionalCertificates: null, offline: true);
+        return SslStreamCertificateContext.Create(made.CopyForTls(), additionalCertificates: null, offline: true);
     }
-}
-
-internal static class CertificateCopies
-{
-    /// <summary>A certificate whose key TLS can use at once.</summary>
-    public static X509Certificate2 CopyWithPrivateKey(this X509Certificate2 certificate) => X509CertificateLoader.LoadPkcs12(certificate.Export(X509ContentType.Pkcs12), null);
 }

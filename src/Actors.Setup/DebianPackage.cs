@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Reflection;
 using System.Security.Cryptography;
 
@@ -13,12 +12,17 @@ internal sealed record DebianPackage(string Path, string Sha256)
         var packages = new Dictionary<string, DebianPackage>();
         foreach (var architecture in machines.Select(machine => machine.Architecture).Distinct())
         {
-            var path = session.Packages.Count > 0 ? FindGiven(session, architecture) : await BuildAsync(session, architecture).ConfigureAwait(false);
+            var path = session.Packages.Count > 0 ? FindGiven(session, architecture) : await FindOwnAsync(session, architecture).ConfigureAwait(false);
             packages[architecture] = await ReadAsync(new FileInfo(path), session.Cancellation).ConfigureAwait(false);
         }
 
         return packages;
     }
+
+    /// <param name="lines">Those of a file <c>SHA256SUMS</c>.</param>
+    public static string? FindSum(IEnumerable<string> lines, string file) => lines
+        .Select(line => line.Split([' ', '*', '\r'], StringSplitOptions.RemoveEmptyEntries))
+        .FirstOrDefault(words => words is [_, var name] && name == file)?[0];
 
     private static string FindGiven(SetupSession session, string architecture)
     {
@@ -31,33 +35,21 @@ internal sealed record DebianPackage(string Path, string Sha256)
     {
         await using var content = file.OpenRead();
         var hash = Convert.ToHexStringLower(await SHA256.HashDataAsync(content, cancellation).ConfigureAwait(false));
-        var listed = file.Directory!.EnumerateFiles("SHA256SUMS").SelectMany(sums => File.ReadLines(sums.FullName))
-            .Select(line => line.Split([' ', '*'], StringSplitOptions.RemoveEmptyEntries))
-            .FirstOrDefault(words => words is [_, var name] && name == file.Name);
-        return listed is null || listed[0] == hash
+        var listed = FindSum(file.Directory!.EnumerateFiles("SHA256SUMS").SelectMany(sums => File.ReadLines(sums.FullName)), file.Name);
+        return listed is null || listed == hash
             ? new DebianPackage(file.FullName, hash)
             : throw new SetupException($"{file.FullName} does not match SHA256SUMS beside it. Download it again.");
     }
 
-    private static async Task<string> BuildAsync(SetupSession session, string architecture)
+    private static Task<string> FindOwnAsync(SetupSession session, string architecture)
     {
-        const string Script = "src/packaging/build";
-        var version = typeof(DebianPackage).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
-        var name = $"actors_{version.Split('+')[0]}_{architecture}.deb";
-        var checkout = new DirectoryInfo(AppContext.BaseDirectory);
-        while (checkout is not null && !File.Exists($"{checkout.FullName}/{Script}"))
-            checkout = checkout.Parent;
-        if (checkout is null || !OperatingSystem.IsLinux())
-            throw new SetupException($"The machines need the Debian package. Add -package {name}. A checkout on Linux builds it: {Script} deb");
-
-        // A package that is newer than this program is used again, so that a repeated command changes nothing.
-        var package = $"{checkout.FullName}/artifacts/{name}";
-        if (File.GetLastWriteTimeUtc(package) > Directory.EnumerateFiles(AppContext.BaseDirectory, "*.dll").Max(File.GetLastWriteTimeUtc))
-            return package;
-        session.Host.Report("Building", $"{name}, which takes some minutes");
-        using var build = Process.Start(new ProcessStartInfo("bash", [Script, "deb", "artifacts", architecture]) { WorkingDirectory = checkout.FullName })!;
-        await using var kill = session.Cancellation.Register(() => build.Kill(entireProcessTree: true));
-        await build.WaitForExitAsync(session.Cancellation).ConfigureAwait(false);
-        return build.ExitCode == 0 ? package : throw new SetupException($"{Script} failed. No machine was changed.");
+        var assembly = typeof(DebianPackage).Assembly;
+        var version = assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
+        var name = $"actors_{version}_{architecture}.deb";
+        var release = session.ReleaseUrl ?? assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(item => item.Key == "ReleaseUrl")?.Value;
+        if (release is not null)
+            return ReleaseDownload.ProvideAsync(session, release, name);
+        return CheckoutBuild.Find(session, version, architecture)?.ProvideAsync(name) ?? throw new SetupException(
+            $"This pbm is of no release and of no checkout, so it has no Debian package. Add -package {name}, or set {SetupSession.ReleaseVariable}.");
     }
 }

@@ -1,5 +1,6 @@
 using System.Net;
 using Actors.Ingress;
+using Actors.Machine;
 
 namespace Actors.Setup;
 
@@ -22,6 +23,10 @@ internal static class MachineChecks
         return own.Concat(twins.Select(named =>
             $"{string.Join(" and ", named.Select(machine => machine.Destination))} have the same name, {named.Key}. Change it with hostnamectl."));
     }
+
+    public static IEnumerable<string> OfRestic(IEnumerable<MachineFacts> machines) => machines.Where(machine => Restic.IsTooOld(machine.ResticVersion))
+        .Select(machine => $"{machine.Destination} has or offers restic {machine.ResticVersion}. Backups need 0.14 or later. "
+            + "Run there: apt install restic && restic self-update");
 
     /// <summary>For a new region. A machine with data passes only if the same command began its setup.</summary>
     public static IEnumerable<string> OfNewRegion(RegionLayout layout) => layout.Machines
@@ -55,6 +60,8 @@ internal static class MachineChecks
         // A member's lack of room must not prevent new machines.
         if (machine.Setup is not null && machine.HasData)
             yield break;
+        if (machine.HasEngineOfSnap)
+            yield return "has Docker from snap, which may not mount the files of tasks. Save its containers, and run: snap remove docker";
         if (machine.MemoryMb < MinMemoryMb)
             yield return $"has {machine.MemoryMb} MiB of memory, and needs {MinMemoryMb} MiB.";
         if (machine.FreeDiskMb < MinDiskMb)

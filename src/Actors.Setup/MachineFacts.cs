@@ -47,6 +47,11 @@ public sealed class MachineFacts(string destination, string text, DateTimeOffset
 
     public bool HasEngine => _values.Contains("engine");
 
+    public bool HasEngineOfSnap => _values.Contains("snap");
+
+    /// <summary>The version that is installed, or else the one that apt offers, or "".</summary>
+    public string ResticVersion => Text("restic");
+
     public bool IsInstalled => _values.Contains("installed");
 
     public bool IsRunning => _values.Contains("running");

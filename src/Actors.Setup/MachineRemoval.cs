@@ -13,15 +13,17 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
     /// <returns>False: the user declined the plan.</returns>
     public async Task<bool> RunAsync()
     {
-        var others = await ExamineOthersAsync().ConfigureAwait(false);
         var nodes = await ListOwnNodesAsync().ConfigureAwait(false);
-        await CheckAsync(others, nodes).ConfigureAwait(false);
+        var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
+        var server = peers.FirstOrDefault(peer => IsOwn(peer, nodes));
+        var others = await ExamineOthersAsync(server).ConfigureAwait(false);
+        await CheckAsync(others, nodes, peers, isServer: server is not null).ConfigureAwait(false);
         var layout = RegionLayout.Of(others, wantedInterface: null);
         if (!Confirm(layout))
             return false;
         foreach (var node in nodes.Where(RegionProof.IsReady))
             await session.Host.DrainAsync(node.Id).ConfigureAwait(false);
-        await RetireAsync(nodes).ConfigureAwait(false);
+        await RetireAsync(nodes, server).ConfigureAwait(false);
         await RearrangeAsync(layout).ConfigureAwait(false);
         return true;
     }
@@ -31,9 +33,12 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
         ? null
         : $"Without {name}, {othersAlive} of {servers} servers would run, which is no majority. Start the others, or add machines first.";
 
-    private async Task<List<MachineFacts>> ExamineOthersAsync()
+    private bool IsOwn(ApiPeer peer, List<ApiNode> nodes) =>
+        peer.Id == name || (RegionProof.IsNameless(peer) && nodes.Exists(node => peer.Address.Split(':')[0] == node.Address));
+
+    private async Task<List<MachineFacts>> ExamineOthersAsync(ApiPeer? server)
     {
-        await _proof.CheckServersAreKnownAsync(context.Machines.Keys).ConfigureAwait(false);
+        await _proof.CheckServersAreKnownAsync([.. context.Machines.Keys, server?.Id ?? name]).ConfigureAwait(false);
         var reachable = context.Machines.Where(machine => !isGone || machine.Key != name).Select(machine => machine.Value);
         var machines = await session.ExamineAsync(reachable).ConfigureAwait(false);
         SetupException.ThrowIfAny(MachineChecks.OfExistingRegion(RegionLayout.Of(machines, null), context.Authority));
@@ -43,14 +48,13 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
     private async Task<List<ApiNode>> ListOwnNodesAsync() =>
         [.. (await region.Nodes.ListAsync(session.Cancellation).ConfigureAwait(false)).Where(node => node.Name == name)];
 
-    private async Task CheckAsync(List<MachineFacts> others, List<ApiNode> nodes)
+    private async Task CheckAsync(List<MachineFacts> others, List<ApiNode> nodes, IReadOnlyList<ApiPeer> peers, bool isServer)
     {
-        var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
         var servers = peers.Select(server => server.Id).ToList();
         var othersAlive = others.Count(machine => machine.IsRunning && servers.Contains(machine.Name));
         string?[] problems =
         [
-            servers.Contains(name) ? FindMajorityProblem(name, servers.Count, othersAlive) : null,
+            isServer ? FindMajorityProblem(name, servers.Count, othersAlive) : null,
             isGone && nodes.Exists(RegionProof.IsReady) ? $"Node {name} is ready. Leave out -gone." : null,
             await FindVolumesAsync(nodes).ConfigureAwait(false),
         ];
@@ -74,11 +78,11 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
         return session.Host.Confirm();
     }
 
-    private async Task RetireAsync(List<ApiNode> nodes)
+    private async Task RetireAsync(List<ApiNode> nodes, ApiPeer? server)
     {
         if (!isGone)
             await new RemoteShell(session, context.Machines[name]).RunAsync("retire").ConfigureAwait(false);
-        await _proof.RemoveServerAsync(name).ConfigureAwait(false);
+        await _proof.RemoveServerAsync(name, server?.Address).ConfigureAwait(false);
         foreach (var node in nodes)
             await region.Nodes.PurgeAsync(node.Id, session.Cancellation).ConfigureAwait(false);
     }

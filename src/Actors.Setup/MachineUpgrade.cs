@@ -18,6 +18,7 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
     {
         var machines = await session.ExamineAsync(destinations).ConfigureAwait(false);
         CheckMembers(machines);
+        session.CheckRestic(machines);
         _packages = await DebianPackage.ProvideAsync(session, KeepsPackage ? [] : machines).ConfigureAwait(false);
         _host.Report("Context", context.Name);
 

@@ -20,7 +20,7 @@ public sealed record RegionLayout(IReadOnlyList<PlannedMachine> Machines)
 
     public IReadOnlyList<PlannedMachine> Servers => [.. Machines.Where(machine => machine.IsServer)];
 
-    public IReadOnlyList<string> ServerUrls => [.. Servers.Select(server => $"https://{HostText.WithPort(server.Facts.Host, 4646)}")];
+    public IReadOnlyList<string> ServerUrls => [.. Servers.Select(UrlOf)];
 
     public bool IsPrivate => Machines.All(machine => machine.Link.IsPrivate);
 
@@ -41,6 +41,8 @@ public sealed record RegionLayout(IReadOnlyList<PlannedMachine> Machines)
             .ThenByDescending(own => machines.Count(other => other.Addresses.Any(address => IsNeighbor(own, address))))
             .First();
     }
+
+    public static string UrlOf(PlannedMachine server) => $"https://{HostText.WithPort(server.Facts.Host, 4646)}";
 
     public string SetupOf(PlannedMachine machine) =>
         WriteSetup(machine.Facts.Name, machine.Link.Interface, machine.Link.Address.ToString(), machine.Facts.PublicAddress, machine.IsServer);

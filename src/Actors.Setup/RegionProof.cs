@@ -55,14 +55,18 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
 
     public static bool IsReady(ApiNode node) => node.Status == "ready";
 
+    /// <summary>The others forget the name of a server that has stopped in order, and list it by its address.</summary>
+    public static bool IsNameless(ApiPeer peer) => peer.Id == peer.Address;
+
     public async Task<List<ApiNode>> ListReadyNodesAsync() => [.. (await region.Nodes.ListAsync(session.Cancellation).ConfigureAwait(false)).Where(IsReady)];
 
     /// <summary>Without all servers, a layout would appoint further ones.</summary>
     public async Task CheckServersAreKnownAsync(IEnumerable<string> names)
     {
         var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
-        SetupException.ThrowIfAny(peers.Select(peer => peer.Id).Except(names)
-            .Select(name => $"This context does not know how to reach server {name} over SSH. Name all machines once: pbm machine add <user@host>..."));
+        SetupException.ThrowIfAny(peers.ExceptBy(names, peer => peer.Id).Select(peer => IsNameless(peer)
+            ? $"The server at {peer.Address} does not run. Start it. If it is gone: pbm operator raft remove-peer -peer-address {peer.Address}"
+            : $"This context does not know how to reach server {peer.Id} over SSH. Name all machines once: pbm machine add <user@host>..."));
     }
 
     /// <summary>Waits until the region has the servers and nodes of a layout.</summary>
@@ -84,16 +88,17 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
     });
 
     /// <summary>Removes the server of a stopped agent, if it has one. The others refuse that until they have noticed it, and have a leader.</summary>
-    public Task RemoveServerAsync(string name) => WaitAsync(async () =>
+    /// <param name="address">Its address among the servers; null: it was none.</param>
+    public Task RemoveServerAsync(string name, string? address) => WaitAsync(async () =>
     {
         var peers = await region.Operator.ListPeersAsync(session.Cancellation).ConfigureAwait(false);
-        if (peers.Any(peer => peer.Leader) && peers.All(peer => peer.Id != name))
+        if (peers.Any(peer => peer.Leader) && peers.All(peer => peer.Id != name && peer.Address != address))
         {
             await region.Agent.ForceLeaveAsync(name, session.Cancellation).ConfigureAwait(false);
             return null;
         }
 
-        await region.Operator.RemovePeerAsync(new RaftPeer(name), session.Cancellation).ConfigureAwait(false);
+        await region.Operator.RemovePeerAsync(address is null ? new RaftPeer(name) : new RaftPeer(null, address), session.Cancellation).ConfigureAwait(false);
         return $"Server {name} still counts for the majority. See: pbm operator raft list-peers";
     });
 
@@ -110,9 +115,10 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
     });
 
     /// <summary>Runs a service in a <c>bridge</c> network on each node, and lets the nodes connect to all of them.</summary>
+    /// <param name="needsBackup">Also waits for a backup of the region, which is due as soon as it has a job.</param>
     /// <returns>The number of connections between different nodes. All of them work.</returns>
     /// <exception cref="SetupException">One does not work. The message names its nodes and its port.</exception>
-    public async Task<int> ConnectServicesAsync()
+    public async Task<int> ConnectServicesAsync(bool needsBackup)
     {
         var nodes = await ListReadyNodesAsync().ConfigureAwait(false);
         var targets = Math.Min(MaxTargets, nodes.Count(node => node.SchedulingEligibility == "eligible"));
@@ -125,6 +131,8 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
         try
         {
             await WaitAsync(() => FindBrokenConnectionsAsync(sources * targets)).ConfigureAwait(false);
+            if (needsBackup)
+                await WaitAsync(FindBackupProblemAsync).ConfigureAwait(false);
             return (sources * targets) - Math.Min(sources, targets);
         }
         finally
@@ -148,12 +156,24 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
         return string.Join('\n', ["A small service did not start on all nodes. See: pbm doctor", .. reasons]);
     }
 
-    private async Task WaitAsync(Func<Task<string?>> findProblem)
+    private async Task<string?> FindBackupProblemAsync()
+    {
+        var backups = await region.Operator.GetSnapshotScheduleAsync(session.Cancellation).ConfigureAwait(false);
+        if (backups.RecoveryPoint is null || backups.RecoveryProblem.Length > 0)
+            return $"The region runs, but has made no backup in {backups.Target}. {backups.RecoveryProblem}".TrimEnd();
+        session.Host.ReportSuccess($"The region has a backup in {backups.Target}");
+        return null;
+    }
+
+    /// <summary>Asks until there is no problem any more. A region that does not answer is one.</summary>
+    /// <param name="within">Null: as long as an agent takes to start.</param>
+    /// <exception cref="SetupException">The time is over. The message is the last problem.</exception>
+    public async Task WaitAsync(Func<Task<string?>> findProblem, TimeSpan? within = null)
     {
         var begun = session.Host.Time.GetTimestamp();
         while (await TryAsync().ConfigureAwait(false) is { } problem)
         {
-            if (session.Host.Time.GetElapsedTime(begun) > Patience)
+            if (session.Host.Time.GetElapsedTime(begun) > (within ?? Patience))
                 throw new SetupException(problem);
             await Task.Delay(Pause, session.Cancellation).ConfigureAwait(false);
         }

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Actors.Connection;
 using Actors.Connection.Answers;
 using Actors.Tls;
@@ -8,6 +9,8 @@ namespace Actors.Setup;
 /// <summary>Brings machines to a <see cref="RegionLayout"/> from whatever state they are in, so an interrupted command can be repeated.</summary>
 internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
 {
+    private static readonly TimeSpan ConnectWithin = TimeSpan.FromSeconds(8);
+
     private readonly ISetupHost _host = session.Host;
     private readonly SiteFiles _site = session.Site;
 
@@ -16,7 +19,8 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
     /// <summary>Checks the network, shows the plan, and asks whether to carry it out.</summary>
     public async Task<bool> ConfirmAsync()
     {
-        SetupException.ThrowIfAny(await FindClosedPortsAsync().ConfigureAwait(false));
+        var fromHere = Task.WhenAll(layout.Servers.Where(server => server.NeedsToken).Select(FindClosedApiAsync));
+        SetupException.ThrowIfAny([.. await FindClosedPortsAsync().ConfigureAwait(false), .. (await fromHere.ConfigureAwait(false)).OfType<string>()]);
         ShowPlan();
         return _host.Confirm();
     }
@@ -90,7 +94,7 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
         using var region = _host.Connect(context);
         var proof = new RegionProof(session, region);
         await proof.WaitForLayoutAsync(layout).ConfigureAwait(false);
-        var connections = await proof.ConnectServicesAsync().ConfigureAwait(false);
+        var connections = await proof.ConnectServicesAsync(needsBackup: _site.Settings.BackupTarget is not null).ConfigureAwait(false);
         _host.ReportSuccess(layout.Machines.Count == 1
             ? "1 node ready, and a service on it answers"
             : $"{layout.Machines.Count} nodes ready, {connections} of {connections} connections between services work");
@@ -111,6 +115,28 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
                 + $"Open the firewall there (ufw allow from {machine.Link.Address}), or choose another network with -interface.";
         })).ConfigureAwait(false);
         return problems.OfType<string>();
+    }
+
+    // A connection that is refused has arrived.
+    private async Task<string?> FindClosedApiAsync(PlannedMachine server)
+    {
+        var url = new Uri(RegionLayout.UrlOf(server));
+        if (!HttpClient.DefaultProxy.IsBypassed(url) && HttpClient.DefaultProxy.GetProxy(url) is not null)
+            return null;
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(session.Cancellation);
+        deadline.CancelAfter(ConnectWithin);
+        using var probe = new TcpClient();
+        try
+        {
+            await probe.ConnectAsync(server.Facts.Host, url.Port, deadline.Token).ConfigureAwait(false);
+            return null;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException && !session.Cancellation.IsCancellationRequested)
+        {
+            return e is SocketException { SocketErrorCode: SocketError.ConnectionRefused }
+                ? null
+                : $"This machine cannot reach {url.Authority}, where commands go. Open the firewall there (ufw allow 80,443,4646/tcp).";
+        }
     }
 
     private void ShowPlan()

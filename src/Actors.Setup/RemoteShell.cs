@@ -10,72 +10,74 @@ namespace Actors.Setup;
 internal sealed class RemoteShell(SetupSession session, string destination)
 {
     private const int SshFailed = 255;
-    private const int MaxOutputBytes = 1024 * 1024;
     private const int ShownLines = 15;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(30);
 
     public static string Steps { get; } = ReadSteps();
+
+    private SshConnection Connection => session.Connections.To(destination, session.Host.CanPrompt);
 
     /// <summary>A line of a script that calls a step.</summary>
     public static string Step(string name, params IEnumerable<string> arguments) => string.Join(' ', arguments.Select(ShellWord.Quote).Prepend(name));
 
     public static string Encode(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
-    /// <summary>Runs a script. It travels on standard input, so that its tokens appear in no list of processes.</summary>
-    /// <returns>Its standard output.</returns>
+    /// <returns>The standard output of the script.</returns>
     /// <exception cref="SetupException">It failed, or the machine cannot be reached.</exception>
-    public async Task<string> RunAsync(params IEnumerable<string> lines)
-    {
-        using var script = new MemoryStream(Encoding.UTF8.GetBytes($"{Steps}\n{{\n{string.Join('\n', lines)}\n}} </dev/null\n"));
-        return await RunAsRootAsync("sh -s", script).ConfigureAwait(false);
-    }
+    public Task<string> RunAsync(params IEnumerable<string> lines) => CheckAsync(deadline => Connection.RunAsync(string.Join('\n', lines), deadline));
 
     public async Task InstallAsync(DebianPackage package)
     {
         await using var content = File.OpenRead(package.Path);
-        await RunAsRootAsync("sh -c \"mkdir -p /var/cache/actors && cat >/var/cache/actors/actors.deb\"", content).ConfigureAwait(false);
+        await RunAsync("mkdir -p $work").ConfigureAwait(false);
+        await CheckAsync(deadline => Connection.UploadAsync(content, "$work/actors.deb", deadline)).ConfigureAwait(false);
         await RunAsync(Step("install_package", package.Sha256)).ConfigureAwait(false);
     }
+
+    /// <summary>Returns when the machine has begun to shut down.</summary>
+    public Task RebootAsync() => CheckAsync(async deadline =>
+    {
+        // The machine may close the connection before it has answered.
+        await RunAsync("true").ConfigureAwait(false);
+        var outcome = await Connection.RunAsync("systemctl --no-block reboot", deadline).ConfigureAwait(false);
+        return outcome.ExitCode == SshFailed ? outcome with { ExitCode = 0 } : outcome;
+    });
 
     /// <exception cref="SetupException">The machine cannot be reached, or the user cannot become root.</exception>
     public async Task<MachineFacts> ExamineAsync()
     {
         var (text, now) = (await RunAsync("facts").ConfigureAwait(false), session.Host.Time.GetUtcNow());
-        var settings = await SshAsync(["-G", "--", destination], Stream.Null).ConfigureAwait(false);
+        var settings = await CheckAsync(new HostCommand("ssh", "-G", "--", destination).RunAsync).ConfigureAwait(false);
         var host = settings.Split('\n').Select(line => line.Trim().Split(' ', 2)).First(words => words[0] == "hostname")[1];
         var addresses = await FirstServers.AddressesOfAsync(host, session.Cancellation).ConfigureAwait(false);
         var outside = addresses.Where(address => address.AddressFamily == IPAddress.Any.AddressFamily && !IPAddress.IsLoopback(address));
         return new MachineFacts(destination, text, now) { Host = host, PublicAddress = outside.Select(address => address.ToString()).Min(StringComparer.Ordinal) };
     }
 
-    private Task<string> RunAsRootAsync(string command, Stream input)
+    private async Task<string> CheckAsync(Func<CancellationToken, Task<CommandOutcome>> run)
     {
-        string[] options = ["-T", "-o", "ConnectTimeout=20", "-o", "ServerAliveInterval=15", "-o", $"BatchMode={(session.Host.CanPrompt ? "no" : "yes")}"];
-        return SshAsync([.. options, "--", destination, $"sh -c '$([ $(id -u) = 0 ] || echo sudo -n) {command}'"], input);
-    }
-
-    private async Task<string> SshAsync(string[] arguments, Stream input)
-    {
-        var ssh = new HostCommand("ssh", arguments) { Within = Deadline, MaxOutputBytes = MaxOutputBytes, KeepsOnlyEnd = true };
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(session.Cancellation);
+        deadline.CancelAfter(Deadline);
         try
         {
-            var outcome = await ssh.RunAsync(input, session.Cancellation).ConfigureAwait(false);
+            var outcome = await run(deadline.Token).ConfigureAwait(false);
             return outcome.ExitCode == 0 ? outcome.Output.Trim() : throw Failure(Explain(outcome), outcome.Error);
         }
-        catch (HostCommandException e) when (e.Failure == CommandFailure.TimedOut)
+        catch (OperationCanceledException e) when (!session.Cancellation.IsCancellationRequested)
         {
-            throw Failure($"A step on {destination} did not end within {Deadline.TotalMinutes} minutes.", e.Error);
+            throw new SetupException($"A step on {destination} did not end within {Deadline.TotalMinutes} minutes.", e);
         }
         catch (HostCommandException e)
         {
-            throw new SetupException("Cannot run ssh. Install the client of OpenSSH.", e);
+            var isMissing = e.Failure == CommandFailure.NotStarted;
+            throw new SetupException(isMissing ? "Cannot run ssh. Install the client of OpenSSH." : $"A step on {destination} failed. {e.Message}", e);
         }
     }
 
     private string Explain(CommandOutcome ssh)
     {
         if (ssh.ExitCode == SshFailed) return $"Cannot connect to {destination}. Check that \"ssh {destination}\" works.";
-        return LastLines(ssh.Error).Contains("sudo:", StringComparison.Ordinal)
+        return Array.Exists(["sudo:", "sudo-rs:"], name => LastLines(ssh.Error).Contains(name, StringComparison.Ordinal))
             ? $"{destination} must be root, or have sudo without a password."
             : $"A step on {destination} failed. Correct the cause, and repeat the command.";
     }

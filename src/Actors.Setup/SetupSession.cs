@@ -54,13 +54,19 @@ public sealed class SetupException(string message, Exception? inner = null) : Ex
 }
 
 /// <summary>What the steps of one operation share.</summary>
-public sealed record SetupSession(ISetupHost Host, SiteFiles Site, CancellationToken Cancellation)
+public sealed record SetupSession(ISetupHost Host, SiteFiles Site, SshConnections Connections, CancellationToken Cancellation)
 {
+    /// <summary>The environment variable for <see cref="ReleaseUrl"/>.</summary>
+    public const string ReleaseVariable = "ACTORS_RELEASE_URL";
+
     /// <summary>The network interface between the machines; null: a private network that they share.</summary>
     public string? Interface { get; init; }
 
-    /// <summary>The full paths of Debian packages. Without any, they are built from the checkout.</summary>
+    /// <summary>The full paths of Debian packages. Without any, they are downloaded, or built from the checkout.</summary>
     public IReadOnlyList<string> Packages { get; init; } = [];
+
+    /// <summary>A folder with the packages of this version and their <c>SHA256SUMS</c>; null: that of the release, if this program is of one.</summary>
+    public string? ReleaseUrl { get; init; }
 
     /// <summary>Examines one machine after the other, because ssh may ask about each host key.</summary>
     /// <exception cref="SetupException">Some cannot be reached. The message names all of them.</exception>
@@ -84,11 +90,20 @@ public sealed record SetupSession(ISetupHost Host, SiteFiles Site, CancellationT
         return machines;
     }
 
+    /// <summary>An old restic forbids only a setup that asks for backups.</summary>
+    internal void CheckRestic(IEnumerable<MachineFacts> machines)
+    {
+        var problems = MachineChecks.OfRestic(machines).ToList();
+        SetupException.ThrowIfAny(Site.Settings.BackupTarget is null ? [] : problems);
+        problems.ForEach(Host.Note);
+    }
+
     /// <summary>Examines and checks machines, and gives each its role.</summary>
     internal async Task<RegionLayout> PlanAsync(IEnumerable<string> destinations)
     {
         var machines = await ExamineAsync(destinations).ConfigureAwait(false);
         SetupException.ThrowIfAny(MachineChecks.OfMachines(machines, Interface, Site.Settings.BridgeSubnet));
+        CheckRestic(machines);
         return RegionLayout.Of(machines, Interface);
     }
 }

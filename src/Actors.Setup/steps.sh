@@ -19,9 +19,11 @@ facts() {
   echo "name=$(uname -n | cut -d. -f1)"
   echo "architecture=$(dpkg --print-architecture 2>/dev/null)"
   echo "memory=$(awk '/^MemTotal/ { print int($2 / 1024) }' /proc/meminfo)"
-  echo "disk=$(df -Pm /var/lib | awk 'NR == 2 { print $4 }')"
+  echo "disk=$(df -Pk /var/lib | awk 'NR == 2 { print int($4 / 1024) }')"
   [ ! -d /run/systemd/system ] || echo "systemd=yes"
   if has docker || has podman; then echo "engine=yes"; fi
+  [ ! -e /snap/bin/docker ] || has dockerd || echo "snap=yes"
+  echo "restic=$({ restic version || apt-cache policy restic | grep Candidate; } 2>/dev/null | awk '{ print $2 }')"
   if [ "$(dpkg-query -W -f '${db:Status-Status}' actors 2>/dev/null)" = installed ]; then echo "installed=yes"; fi
   [ ! -e $work/installed ] || echo "package=$(cat $work/installed)"
   [ ! -d $data/server ] || echo "data=yes"
@@ -31,7 +33,8 @@ facts() {
   for file in $data/tls/ca.pem /etc/actors/setup.hocon /etc/actors/site.hocon /etc/actors/site_servers.hocon; do
     [ ! -e "$file" ] || echo "${file##*/}=$(base64 -w 0 "$file")"
   done
-  ip -o -4 address show scope global | awk '!seen[$2]++ && $4 ~ /\// { print "address=" $2 " " $4 }'
+  # An address with a peer has no prefix of its own.
+  ip -o -4 address show scope global | awk '!seen[$2]++ { print "address=" $2 " " $4 ($4 ~ /\// ? "" : "/32") }'
   ss -Hltn | awk '{ sub(/.*:/, "", $4); print "port=" $4 }'
   echo "time=$(date +%s)"
 }
@@ -57,7 +60,7 @@ install_dependencies() {
   has update-ca-certificates || set -- "$@" ca-certificates
   [ -x /usr/lib/cni/bridge ] || [ -x /opt/cni/bin/bridge ] || set -- "$@" containernetworking-plugins
   [ -n "$without_engine" ] || has docker || has podman || set -- "$@" docker.io
-  [ $# -gt 0 ] || return 0
+  [ $# -gt 0 ] || ! has_icu || return 0
 
   # "update" has no option to wait for its lock. If it fails otherwise, the lists may still be good enough.
   for _ in $(seq 120); do
@@ -68,8 +71,13 @@ install_dependencies() {
     if apt-cache policy docker-cli 2>/dev/null | grep -q 'Candidate: [0-9]'; then set -- "$@" docker-cli; fi
     if grep -qs Y /sys/module/apparmor/parameters/enabled; then set -- "$@" apparmor; fi ;;
   esac
-  apt_install "$@"
+  [ $# = 0 ] || apt_install "$@"
+
+  # Only .NET programs that run without a container need it. Its name has the version.
+  has_icu || apt_install "$(apt-cache pkgnames libicu | grep -x 'libicu[0-9]*' | sort | tail -n 1)" || true
 }
+
+has_icu() { ldconfig -p | grep -q 'libicuuc\.so'; }
 
 # install_package SHA256: installs the uploaded package, which restarts a running agent.
 install_package() {

@@ -25,6 +25,16 @@ public static class PemFiles
         }
     }
 
+    /// <summary>Reads a certificate with which this program shows who it is.</summary>
+    /// <exception cref="TlsException">One of the files can't be used.</exception>
+    public static X509Certificate2 LoadForTls(string certificate, string key)
+    {
+        // The copy takes time, and only Windows needs it.
+        if (!OperatingSystem.IsWindows()) return Load(certificate, key);
+        using var inMemory = Load(certificate, key);
+        return inMemory.CopyForTls();
+    }
+
     /// <summary>Reads all certificates of a file.</summary>
     /// <exception cref="TlsException">It can't be read, or contains none.</exception>
     public static X509Certificate2Collection LoadAll(string file)

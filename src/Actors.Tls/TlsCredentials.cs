@@ -164,7 +164,7 @@ public sealed class TlsCredentials : IDisposable
     private Loaded Load()
     {
         var texts = ReadTexts();
-        var certificate = PemFiles.Load(_cert, _key);
+        var certificate = PemFiles.LoadForTls(_cert, _key);
         var chain = PemFiles.LoadAll(_cert);
         chain.RemoveAt(0);
         return new Loaded(certificate, SslStreamCertificateContext.Create(certificate, chain, offline: true), PemFiles.LoadAll(_ca), texts);

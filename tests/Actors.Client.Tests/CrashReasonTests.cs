@@ -90,6 +90,7 @@ public sealed class CrashReasonTests
     [InlineData(Node, "TypeError: DATABASE_URL is not set")]
     [InlineData(Go, "panic: runtime error: index out of range [3] with length 0")]
     [InlineData("Stack overflow.\nRepeated 9 times:\n--------\n   at Program.F()\n--------\n   at Program.Main()", "Stack overflow.")]
+    [InlineData("Process terminated.\nCouldn't find a valid ICU package.\n   at Program.Main()", "Process terminated. Couldn't find a valid ICU package.")]
     [InlineData(Java + "\n" + Node, "TypeError: DATABASE_URL is not set")]
     [InlineData(Dotnet + "\nPort 80 is taken", "Port 80 is taken")]
     [InlineData("Starting\n  no configuration file\n\n", "no configuration file")]

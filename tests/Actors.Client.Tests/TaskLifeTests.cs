@@ -282,6 +282,29 @@ public sealed class TaskLifeTests
         Assert.Equal(["init", "main", "init", "main"], Order(client, allocation));
     }
 
+    [Fact]
+    public async Task A_shutdown_stops_groups_before_those_that_they_need_and_the_next_agent_starts_them()
+    {
+        await using var client = await TestClient.StartAsync();
+        var order = Path.Combine(client.Data, "order");
+        TaskGroup Group(string name, string pause) =>
+            Given.Job(Given.Shell("main", $"trap 'sleep {pause}; echo {name} >>{order}; exit 1' TERM; echo ready; while :; do sleep 0.02; done"))
+                .TaskGroups[0] with { Name = name, RestartPolicy = new RestartPolicy { Attempts = 0, Mode = "fail" } };
+        var job = Given.Job() with { TaskGroups = [Group("db", "0"), Group("web", "0.5") with { Meta = EquatableMap.Of((GroupOrder.MetaKey, "db")) }] };
+        var allocations = job.TaskGroups.Select(group => Given.Allocation(job) with { TaskGroup = group.Name }).ToList();
+        allocations.ForEach(allocation => client.Server.Want(allocation, job));
+        foreach (var allocation in allocations) await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "ready\n", "the task to run");
+
+        await client.Status.StopForShutdown(CancellationToken.None).WaitAsync(TestClient.Patience);
+
+        Assert.Equal(["web", "db"], File.ReadAllLines(order));
+        var stopped = await client.UntilReport(allocations[0].Id, report => report.TaskStates["main"].Restarts == 1, "the stop to be reported");
+        Assert.Equal("The node was restarted", RootCause.Of(allocations[0] with { ClientStatus = stopped.ClientStatus, TaskStates = stopped.TaskStates }));
+        await client.DropAsync();
+        await client.StartAgainAsync();
+        foreach (var allocation in allocations) await TestClient.Until(() => client.LogOf(allocation.Id, "main") == "ready\nready\n", "the task to run again");
+    }
+
     [Theory]
     [InlineData("power loss", JobTypes.Service)]
     [InlineData("power loss", JobTypes.Batch)]

@@ -15,6 +15,8 @@ public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper ou
     {
         Assert.Matches(@"c \(Debian .*install Docker and Actors", Machines.InitOutput);
         Assert.Contains("✓ 3 nodes ready, 6 of 6 connections between services work", Machines.InitOutput, StringComparison.Ordinal);
+        Assert.Equal(3, Machines.InitLogins);
+        await Machines.Database.RunAsync("ldconfig -p | grep libicuuc");
 
         var token = (string)JsonNode.Parse(await File.ReadAllTextAsync(Laptop.PathOf("contexts/prod.json")))!["Token"]!;
         var logs = await Task.WhenAll(Machines.All.Select(machine => machine.RunAsync("journalctl --no-pager; grep -v '^#' /etc/default/actors || true")));
@@ -62,6 +64,19 @@ public sealed class LaptopJourney(MachinesFixture machines, ITestOutputHelper ou
             await Task.Delay(TimeSpan.FromSeconds(3));
             return await Laptop.RunAsync("logs", "-since", begun, "shop", "web-report");
         }
+    }
+
+    [Fact]
+    public async Task After_an_update_of_a_library_a_restart_of_the_agent_replaces_the_proxy()
+    {
+        const string Users = "for p in $(pgrep -f '/pbm (agent|proxy)'); do grep -l 'libc.so.* (deleted)' /proc/$p/maps; done || true";
+        await Machines.A.RunAsync("cd /usr/lib/*-linux-gnu; cp -p libc.so.6 new; mv new libc.so.6");
+        Assert.Equal(2, (await Machines.A.RunAsync(Users)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Length);
+
+        await Machines.A.RunAsync("systemctl restart actors");
+
+        await Eventually.BecomesAsync(() => Machines.A.RunAsync(Users), users => users.Trim().Length == 0, "no program of Actors has the old library");
+        await Machines.WaitForNodesAsync();
     }
 
     [Fact]

@@ -41,8 +41,13 @@ internal static class NodeLossEndpoints
             servers,
         ];
         var survives = hasMajority && data.Count == 0 && allocations.TrueForAll(lost => lost.Obstacle is null);
-        await request.WriteJsonAsync(new NodeLossModel(survives, [$"If node {node.Name} were lost:", .. lines.Select(line => $"  {line}")]), state.Index);
+        string[] text = [$"If node {node.Name} were lost:", .. lines.Select(line => $"  {line}")];
+        await request.WriteJsonAsync(new NodeLossModel(survives, text, allocations.ConvertAll(ToModel)), state.Index);
     }
+
+    private static LostAllocationModel ToModel(LostAllocation lost) => new(
+        lost.Allocation.Id.ToString(), lost.Allocation.JobId.Namespace, lost.Allocation.JobId.Id, lost.Allocation.TaskGroup,
+        lost.Others, IsReplaced: lost.Obstacle is null, lost.IsBatch, lost.HasStandby);
 
     private static string Describe(LostAllocation lost)
     {

@@ -106,4 +106,10 @@ internal sealed record RepositoryModel(string Repository, string Password);
 
 /// <summary>What the loss of a node would mean.</summary>
 /// <param name="Survives">Everything would run again by itself, no data would be lost, and the servers would keep their majority.</param>
-internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text);
+internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text, IReadOnlyList<LostAllocationModel> Allocations);
+
+/// <param name="Others">The instances of its group that run on other nodes.</param>
+/// <param name="IsReplaced">Another node could run it.</param>
+/// <param name="HasStandby">It is a database whose standby would take over.</param>
+internal sealed record LostAllocationModel(
+    [property: JsonPropertyName("ID")] string Id, string Namespace, string Job, string Group, int Others, bool IsReplaced, bool IsBatch, bool HasStandby);

@@ -123,6 +123,8 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
     private async Task ReadRegionAsync(PipelineStepContext context, DeployTarget target)
     {
         var nodes = (await target.ReadNodesAsync().ConfigureAwait(false)).Summary;
+        if (nodes.ContainerDriver is null && nodes.Nodes.Any(node => node.HasDockerDesktop))
+            throw new DeployException(nodes.DescribeMissingEngine("An Aspire application"));
         var driver = nodes.ContainerDriver
             ?? throw new DeployException($"The region at {target.Region.Address} has no ready node with Docker or Podman. To see why: pbm node status");
         await target.RememberJobAsync().ConfigureAwait(false);

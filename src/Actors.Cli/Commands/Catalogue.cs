@@ -85,6 +85,7 @@ internal static class Catalogue
         new("machine add", "Add machines to the region", Machines.MachineCommands.MakeAdd),
         new("machine remove", "Drain a machine and remove it from the region", Machines.MachineCommands.MakeRemove),
         new("machine upgrade", "Upgrade Actors on one machine after the other", Machines.MachineCommands.MakeUpgrade),
+        new("machine reboot", "Restart one machine after the other", Machines.MachineCommands.MakeReboot),
         new("machine script", "Print a script with which a machine joins the region", Machines.MachineCommands.MakeScript),
         new("context add", "Save the servers, the CA and a token of a region", Contexts.ContextCommands.MakeAdd),
         new("context use", "Choose the region that commands talk to", Contexts.ContextCommands.MakeUse),

@@ -28,7 +28,7 @@ internal static class HelpTopics
         ["volume"] = "Manage host volumes",
         ["db"] = "Open, dump and load the PostgreSQL of a job, and change its password",
         ["image"] = "Show the images stored in the region",
-        ["machine"] = "Set up, add, remove and upgrade machines",
+        ["machine"] = "Set up, add, remove, upgrade and reboot machines",
         ["context"] = "Save regions and switch between them",
         ["node"] = "Manage nodes and node pools",
         ["server"] = "Manage servers and connections between regions",

@@ -108,6 +108,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<LeftoverRemoved>(OnLeftoverRemoved);
         Receive<CollectNow>(now => { Ended().Where(e => now.Allocation is null || e.Id == now.Allocation).ToList().ForEach(e => Remove(e.Id)); Sender.Tell(Done.Instance); });
         Receive<RemoveEverything>(_ => RemoveAll());
+        Receive<StopForShutdown>(StopInOrder);
         Receive<Status.Failure>(failure => _log.Warning("Background work failed: {Problem}", failure.Cause.Message));
         Receive<Done>(_ => { });
     }
@@ -449,6 +450,25 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _waitForEmpty.Add(Sender);
         foreach (var id in _allocations.Keys.ToList()) Remove(id, keepLogs: false);
         TellIfEmpty();
+    }
+
+    private void StopInOrder(StopForShutdown stop)
+    {
+        if (_facts.Node is not null) Restore();
+        _leaving = true;
+        var waves = _allocations.Values.GroupBy(entry => ShutdownOrder.RankOf(_jobs.Of(entry.Allocation), entry.Allocation.TaskGroup), entry => entry.Runner)
+            .OrderByDescending(wave => wave.Key).ToList();
+        StopAsync(_life.Token).PipeTo(Sender, Self, () => Done.Instance);
+
+        async Task StopAsync(CancellationToken cancellation)
+        {
+            foreach (var wave in waves)
+                await Task.WhenAll(wave.Select(runner => StopOneAsync(runner, cancellation))).ConfigureAwait(false);
+        }
+
+        // The actor of an allocation that is being removed may end without an answer.
+        Task StopOneAsync(IActorRef runner, CancellationToken cancellation) =>
+            Task.WhenAny(runner.Ask<Done>(stop, Timeout.InfiniteTimeSpan, cancellation), runner.WatchAsync(cancellation));
     }
 
     private void TellIfEmpty()

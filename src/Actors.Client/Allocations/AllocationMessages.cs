@@ -36,6 +36,9 @@ internal sealed record RemoveAllocation(bool KeepLogs);
 /// <param name="InTurn">The whole group restarts, and <see cref="RestartTurn"/> decides when this allocation does. The answer comes before.</param>
 internal sealed record RestartAllocation(string Task, bool All = false, bool InTurn = false);
 
+/// <summary>The machine shuts down. Tasks stop in their order, and the next agent starts them again. Answered with <see cref="Tasks.Done"/>.</summary>
+internal sealed record StopForShutdown;
+
 /// <summary>Send a signal to tasks. Answered with <see cref="Tasks.Done"/>, or <see cref="Status.Failure"/>.</summary>
 /// <param name="Task">One of them; "": all that run.</param>
 /// <param name="Signal">Its name.</param>

@@ -121,6 +121,21 @@ internal sealed partial class AllocationRunner
         }
     }
 
+    private void HoldAllTasks()
+    {
+        _awaitsStop = Sender;
+        _scope.Facts.IsShuttingDown = true;
+        if (_runners.Count > 0 && !IsStopping)
+        {
+            _restart = new RestartPlan("The node is shutting down", All: false, _runners.Keys.ToHashSet(), _restart?.Held ?? new HashSet<string>());
+            CheckAnew();
+            Deregister(_runners.Keys);
+            AfterShutdownDelay(new HoldTasksNow());
+        }
+
+        Tell();
+    }
+
     private void WaitForTurn(RestartAllocation restart)
     {
         var self = Self;

@@ -36,6 +36,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
     private AllocationScope _scope;
     private KillTask? _stopping;
     private RestartPlan? _restart;
+    private IActorRef? _awaitsStop;
     private int _actorFailures;
     private bool _stopAsked;
     private bool _timeIsUp;
@@ -86,6 +87,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         Receive<UpdateAllocation>(Update);
         Receive<RemoveAllocation>(remove => { (_removing, _scope.Facts.KeepLogs) = (true, remove.KeepLogs); StopAll(); RemoveWhenOver(); });
         Receive<RestartAllocation>(RestartTasks);
+        Receive<StopForShutdown>(_ => HoldAllTasks());
         Receive<HoldTasksNow>(_ => HoldNextWave());
         Receive<SignalAllocation>(signal => ForTasks(signal.Task, runner => runner.Forward(new SignalTask(signal.Signal))));
         Receive<ShutdownDelayOver>(over => AfterLastRequests(over.Next));
@@ -289,7 +291,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
     private void Advance()
     {
         // Nothing starts while it is not known what runs, nor in the middle of a restart.
-        if (_restart is not null || !Group.Tasks.All(t => _lookedFor.Contains(t.Name))) return;
+        if (_restart is not null || _scope.Facts.IsShuttingDown || !Group.Tasks.All(t => _lookedFor.Contains(t.Name))) return;
         foreach (var task in TaskCoordinator.MayStart(Group, _states, stopping: _stopping is not null || _stopAsked))
         {
             if (!_awaitsServers) _runners[task].Tell(new StartTask());
@@ -394,6 +396,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         }
 
         Context.Parent.Tell(new AllocationChanged(report, terminal));
+        if (_registered.Running.IsEmpty) _awaitsStop?.Tell(Done.Instance);
     }
 
     private void PostrunOver(PostrunEnded ended)

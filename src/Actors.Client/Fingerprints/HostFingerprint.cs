@@ -29,6 +29,7 @@ internal static class HostFingerprint
         var (mhz, cores) = Cpu(attributes, options);
         var memory = Memory(attributes, options);
         Kernel(attributes);
+        var updates = UpdateFingerprint.TakeAsync(attributes.GetValueOrDefault("kernel.version", ""), cancellationToken);
         CertificateFingerprint.Take(attributes, options);
         NodeKeys.DiskFill.Write(attributes, Machine.DiskFill.Of(options.DataDir));
         var disk = Storage(attributes, options.DataDir, free => footprints.Written(live, free));
@@ -42,6 +43,7 @@ internal static class HostFingerprint
         NodeKeys.CreatesVolumes.Write(attributes, true);
         NodeKeys.TransfersVolumes.Write(attributes, ThisMachine.HasNamespaces);
         NodeKeys.KeepsDatabases.Write(attributes, ThisMachine.HasNamespaces);
+        foreach (var (name, value) in await updates.ConfigureAwait(false)) attributes[name] = value;
         return new HostFacts(attributes, mhz, cores, memory, disk, networks);
     }
 

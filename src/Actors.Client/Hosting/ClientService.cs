@@ -131,6 +131,7 @@ internal sealed class ClientService(
         }
 
         _proxy?.Start();
+        status.StopForShutdown = StopForShutdownAsync;
         logger.LogInformation("Client {NodeId} ({NodeName}) is starting with {Count} allocations from {DataDir}", status.NodeId, options.NodeName, remembered.Count, data);
     }
 
@@ -164,6 +165,13 @@ internal sealed class ClientService(
     {
         await StopAsync(CancellationToken.None).ConfigureAwait(false);
         foreach (var driver in (IEnumerable<ITaskDriver>)[.. drivers, .. _plugins]) await driver.DisposeAsync().ConfigureAwait(false);
+    }
+
+    private async Task StopForShutdownAsync(CancellationToken cancellationToken)
+    {
+        logger.LogInformation("The machine is shutting down. Stopping {Count} allocations", status.Allocations);
+        await _agent.Ask<Done>(new StopForShutdown(), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
+        if (_proxy is { } proxy) await proxy.StopProxyAsync(cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The agent's own environment, without what hosting .NET left in it.</summary>

@@ -46,6 +46,9 @@ public sealed class ClientStatus
     /// <summary>How the node's proxy is; null: there is none.</summary>
     public Func<ProxyStatus?> Ingress { get; internal set; } = () => null;
 
+    /// <summary>Stops all tasks in their order and then the proxy, because the machine shuts down. The next agent starts them again.</summary>
+    public Func<CancellationToken, Task> StopForShutdown { get; internal set; } = _ => Task.CompletedTask;
+
     /// <summary>Adds servers to those that the client may connect to.</summary>
     /// <param name="servers">The addresses of their client links, <c>host:port</c>.</param>
     public void AddServers(IReadOnlyList<string> servers) => AddedServers = [.. AddedServers.Union(servers)];

@@ -141,7 +141,7 @@ internal sealed partial class ProxySupervisor(
         }
     }
 
-    /// <summary>Connects to the proxy. Starts one where none runs, or one of another version, which then takes over.</summary>
+    /// <summary>Connects to the proxy. Starts one where none runs, or where it has another version or old libraries. That one takes over.</summary>
     /// <param name="hasSuccessor">Another one has taken over from the last one: it may not answer yet.</param>
     private async Task<ProxyClient> ReachAsync(bool hasSuccessor)
     {
@@ -152,7 +152,7 @@ internal sealed partial class ProxySupervisor(
             if (await ProxyClient.ConnectAsync(directory, _stop.Token).ConfigureAwait(false) is { } running)
             {
                 var reply = await running.AskAsync(new ProxyRequest { Status = true }, _stop.Token).ConfigureAwait(false);
-                if (reply.Status?.Version == options.Version) return running;
+                if (reply.Status?.Version == options.Version && !ProcessTable.UsesRemovedLibrary(reply.Status.Pid)) return running;
                 replaced = reply.Status?.Pid ?? 0;
                 running.Dispose();
                 if (!reply.HasLeft) break;

@@ -19,6 +19,9 @@ internal static partial class StackTraces
         if (header < 0 || !Trace().IsMatch(lines[^1])) return null;
 
         var exception = Header().Match(lines[header]).Groups["text"].Value;
+
+        // Since .NET 10, the message of a failure that ends the process has a line of its own.
+        if (exception == "Process terminated." && lines.ElementAtOrDefault(header + 1) is { } message && !Trace().IsMatch(message)) exception += $" {message}";
         var cause = lines.Skip(header + 1).Select(line => Cause().Match(line)).LastOrDefault(match => match.Success);
         return cause is null ? exception : $"{exception.TrimEnd('.')}. Caused by {cause.Groups["text"].Value}";
     }

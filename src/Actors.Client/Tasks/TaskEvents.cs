@@ -10,7 +10,8 @@ internal static class TaskEvents
 {
     /// <summary>A run is over.</summary>
     /// <param name="failedCheck">The reason for which a check has ended it, or null.</param>
-    public static TaskEvent Terminated(RunEnded ended, TaskOrigin origin, string? failedCheck, DateTimeOffset at)
+    /// <param name="isOfNode">It has ended because the machine went off.</param>
+    public static TaskEvent Terminated(RunEnded ended, TaskOrigin origin, string? failedCheck, bool isOfNode, DateTimeOffset at)
     {
         var exit = ended.Exit;
         var details = new Dictionary<string, string>
@@ -22,6 +23,7 @@ internal static class TaskEvents
         if ((exit.Error ?? ended.LastErrorLine) is { } line) details[TaskEvent.LastErrorLine] = line;
         if (ended.Migrations is { } migrations) details[TaskEvent.AppliedMigrations] = migrations;
         if (failedCheck is not null) details[TaskEvent.CheckError] = failedCheck;
+        if (isOfNode) details[TaskEvent.NodeRestart] = "true";
         ExitAdvice.AddTo(details, ended, origin);
         return new TaskEvent(
             TaskEventTypes.Terminated, at,

@@ -180,7 +180,9 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
     private void Ended(RunEnded ended)
     {
         _context.Counters.Exited(_origin.Allocation, ended.Exit);
-        Happened(TaskEvents.Terminated(ended, _origin, _runFailed ? _restartReason : null, _context.Time.GetUtcNow()));
+        var facts = _origin.Scope.Facts;
+        var isOfNode = facts.IsShuttingDown || (facts.Rebooted && ended.Exit.Interrupted && _running!.Recovered);
+        Happened(TaskEvents.Terminated(ended, _origin, _runFailed ? _restartReason : null, isOfNode, _context.Time.GetUtcNow()));
         _phase = TaskPhase.Cleaning;
         RunEnding.CleanAsync(_running!, _hooks, _context.Time, _life.Token).PipeTo(Self, success: () => new RunCleaned(ended.Exit), failure: _ => new RunCleaned(ended.Exit));
     }

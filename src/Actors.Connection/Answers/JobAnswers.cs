@@ -130,6 +130,18 @@ public sealed class ApiGroupHealth : ApiObject
     public long Wanted => Json.Number("Wanted");
 }
 
+public sealed class ApiLostAllocation : ApiObject
+{
+    public string Group => Json.Text("Group");
+    public bool HasStandby => Json.Flag("HasStandby");
+    public string Id => Json.Text("ID");
+    public bool IsBatch => Json.Flag("IsBatch");
+    public bool IsReplaced => Json.Flag("IsReplaced");
+    public string Job => Json.Text("Job");
+    public string Namespace => Json.Text("Namespace");
+    public long Others => Json.Number("Others");
+}
+
 public sealed class ApiWakeAnswer : ApiObject
 {
     public IReadOnlyList<string> Starting => Texts("Starting");

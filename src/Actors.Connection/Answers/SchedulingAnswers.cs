@@ -124,6 +124,7 @@ public sealed class ApiNodeScore : ApiObject
 
 public sealed class ApiExplanation : ApiObject
 {
+    public IReadOnlyList<ApiLostAllocation> Allocations => List<ApiLostAllocation>("Allocations");
     public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
     public ApiMap<ApiList<ApiNodeScore>> Nodes => new(Member("Nodes"), nodes => new(nodes));
     public IReadOnlyList<string> Text => Texts("Text");

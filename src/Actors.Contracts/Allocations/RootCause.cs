@@ -33,13 +33,16 @@ public static class RootCause
     {
         string? cause = null;
         string? check = null;
-        var (stopping, hasExited) = (false, false);
+        var (stopping, hasExited, isOfNode) = (false, false, false);
         foreach (var happened in task.Events)
         {
             switch (happened.Type)
             {
                 case TaskEventTypes.Started:
-                    (stopping, hasExited) = (false, false);
+                    (stopping, hasExited, isOfNode) = (false, false, false);
+                    break;
+                case TaskEventTypes.Terminated when happened.Details?.ContainsKey(TaskEvent.NodeRestart) == true:
+                    (cause, hasExited, isOfNode) = (null, true, true);
                     break;
                 case TaskEventTypes.Killing or TaskEventTypes.RestartSignaled:
                     stopping = true;
@@ -73,7 +76,7 @@ public static class RootCause
             }
         }
 
-        if (cause is null) return null;
+        if (cause is null) return isOfNode && task.State == TaskRunState.Pending ? "The node was restarted" : null;
         cause = Sentence(cause);
         return task switch
         {

@@ -101,6 +101,9 @@ public sealed record TaskEvent(
     /// <summary>Key in <see cref="Details"/> for why a check fails.</summary>
     public const string CheckError = "check_error";
 
+    /// <summary>Key in <see cref="Details"/> of an exit that came from a shutdown of the machine.</summary>
+    public const string NodeRestart = "node_restart";
+
     /// <summary>Key in <see cref="Details"/> for the limit, in MiB, at which a task was killed.</summary>
     public const string MemoryLimit = "memory_limit_mb";
 

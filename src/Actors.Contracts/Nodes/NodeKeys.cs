@@ -51,6 +51,12 @@ public static class NodeKeys
     /// <summary>The node asks the leader before it runs a scheduled command.</summary>
     public static TypedKey<bool> TakesScheduleTurns { get; } = TypedKey.Flag("actors.schedule_turns");
 
+    /// <summary>The machine has installed updates that take effect only at its next boot.</summary>
+    public static TypedKey<bool> NeedsReboot { get; } = TypedKey.Flag("unique.os.reboot_required");
+
+    /// <summary>The version of the machine's restic; only there if it is too old for backups.</summary>
+    public static TypedKey<string?> OldRestic { get; } = TypedKey.Text("unique.backups.old_restic");
+
     /// <summary>The node's main address.</summary>
     public static TypedKey<string?> IpAddress { get; } = TypedKey.Text("unique.network.ip-address");
 

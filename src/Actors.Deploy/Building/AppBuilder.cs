@@ -13,7 +13,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     /// <summary>What the settings file says about Dockerfiles, or null.</summary>
     public BuildSettings? Settings { get; init; }
 
-    private string Engine => driver ?? nodes.ContainerDriver ?? throw new DeployException("A Dockerfile needs nodes with Docker or Podman, and no node that is ready has one.");
+    private string Engine => driver ?? nodes.ContainerDriver ?? throw new DeployException(nodes.DescribeMissingEngine("A Dockerfile"));
 
     /// <summary>Builds what was found.</summary>
     /// <exception cref="DeployException">It cannot be built, or no node could run it.</exception>
@@ -96,7 +96,8 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         else if (engine is null)
         {
             engine = nodes.ProcessDriver;
-            note = nodes.Kernel == NodeSummary.Windows ? "The build is for Windows." : "No node has a container engine.";
+            var lack = nodes.Nodes.Any(node => node.HasDockerDesktop) ? "Docker Desktop cannot pull images from the agent." : "No node has a container engine.";
+            note = nodes.Kernel == NodeSummary.Windows ? "The build is for Windows." : lack;
         }
 
         if (engine is null)

@@ -123,7 +123,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
     {
         var nodes = await Target.ReadNodesAsync().ConfigureAwait(false);
         var driver = Target.Options.Driver ?? nodes.Summary.ContainerDriver
-            ?? throw new DeployException("A compose file needs nodes with Docker or Podman, and no node that is ready has one.");
+            ?? throw new DeployException(nodes.Summary.DescribeMissingEngine("A compose file"));
         if (!NodeSummary.IsContainerDriver(driver))
             throw new DeployException($"-driver: a compose file needs docker or podman, found {driver}") { IsUsage = true };
         _known = _known with

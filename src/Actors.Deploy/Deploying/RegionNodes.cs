@@ -52,6 +52,10 @@ public sealed record RegionNodes(NodeSummary Summary, IReadOnlyList<ApiNode> All
     private static ReadyNode ToReadyNode(ApiNode node, ApiNode? details)
     {
         var drivers = node.Drivers.Where(driver => driver.Value.Healthy).Select(driver => driver.Name).ToHashSet(StringComparer.Ordinal);
-        return new ReadyNode(node.Name, details?.Attributes["cpu.arch"] ?? "", drivers) { Kernel = details?.Attributes["kernel.name"] ?? "" };
+        return new ReadyNode(node.Name, details?.Attributes["cpu.arch"] ?? "", drivers)
+        {
+            Kernel = details?.Attributes["kernel.name"] ?? "",
+            HasDockerDesktop = details?.Attributes["driver.docker.desktop"] == "true",
+        };
     }
 }

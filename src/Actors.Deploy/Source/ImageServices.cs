@@ -43,7 +43,7 @@ public static class ImageServices
         {
             Name = name,
             Driver = target.ContainerDriver
-                ?? throw new DeployException($"The image of {name} needs nodes with Docker or Podman, and no node that is ready has one."),
+                ?? throw new DeployException($"The image of {name} needs nodes with Docker Engine or Podman, and no node that is ready has one."),
             Config = EquatableMap.Of(("image", ConfigValue.Of(settings.Image))),
             Env = settings.Env,
             Resources = new Resources { CpuMhz = settings.Cpu, MemoryMb = settings.Memory ?? database?.MemoryMb ?? MemoryMb },

@@ -250,6 +250,7 @@ public sealed partial class DockerDriver : ITaskDriver
                 ($"driver.{Name}", "1"),
                 ($"driver.{Name}.version", version.Version),
                 ($"driver.{Name}.os_type", info.OSType ?? "linux"),
+                ($"driver.{Name}.desktop", info.OperatingSystem == "Docker Desktop" ? "true" : "false"),
                 ($"driver.{Name}.runtimes", string.Join(',', (info.Runtimes?.Keys ?? []).Order(StringComparer.Ordinal))),
                 ($"driver.{Name}.allowed_runtimes", string.Join(',', _options.AllowRuntimes)),
                 ($"driver.{Name}.allowed_caps", string.Join(',', capabilities)),

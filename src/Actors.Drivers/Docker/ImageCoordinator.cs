@@ -5,6 +5,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Images;
 using Actors.Drivers.Config;
+using Actors.Machine;
 using Docker.DotNet;
 using Docker.DotNet.Models;
 
@@ -113,7 +114,8 @@ internal sealed class ImageCoordinator(DockerClient engine, DockerOptions option
     private async Task LoadAsync(TaskConfig task, string archive, IProgress<DriverEvent> events, CancellationToken cancellationToken)
     {
         var path = Path.GetFullPath(archive, task.Paths.Local);
-        if (!path.StartsWith(task.Paths.Local + "/", StringComparison.Ordinal)) throw new DriverException($"config.load: \"{archive}\" leaves the task's directory", recoverable: false);
+        if (!HostPaths.IsBeneath(path, Path.GetFullPath(task.Paths.Local)))
+            throw new DriverException($"config.load: \"{archive}\" leaves the task's directory", recoverable: false);
         if (!File.Exists(path)) throw new DriverException($"config.load: there is no file \"{archive}\" in the task's directory local/. The path is relative to it, so an artifact in local/app.tar is load = \"app.tar\"", recoverable: false);
         events.Report(new DriverEvent($"Loading image from {archive}"));
         var problem = "";

@@ -65,6 +65,8 @@ internal sealed class OciLauncher(string driver, OciRuntime runtime, IsolationOp
 
     private void Prepare(TaskConfig task, OciContainer container, IsolatedLaunch launch)
     {
+        Directory.CreateDirectory(container.Bundle);
+        task = task with { Mounts = [.. NetworkFiles.Prepare(task), .. task.Mounts] };
         TaskLayer.Build(task, options.Chroot);
         var specification = OciSpec.Build(task, launch, options);
         foreach (var (host, inside) in options.Chroot)
@@ -77,9 +79,7 @@ internal sealed class OciLauncher(string driver, OciRuntime runtime, IsolationOp
             File.CreateSymbolicLink(place, link);
         }
 
-        Directory.CreateDirectory(container.Bundle);
         SupervisorScript.Write(task.Paths.Control, Supervisor.OutputOf(task), Body(container));
-        if (task.Network is { DnsServers.Count: > 0 } network) File.WriteAllText(OciSpec.ResolverFile(task), OciSpec.Resolver(network));
         foreach (var stale in (string[])[container.PidFile, container.LogFile, container.OutOfMemoryFile]) File.Delete(stale);
         var path = Path.Combine(container.Bundle, "config.json");
         File.WriteAllText(path, specification.ToJsonString());

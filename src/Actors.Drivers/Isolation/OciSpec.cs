@@ -44,19 +44,6 @@ internal static class OciSpec
     /// <summary>The path of the task's control groups: carries the node's and the allocation's id.</summary>
     public static string ControlGroupPath(TaskConfig task) => $"{IsolatedLeftovers.Root(task.NodeId)}/{task.AllocationId}.{task.Task}";
 
-    /// <summary>Where the resolver's configuration lies for a task whose group has name servers of its own.</summary>
-    public static string ResolverFile(TaskConfig task) => Path.Combine(task.Paths.Control, "resolv.conf");
-
-    /// <summary>The resolver's configuration (resolv.conf(5)) of a group's network.</summary>
-    public static string Resolver(TaskNetwork network)
-    {
-        var text = new System.Text.StringBuilder();
-        foreach (var server in network.DnsServers) text.Append("nameserver ").Append(server).Append('\n');
-        if (network.DnsSearches.Count > 0) text.Append("search ").AppendJoin(' ', network.DnsSearches).Append('\n');
-        if (network.DnsOptions.Count > 0) text.Append("options ").AppendJoin(' ', network.DnsOptions).Append('\n');
-        return text.ToString();
-    }
-
     /// <summary>The specification.</summary>
     /// <exception cref="DriverException">The task asks for what the operator doesn't allow, or for what isn't there.</exception>
     public static JsonObject Build(TaskConfig task, IsolatedLaunch launch, IsolationOptions options)
@@ -170,10 +157,6 @@ internal static class OciSpec
         yield return Mount("/sys", "sysfs", "sysfs", "nosuid", "noexec", "nodev", "ro");
         yield return Mount("/sys/fs/cgroup", "cgroup", "cgroup", "nosuid", "noexec", "nodev", "relatime", "ro");
         yield return Bind(task.Paths.Shared, "/alloc", "rw");
-        if (task.Network is { DnsServers.Count: > 0 }) yield return Bind(ResolverFile(task), "/etc/resolv.conf", "ro");
-
-        // An empty file is the mount point of an earlier start.
-        if (task.Network is { HostsFile: { Length: > 0 } hosts } && new FileInfo(Path.Combine(task.Paths.Task, "etc", "hosts")) is not { Exists: true, Length: > 0 }) yield return Bind(hosts, "/etc/hosts", "ro");
         foreach (var mount in task.Mounts)
         {
             yield return Bind(mount.HostPath, mount.TaskPath, mount.ReadOnly ? "ro" : "rw", mount.Propagation switch

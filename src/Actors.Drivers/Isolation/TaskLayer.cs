@@ -55,7 +55,9 @@ internal static class TaskLayer
     /// <summary>What is mounted read-only can't be given a place to mount something on.</summary>
     private static void MakeMountPoint(TaskMount mount, string host, string layer, string path)
     {
-        if (Path.Exists(Path.Combine(host, path)) || Path.Exists(Path.Combine(layer, path))) return;
+        // A mount on a file of the host would vanish when the host replaces that file, as it does with these two.
+        var isOnHost = Path.Exists(Path.Combine(host, path)) && mount.TaskPath is not (NetworkFiles.Hosts or NetworkFiles.Resolver);
+        if (isOnHost || Path.Exists(Path.Combine(layer, path))) return;
         var parts = path.Split('/', StringSplitOptions.RemoveEmptyEntries);
         Make(layer, host);
         for (var i = 1; i < parts.Length; i++) Make(Path.Combine([layer, .. parts[..i]]), Path.Combine([host, .. parts[..i]]));

@@ -33,6 +33,9 @@ public static class NodeFindings
         if (NodeKeys.ClockOffset.Read(node.Attributes) is { } offset)
             yield return new(node.Name, IsProblem: true, $"The clock of node {node.Name} differs from the servers' by {offset}.", "Synchronize it with NTP.");
 
+        if (NodeKeys.NeedsReboot.Read(node.Attributes))
+            yield return new(node.Name, IsProblem: false, $"Node {node.Name} has updates that need a reboot.", $"Run: pbm machine reboot {node.Name}");
+
         var hasEngine = node.Drivers.Any(driver => driver is { Key: "docker" or "podman", Value.Healthy: true });
         if (hasEngine && !node.Resources.Networks.Any(network => network.Mode == "bridge"))
         {

@@ -10,7 +10,13 @@ namespace Actors.Operations.Volumes;
 /// <summary>What would become of an allocation if its node were lost.</summary>
 /// <param name="Others">The instances of its group that run on other nodes.</param>
 /// <param name="Obstacle">Why it would not be replaced; null: it would.</param>
-public sealed record LostAllocation(Allocation Allocation, int Others, string? Obstacle);
+public sealed record LostAllocation(Allocation Allocation, int Others, string? Obstacle)
+{
+    public bool IsBatch { get; init; }
+
+    /// <summary>It is a database whose standby would take over.</summary>
+    public bool HasStandby { get; init; }
+}
 
 /// <summary>Plays through the loss of a node.</summary>
 public static class NodeLoss
@@ -27,17 +33,21 @@ public static class NodeLoss
                let job = state.FindJobVersion(allocation.JobId, allocation.JobVersion)
                where job is { Type: JobTypes.Service or JobTypes.Batch }
                orderby job.Priority descending, allocation.Name
-               select new LostAllocation(allocation, CountOthers(state, allocation), Obstacle(state, trial, job, allocation)),
+               let user = new VolumeUser(job, job.TaskGroups.First(own => own.Name == allocation.TaskGroup), allocation.NameIndex)
+               let hasStandby = state.OwnedBy(user).Any(volume => volume.SyncedStandby() is not null)
+               select new LostAllocation(allocation, CountOthers(state, allocation), hasStandby ? null : Obstacle(state, trial, job, user, allocation))
+               {
+                   IsBatch = job.Type == JobTypes.Batch,
+                   HasStandby = hasStandby,
+               },
         ];
     }
 
     private static int CountOthers(RegionState state, Allocation lost) => state.AllocationsOfJob(lost.JobId).Count(other =>
         other is { Terminal: false, ClientStatus: AllocationClientStatus.Running } && other.TaskGroup == lost.TaskGroup && other.NodeId != lost.NodeId);
 
-    private static string? Obstacle(RegionState state, TrialPlacement trial, Job job, Allocation lost)
+    private static string? Obstacle(RegionState state, TrialPlacement trial, Job job, VolumeUser user, Allocation lost)
     {
-        var user = new VolumeUser(job, job.TaskGroups.First(group => group.Name == lost.TaskGroup), lost.NameIndex);
-        if (state.OwnedBy(user).Any(volume => volume.SyncedStandby() is not null)) return null;
         if (state.HomeOf(user) == lost.NodeId) return $"It would wait for volume {string.Join(", ", user.Sources)}";
         if (user.Group.Disconnect?.Replace == false) return "Its disconnect block forbids a replacement";
         return trial.Place(job, lost.TaskGroup, new PlacementSlot(lost.NameIndex));

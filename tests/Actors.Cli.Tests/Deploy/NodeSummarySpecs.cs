@@ -15,6 +15,15 @@ public sealed class NodeSummarySpecs
     }
 
     [Fact]
+    public void Docker_Desktop_runs_no_image_of_the_region_and_says_what_works()
+    {
+        var laptop = new NodeSummary([new ReadyNode("mac", "arm64", new HashSet<string> { "docker", "raw_exec" }) { HasDockerDesktop = true }]);
+
+        Assert.Equal((null, "raw_exec"), (laptop.ContainerDriver, laptop.ProcessDriver));
+        Assert.Contains("pbm up runs .NET projects as programs", laptop.DescribeMissingEngine("A compose file"), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void An_engine_that_does_not_answer_does_not_turn_containers_into_processes() =>
         Assert.Contains("driver docker, which is not healthy", Assert.Throws<DeployException>(() => Nodes.KeptDriver(["docker"])).Message, StringComparison.Ordinal);
 }

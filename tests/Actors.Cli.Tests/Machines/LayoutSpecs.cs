@@ -1,4 +1,6 @@
+using System.Text.Json;
 using Actors.Agent.Configuration;
+using Actors.Connection.Answers;
 using Actors.Setup;
 using Actors.Testing;
 
@@ -49,6 +51,7 @@ public sealed class LayoutSpecs
     [InlineData("memory=256", "256 MiB of memory")]
     [InlineData("disk=100", "100 MiB free")]
     [InlineData("time=300", "by 300 s")]
+    [InlineData("snap=yes", "snap remove docker")]
     [InlineData("port=4647", "another program on port 4647")]
     [InlineData("name=M1", "have the same name")]
     [InlineData("name=a\"b", "Give it one of its own")]
@@ -84,6 +87,25 @@ public sealed class LayoutSpecs
     [InlineData(1, 0, false)]
     public void A_server_leaves_only_if_a_majority_remains(int servers, int othersAlive, bool mayLeave) =>
         Assert.Equal(mayLeave, MachineRemoval.FindMajorityProblem("m1", servers, othersAlive) is null);
+
+    [Theory]
+    [InlineData("0.12.1-2ubuntu0.3", true)]
+    [InlineData("0.14.0", false)]
+    [InlineData("(none)", false)]
+    public void A_restic_that_cannot_make_backups_is_named(string version, bool isNamed) =>
+        Assert.Equal(isNamed, MachineChecks.OfRestic([Facts(1, $"restic={version}")]).Any());
+
+    [Theory]
+    [InlineData("""{"Others":1}""", 1, null)]
+    [InlineData("""{"IsReplaced":true}""", 2, null)]
+    [InlineData("""{"IsReplaced":true}""", 1, "pauses while it moves")]
+    [InlineData("""{"IsReplaced":true,"HasStandby":true}""", 1, "pauses for seconds, until its standby has taken over")]
+    [InlineData("{}", 2, "pauses until the machine is back")]
+    public void A_reboot_names_what_pauses(string instance, int count, string? expected)
+    {
+        var lost = new ApiLostAllocation { Json = JsonDocument.Parse(instance).RootElement };
+        Assert.Equal(expected, MachineReboot.DescribePause([.. Enumerable.Repeat(lost, count)])?.Replace("/ in  ", "", StringComparison.Ordinal));
+    }
 
     private static RegionLayout Plan(int machines) => RegionLayout.Of([.. Enumerable.Range(1, machines).Select(number => Facts(number))], null);
 

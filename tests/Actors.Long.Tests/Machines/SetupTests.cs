@@ -34,7 +34,8 @@ public sealed class SetupTests(ITestOutputHelper output) : FreshMachinesCase(4, 
         await ExpectAsync(1, "Host key verification failed", Init);
         File.Delete(Laptop.KnownHostsFile);
         await A.RunAsync("ufw allow 22/tcp; ufw --force enable");
-        await ExpectAsync(1, $"ufw allow from {B.Address}", Init);
+        var refusal = await ExpectAsync(1, $"ufw allow from {B.Address}", Init);
+        Assert.Contains($"This machine cannot reach {A.Address}:4646", refusal, StringComparison.Ordinal);
         await A.RunAsync("ufw disable; test ! -e /etc/actors");
     }
 

@@ -74,7 +74,13 @@ public sealed class TestMachine(string name, string address, string root, string
     public async Task ShutDownAsync()
     {
         await RunAsync("systemctl --no-block poweroff");
-        await _container!.EndAsync(TimeSpan.FromMinutes(3));
+        await WaitUntilOffAsync(TimeSpan.FromMinutes(3));
+    }
+
+    /// <summary>Waits until somebody has shut the machine down, and switches it off.</summary>
+    public async Task WaitUntilOffAsync(TimeSpan within)
+    {
+        await _container!.EndAsync(within);
         await CutPowerAsync();
     }
 

@@ -30,6 +30,9 @@ public class ThreeMachines
     /// <summary>What <c>pbm machine init</c> printed.</summary>
     public string InitOutput { get; private set; } = "";
 
+    /// <summary>How many connections it has opened over SSH.</summary>
+    public int InitLogins { get; private set; }
+
     /// <summary>What the first <c>pbm up</c> printed.</summary>
     public string UpOutput { get; private set; } = "";
 
@@ -45,12 +48,14 @@ public class ThreeMachines
         foreach (var machine in All.Skip(1))
             await machine.RunAsync($"mkdir -p {Unit}; printf '[Service]\nEnvironment={CheapRuntime.Assignments}\n' >{Unit}/runtime.conf");
 
-        // Machine c has no Docker yet, and admits a user with sudo.
-        await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io; nft flush ruleset; sysctl net.ipv4.ip_forward=0");
+        // A login on machine b prints a line. Machine c has neither Docker nor ICU yet, and admits a user with sudo.
+        await Web.RunAsync("echo 'echo Welcome to b' >/root/.bashrc");
+        await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io libicu72; nft flush ruleset; sysctl net.ipv4.ip_forward=0");
         await Database.RunAsync("useradd -m admin; cp -r /root/.ssh ~admin; chown -R admin ~admin; echo 'admin ALL=NOPASSWD: ALL' >/etc/sudoers.d/admin");
         InitOutput = await Laptop.RunAsync(
             "machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile,
             A.Destination, Web.Destination, $"admin@{Database.Address}");
+        InitLogins = Laptop.SshCalls.Count(call => !call.StartsWith("-G ", StringComparison.Ordinal));
 
         await A.RunAsync($"echo {Alerts.Url} | pbm alert set -url-file -");
         await Programs.RunAsync("bash", Programs.Script("shop"), A.PathOf("/root/shop"));

@@ -7,6 +7,7 @@ using Actors.Agent.Security;
 using Actors.Api.Telemetry;
 using Actors.Cli.CommandLine;
 using Actors.Drivers.Mock;
+using Actors.Machine;
 using Actors.Server.Hosting;
 using Actors.Server.Storage;
 
@@ -42,6 +43,7 @@ internal static class AgentCommand
             Flag.List("seeds", "host:port", "Same as -join."),
             new("tls", FlagKind.Switch, "Encrypt all connections. Default: true for new agents that other machines can reach, except with -dev or with configuration files of Nomad.", Variable: "ACTORS_TLS"),
             new("join-token", FlagKind.Text, "Token to join an encrypted region, created by \"pbm server token\" or \"pbm node token\". Only needed for the first start.", "token", "ACTORS_JOIN_TOKEN"),
+            Flag.Text("join-token-file", "path", "File with a join token. It is deleted after the agent has joined, and may be missing."),
             Flag.Number("bootstrap-expect", "count", "Number of servers in the region. A leader is elected when a majority of them is connected. Default: 1."),
             Flag.Switch("accept-data-loss", "Start a server even if its database has lost acknowledged changes, for example after restoring an old backup. The lost changes are listed in server/data-loss.log in the data directory. Use it for one start only."),
             new("resolve-tags", FlagKind.Switch, "Ask container registries for the digests of image tags when a job is registered. Default: true.", Variable: "ACTORS_RESOLVE_TAGS"),
@@ -90,18 +92,21 @@ internal static class AgentCommand
         foreach (var warning in warnings.Concat(IneffectiveSettings.Find(settings)))
             await invocation.Cli.Error.WriteLineAsync($"Warning: {warning}").ConfigureAwait(false);
         manager.LimitWait(settings, invocation.Cli.Time);
-        var hasJoinToken = invocation.Setting("join-token") is not null;
-        await UnusedRegion.SetAsideAsync(settings, hasJoinToken, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
+        var tokenFile = invocation.Flags.Text("join-token-file") is { } named && invocation.Cli.FullPath(named) is var path && File.Exists(path) ? path : null;
+        var joinToken = tokenFile is null ? invocation.Setting("join-token") : TextFile.Read(tokenFile, tokenFile).Trim();
+        await UnusedRegion.SetAsideAsync(settings, joinToken is not null, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
         var (advertise, bind) = (settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress));
         await AddressWait.WaitAsync(settings, () => AgentAddresses.Advertise(advertise, bind), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
-        settings = await AutomaticTls.PrepareAsync(settings, invocation.Setting("join-token"), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
+        settings = await AutomaticTls.PrepareAsync(settings, joinToken, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
+        if (tokenFile is not null)
+            File.Delete(tokenFile);
 
         settings = FirstToken.Prepare(settings);
 
         // Programs that the agent starts inherit what is left.
         foreach (var secret in (string[])["ACTORS_JOIN_TOKEN", "NOMAD_TOKEN", ServiceManager.SocketVariable]) Environment.SetEnvironmentVariable(secret, null);
         var files = invocation.Flags.List("config");
-        return await AgentHost.RunAsync(settings, files, invocation.Cli.Out, manager.ReportReady, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
+        return await AgentHost.RunAsync(settings, files, invocation.Cli.Out, manager, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
     }
 
     /// <summary>The settings: defaults, then the files in order, then the flags.</summary>

@@ -4,19 +4,20 @@ using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Jobs;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Connection;
 using Actors.Machine;
 using Actors.Setup;
 
 namespace Actors.Cli.Commands.Machines;
 
-/// <summary><c>pbm machine init</c>, <c>add</c>, <c>script</c>, <c>upgrade</c> and <c>remove</c>.</summary>
+/// <summary><c>pbm machine init</c>, <c>add</c>, <c>script</c>, <c>upgrade</c>, <c>reboot</c> and <c>remove</c>.</summary>
 internal static class MachineCommands
 {
     private const string DefaultContext = "prod";
 
     private static readonly Flag[] InstallFlags =
     [
-        Flag.List("package", "path", "Debian package to install. Can be repeated, once for each architecture. Default: built from the checkout."),
+        Flag.List("package", "path", "Debian package to install. Can be repeated, once for each architecture. Default: that of this version, or built from the checkout."),
         Flag.Text("config", "path", $"HOCON file with further settings for all agents. It becomes /etc/actors/{SiteFiles.AllFile}."),
         Flag.Text("server-config", "path", $"HOCON file with settings for servers only, such as backups. It becomes /etc/actors/{SiteFiles.ServersFile}."),
         Confirmation.Yes,
@@ -75,6 +76,16 @@ internal static class MachineCommands
         int.MaxValue,
         InSession(UpgradeAsync));
 
+    public static Command MakeReboot() => new(
+        "machine reboot",
+        "[name]...",
+        "Restart one machine after the other. It says first which services will pause. Instances without a volume move to other nodes, and databases "
+            + "to their standbys. The next machine follows when all services work again.\n\nWithout arguments, it restarts all machines of the context.",
+        [Confirmation.Yes],
+        0,
+        int.MaxValue,
+        InSession(RebootAsync));
+
     public static Command MakeRemove() => new(
         "machine remove",
         "<name>",
@@ -121,13 +132,20 @@ internal static class MachineCommands
         return await new MachineUpgrade(session, api, context).RunAsync(destinations).ConfigureAwait(false) ? 0 : 1;
     }
 
+    private static async Task<int> RebootAsync(Invocation invocation, SetupSession session)
+    {
+        var context = invocation.RequireContext();
+        var names = invocation.Arguments.Count > 0 ? invocation.Arguments.Select(given => FindMachine(context, given)) : context.Machines.Keys;
+        if (context.Machines.Count == 0)
+            throw new CommandFailedException($"Context \"{context.Name}\" has no machines. Name them once: pbm machine add <user@host>...");
+        using var api = new ApiClient(invocation);
+        return await new MachineReboot(session, api, context).RunAsync([.. names.Distinct()]).ConfigureAwait(false) ? 0 : 1;
+    }
+
     private static async Task<int> RemoveAsync(Invocation invocation, SetupSession session)
     {
         var context = invocation.RequireContext();
-        var given = invocation.Arguments[0];
-        var known = string.Join(", ", context.Machines.Keys.DefaultIfEmpty("none"));
-        var name = context.Machines.FirstOrDefault(machine => machine.Key == given || machine.Value == given).Key
-            ?? throw new CommandFailedException($"Context \"{context.Name}\" has no machine {given}. It has: {known}.");
+        var name = FindMachine(context, invocation.Arguments[0]);
         var isGone = invocation.Flags.IsOn("gone");
         using var api = new ApiClient(invocation);
         if (!await new MachineRemoval(session, api, context, name, isGone).RunAsync().ConfigureAwait(false))
@@ -141,12 +159,21 @@ internal static class MachineCommands
         return failing.Count == 0 ? 0 : 2;
     }
 
+    private static string FindMachine(RegionContext context, string given)
+    {
+        var known = string.Join(", ", context.Machines.Keys.DefaultIfEmpty("none"));
+        return context.Machines.FirstOrDefault(machine => machine.Key == given || machine.Value == given).Key
+            ?? throw new CommandFailedException($"Context \"{context.Name}\" has no machine {given}. It has: {known}.");
+    }
+
     private static Func<Invocation, Task<int>> InSession(Func<Invocation, SetupSession, Task<int>> run) => async invocation =>
     {
-        var session = new SetupSession(new TerminalSetupHost(invocation), ReadSiteFiles(invocation), invocation.Cancellation)
+        using var connections = new SshConnections();
+        var session = new SetupSession(new TerminalSetupHost(invocation), ReadSiteFiles(invocation), connections, invocation.Cancellation)
         {
             Interface = invocation.Flags.Text("interface"),
             Packages = [.. invocation.Flags.List("package").Select(invocation.Cli.FullPath)],
+            ReleaseUrl = invocation.Cli.Variable(SetupSession.ReleaseVariable),
         };
         try
         {

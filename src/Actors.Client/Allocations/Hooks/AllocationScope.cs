@@ -51,6 +51,9 @@ internal sealed class AllocationFacts
     /// <summary>The machine was started anew since: nothing of it runs.</summary>
     public bool Rebooted { get; set; }
 
+    /// <summary>The machine is about to go off, so no task starts any more.</summary>
+    public bool IsShuttingDown { get; set; }
+
     /// <summary>Its network, or null when it has the host's.</summary>
     public AllocationNetwork? Network { get; set; }
 

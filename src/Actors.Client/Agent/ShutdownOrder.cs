@@ -1,0 +1,23 @@
+using Actors.Contracts.Jobs;
+
+namespace Actors.Client.Agent;
+
+/// <summary>When a machine shuts down, a group stops before those that it starts after. System jobs, which often serve the others, stop last.</summary>
+internal static class ShutdownOrder
+{
+    /// <summary>Groups with a higher rank stop first.</summary>
+    public static int RankOf(Job? job, string group)
+    {
+        if (job is null || job.Type == JobTypes.System) return -1;
+        var awaited = job.TaskGroups.Where(own => own.Name == group).ToList();
+        var rank = 0;
+        for (; awaited.Count > 0 && rank <= job.TaskGroups.Count; rank++)
+        {
+            var names = awaited.SelectMany(own => GroupOrder.NamesOf(job, own)).ToList();
+            if (names.Count == 0) break;
+            awaited = [.. names.Select(name => GroupOrder.FindGroup(job, name)).OfType<TaskGroup>().DistinctBy(own => own.Name)];
+        }
+
+        return rank;
+    }
+}

@@ -1,0 +1,53 @@
+using System.Security.Cryptography;
+using Actors.Machine;
+using Actors.Setup;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Machines;
+
+/// <summary>A local shell that prints a greeting stands for the login on a machine.</summary>
+public sealed class SshConnectionSpecs : IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly SshConnection _connection = new(new HostCommand("sh", "-c", "printf 'Welcome!'; echo 'No mail' >&2; exec sh -s"));
+
+    public void Dispose()
+    {
+        _connection.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task One_shell_runs_all_scripts_and_only_their_own_output_counts()
+    {
+        var first = await _connection.RunAsync("printf $$", default);
+        var failed = await _connection.RunAsync("echo half\nfail 'No room'\necho never", default);
+        var last = await _connection.RunAsync("cat; printf $$", default);
+
+        Assert.Matches("^[0-9]+$", first.Output);
+        Assert.Equal((1, "half\n", "No room"), (failed.ExitCode, failed.Output, failed.Error.Trim()));
+        Assert.Equal((0, first.Output), (last.ExitCode, last.Output));
+    }
+
+    [Fact]
+    public async Task A_file_arrives_whole_between_two_scripts()
+    {
+        var content = RandomNumberGenerator.GetBytes(3_000_001);
+
+        await _connection.UploadAsync(new MemoryStream(content), _folder.At("file"), default);
+
+        Assert.Equal(content, await File.ReadAllBytesAsync(_folder.At("file")));
+        Assert.Equal("next\n", (await _connection.RunAsync("echo next", default)).Output);
+    }
+
+    [Fact]
+    public async Task A_file_that_cannot_be_written_is_never_run()
+    {
+        var content = System.Text.Encoding.UTF8.GetBytes($"touch {_folder.At("ran")}\n");
+
+        var outcome = await _connection.UploadAsync(new MemoryStream(content), _folder.At("missing", "file"), default);
+
+        Assert.Equal((1, false), (outcome.ExitCode, File.Exists(_folder.At("ran"))));
+        Assert.Contains("missing/file", outcome.Error, StringComparison.Ordinal);
+    }
+}
