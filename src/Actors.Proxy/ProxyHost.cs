@@ -27,6 +27,9 @@ public sealed class ProxyHost : IAsyncDisposable
     // Callers with kept-alive connections are told to open new ones with their next answer.
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(5);
 
+    // The agent waits so long for a proxy that it has told to stop.
+    private static readonly TimeSpan LastRequest = TimeSpan.FromSeconds(5);
+
     // WebSockets and TCP connections may last for hours.
     private static readonly TimeSpan LastConnection = TimeSpan.FromHours(1);
 
@@ -154,7 +157,7 @@ public sealed class ProxyHost : IAsyncDisposable
                 await ListenAsync().ConfigureAwait(false);
             }
 
-            if (request.Stop) _ended.TrySetResult();
+            if (request.Stop) await StopAsync().ConfigureAwait(false);
             if (request.HandOver) return HandOver();
             return (new ProxyReply { Status = request.Status ? Status() : null, Traffic = request.Traffic ? TakeTraffic() : null }, []);
         }
@@ -162,6 +165,14 @@ public sealed class ProxyHost : IAsyncDisposable
         {
             _changing.Release();
         }
+    }
+
+    private async Task StopAsync()
+    {
+        await _listeners.DisposeAsync().ConfigureAwait(false);
+        using var limit = new CancellationTokenSource(LastRequest);
+        await _app.StopAsync(limit.Token).ConfigureAwait(false);
+        _ended.TrySetResult();
     }
 
     private void Apply(ProxyUpdate update)

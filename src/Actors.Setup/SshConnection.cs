@@ -51,9 +51,9 @@ internal sealed class SshConnection(HostCommand shell) : IDisposable
         {
             await SendAsync(process, $$"""
                 printf '\n%s\n' {{_mark}}
-                errors=$( { (set -e
+                errors=$(exec 2>&1 >&3 3>&- </dev/null; set -e
                 {{script}}
-                ) </dev/null >&3 3>&-; } 2>&1 )
+                )
                 printf '\n%s\n' {{_mark}} $? {{_mark}} "$errors"; {{PrintEnd}}
                 """, cancellation).ConfigureAwait(false);
             var parts = (await ReceiveAsync(process, cancellation).ConfigureAwait(false)).Split($"\n{_mark}\n");

@@ -1,4 +1,6 @@
 using Actors.Ingress;
+using Actors.Testing;
+using Microsoft.AspNetCore.Http;
 using Xunit;
 
 namespace Actors.Proxy.Tests;
@@ -24,6 +26,30 @@ public sealed class TakeOverTests
         // An agent that is restarted later must find the new one.
         await proxy.EndFirstAsync();
         Assert.Equal("v1", (await proxy.AskAsync(new ProxyRequest { Status = true })).Status?.Version);
+    }
+
+    [Fact]
+    public async Task A_proxy_that_is_told_to_stop_first_answers_the_requests_that_it_has()
+    {
+        await using var proxy = await RunningProxy.StartAsync();
+        var arrived = new TaskCompletionSource();
+        var answer = new TaskCompletionSource<string>();
+        var port = await proxy.ServeAsync(async context =>
+        {
+            arrived.SetResult();
+            await context.Response.WriteAsync(await answer.Task);
+        });
+        await proxy.TellAsync(RunningProxy.Instance("web", port, ("ingress", "http://shop.test")));
+        using var client = proxy.Client();
+        var request = client.GetStringAsync("http://shop.test/");
+        await arrived.Task;
+
+        var stop = proxy.AskAsync(new ProxyRequest { Stop = true });
+        await Eventually.IsSoAsync(async () => !await TcpPorts.CanConnectAsync("127.0.0.1", proxy.HttpPort), "the port is closed");
+        answer.SetResult("last");
+
+        Assert.Equal("last", await request);
+        await stop;
     }
 
     private static async Task<int> CallAsync(RunningProxy proxy, bool isKept, CancellationToken stop)

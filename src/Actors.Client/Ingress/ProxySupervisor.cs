@@ -94,9 +94,9 @@ internal sealed partial class ProxySupervisor(
         {
             await proxy.AskAsync(new ProxyRequest { Stop = true }, cancellationToken).ConfigureAwait(false);
         }
-        catch (IOException e)
+        catch (IOException)
         {
-            LogLost(e.Message);
+            // It may end before it has answered.
         }
     }
 

@@ -81,7 +81,10 @@ public sealed class ReleasedJobSpecs : TestSource
         var groups = job.TaskGroups.Map(group => group with { Services = [.. group.Services.Select(WithoutAdditions).OrderBy(service => service.Name)] });
         return JobHcl.Write(job with { TaskGroups = groups });
 
-        static Service WithoutAdditions(Service service) =>
-            service with { Meta = service.Meta.Remove(IngressMeta.IsPortOfJob).Remove(IngressMeta.NamesOnlyVisitor) };
+        static Service WithoutAdditions(Service service)
+        {
+            var meta = service.Meta.Remove(IngressMeta.IsPortOfJob).Remove(IngressMeta.NamesOnlyVisitor);
+            return service with { Meta = IngressMeta.Protocol.Read(meta) == "udp" ? meta.Remove(JobNames.Key) : meta };
+        }
     }
 }
