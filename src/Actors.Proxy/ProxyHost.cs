@@ -27,6 +27,9 @@ public sealed class ProxyHost : IAsyncDisposable
     // Callers with kept-alive connections are told to open new ones with their next answer.
     private static readonly TimeSpan LeaveWithin = TimeSpan.FromSeconds(5);
 
+    // Kestrel would close a new connection whose request has not arrived yet.
+    private static readonly TimeSpan FirstRequest = TimeSpan.FromMilliseconds(250);
+
     // The agent waits so long for a proxy that it has told to stop.
     private static readonly TimeSpan LastRequest = TimeSpan.FromSeconds(5);
 
@@ -170,6 +173,7 @@ public sealed class ProxyHost : IAsyncDisposable
     private async Task StopAsync()
     {
         await _listeners.DisposeAsync().ConfigureAwait(false);
+        await Task.Delay(FirstRequest).ConfigureAwait(false);
         using var limit = new CancellationTokenSource(LastRequest);
         await _app.StopAsync(limit.Token).ConfigureAwait(false);
         _ended.TrySetResult();

@@ -67,7 +67,8 @@ internal sealed record AppJob(
     public string ToFile(string folder)
     {
         var app = Built.Aggregate(this, (changed, resource) => ProjectOf(resource) is { } project
-            ? changed.WithTasksOf(resource, task => task with { Meta = task.Meta.SetItem(TaskMeta.SourceKey, Path.GetRelativePath(folder, project).Replace('\\', '/')) })
+            ? changed.WithTasksOf(resource, task =>
+                task with { Meta = task.Meta.SetItem(TaskMeta.SourceKey, Path.GetRelativePath(folder, project).Replace('\\', '/')) })
             : changed);
         string[] needs =
         [

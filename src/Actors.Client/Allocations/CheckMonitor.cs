@@ -116,7 +116,8 @@ internal sealed class CheckMonitor : IDisposable
                 foreach (var index in indexes) Record(index, passes, answer);
                 var all = Array.TrueForAll(_results, r => r.Passes == true || !r.Check.Counts);
                 if (isNews || all != _allPassed) _changed(_allPassed = all);
-                foreach (var index in indexes.Where(index => _results[index].Check.Check.CheckRestart is { Limit: > 0 })) _probed(_results[index].Check, answer);
+                foreach (var index in indexes.Where(index => _results[index].Check.Check.CheckRestart is { Limit: > 0 }))
+                    _probed(_results[index].Check, answer);
 
                 // The first failure is normal: a program needs a moment until it listens.
                 hasPassed |= answer.Passes && passes;

@@ -48,7 +48,8 @@ internal static class CheckProbe
     /// <param name="stop">Ends it.</param>
     public static async Task<ProbeAnswer> RunAsync(ResolvedCheck check, IDriverTask? task, CancellationToken stop)
     {
-        if (!RunsInTask(check) && check.Host().Length == 0) return new ProbeAnswer(false, 0, $"the driver of task \"{check.TaskName}\" has given it no address");
+        if (!RunsInTask(check) && check.Host().Length == 0)
+            return new ProbeAnswer(false, 0, $"the driver of task \"{check.TaskName}\" has given it no address");
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(stop);
         deadline.CancelAfter(check.Check.Timeout > TimeSpan.Zero ? check.Check.Timeout : TimeSpan.FromSeconds(2));
         try

@@ -1,5 +1,4 @@
 using Actors.Client.Services;
-using Actors.Ingress.Dns;
 
 namespace Actors.Client.Dns;
 

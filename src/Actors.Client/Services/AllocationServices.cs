@@ -60,7 +60,8 @@ internal sealed class AllocationServices(AllocationFacts facts, EquatableList<Se
 
     /// <summary>Whether the driver is to be asked for the address of a task that runs: once for each run.</summary>
     public bool AsksForAddress(AllocationScope scope, string task) =>
-        (scope.Group.Tasks.First(t => t.Name == task).Services.Any(s => s.AddressMode == "driver") || ResolvedCheck.AllOf(scope).Any(c => c.Check.AddressMode == "driver" && c.TaskName == task)) && _askedFor.Add(task);
+        (scope.Group.Tasks.First(t => t.Name == task).Services.Any(s => s.AddressMode == "driver")
+            || ResolvedCheck.AllOf(scope).Any(c => c.Check.AddressMode == "driver" && c.TaskName == task)) && _askedFor.Add(task);
 
     /// <summary>The task's driver gave it an address of its own.</summary>
     public void AddressFound(string task, string address)

@@ -17,7 +17,8 @@ internal static partial class ServiceKeys
 
     private static readonly string[] Ignored =
     [
-        "labels", "label_file", "annotations", "logging", "platform", "develop", "attach", "domainname", "mac_address", "cpus", "cpu_shares", "cpu_count", "cpu_percent", "cpu_period",
+        "labels", "label_file", "annotations", "logging", "platform", "develop", "attach", "domainname", "mac_address", "cpus", "cpu_shares",
+        "cpu_count", "cpu_percent", "cpu_period",
         "cpu_quota", "cpuset", "memswap_limit", "mem_swappiness", "oom_kill_disable", "oom_score_adj", "blkio_config", "storage_opt", "cgroup_parent", "isolation",
         "external_links", "device_cgroup_rules", "cpu_rt_period", "cpu_rt_runtime", "credential_spec", "pull_refresh_after",
     ];

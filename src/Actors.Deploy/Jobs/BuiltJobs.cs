@@ -20,7 +20,10 @@ public static class BuiltJobs
         TaskGroups = job.TaskGroups.Map(group => !IsBuilt(group) ? group : group with
         {
             Constraints = Required(job, group).Contains(architecture) ? group.Constraints : [.. group.Constraints, ServiceJob.OnArchitecture(architecture)],
-            Tasks = group.Tasks.Map(task => services.FirstOrDefault(service => service.Source == task.Meta.GetValueOrDefault(TaskMeta.SourceKey)) is { } built ? ServiceJob.WithImage(task, built.Image, built.Program) : task),
+            Tasks = group.Tasks.Map(task =>
+                services.FirstOrDefault(service => service.Source == task.Meta.GetValueOrDefault(TaskMeta.SourceKey)) is { } built
+                    ? ServiceJob.WithImage(task, built.Image, built.Program)
+                    : task),
         }),
     };
 

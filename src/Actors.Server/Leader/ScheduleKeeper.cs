@@ -9,7 +9,6 @@ using Actors.Server.Hosting;
 using Actors.Server.Usage;
 using Actors.Tls;
 using Akka.Actor;
-using Akka.Event;
 
 namespace Actors.Server.Leader;
 

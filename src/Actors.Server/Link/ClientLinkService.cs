@@ -136,7 +136,8 @@ internal sealed class ClientLinkService(
     private AllocationId Prove(TaskProof proof, string method, ServerCallContext context)
     {
         if (NodeTask.Find(server.Region.State, proof) is { } task) return task.Allocation.Id;
-        AuditRefusal($"node {proof.NodeId}", $"task {proof.Task} of allocation {proof.AllocationId}", context.Peer, method, "the secret of the allocation's node");
+        AuditRefusal(
+            $"node {proof.NodeId}", $"task {proof.Task} of allocation {proof.AllocationId}", context.Peer, method, "the secret of the allocation's node");
         throw new RpcException(new Grpc.Core.Status(StatusCode.PermissionDenied, "This node does not run this task."));
     }
 

@@ -72,7 +72,10 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
         var (program, arguments) = _hosts.On(0, "bash", script, "boot", system, _folder.At("disk"));
         _qemu = PbmProcess.StartProgram(program, arguments);
         await Eventually.Despite<ProgramFailedException>().BecomesAsync(
-            () => RunAsync("systemctl is-active docker"), state => state.EndsWith("active\n", StringComparison.Ordinal), "it has booted", TimeSpan.FromMinutes(10));
+            () => RunAsync("systemctl is-active docker"),
+            state => state.EndsWith("active\n", StringComparison.Ordinal),
+            "it has booted",
+            TimeSpan.FromMinutes(10));
         await RunAsync(Prepare);
     }
 

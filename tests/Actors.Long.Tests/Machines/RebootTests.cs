@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Actors.Testing;
 using Actors.Testing.Machines;
 using Xunit.Abstractions;
@@ -115,7 +116,7 @@ public sealed class RebootTests(ITestOutputHelper output) : FreshMachinesCase(3,
     {
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false, ConnectTimeout = TimeSpan.FromSeconds(2) });
         http.DefaultRequestHeaders.ConnectionClose = true;
-        var wasClosed = false;
+        var wasOff = false;
         while (!end.IsCancellationRequested)
         {
             await Task.Delay(TimeSpan.FromMilliseconds(50), CancellationToken.None);
@@ -123,15 +124,20 @@ public sealed class RebootTests(ITestOutputHelper output) : FreshMachinesCase(3,
             {
                 await http.GetStringAsync(new Uri($"http://{machine.Address}:8080/"), CancellationToken.None);
                 Interlocked.Increment(ref _answers);
-                wasClosed = false;
+                wasOff = false;
             }
             catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
             {
-                var isClosed = e is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } || e.InnerException is TimeoutException;
-                if (isClosed && !wasClosed) _closings.Enqueue(machine.Name);
-                if (!isClosed) _failures.Enqueue($"{DateTime.UtcNow:T} {machine.Name}: {e.GetBaseException().Message}");
-                wasClosed = isClosed;
+                var isOff = await IsOffAsync(machine, e);
+                if (isOff && !wasOff) _closings.Enqueue(machine.Name);
+                if (!isOff) _failures.Enqueue($"{DateTime.UtcNow:T} {machine.Name}: {e.GetBaseException().Message}");
+                wasOff = isOff;
             }
         }
     }
+
+    // When a port closes, the kernel resets the connections that waited there.
+    private static async Task<bool> IsOffAsync(TestMachine machine, Exception failure) =>
+        failure is HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError } or { InnerException: TimeoutException }
+        || (failure.GetBaseException() is SocketException && !await TcpPorts.CanConnectAsync(machine.Address, 8080));
 }

@@ -2,7 +2,6 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Services;
 using Actors.Operations.Health;

@@ -94,7 +94,8 @@ internal static class AgentCommand
         manager.LimitWait(settings, invocation.Cli.Time);
         var tokenFile = invocation.Flags.Text("join-token-file") is { } named && invocation.Cli.FullPath(named) is var path && File.Exists(path) ? path : null;
         var joinToken = tokenFile is null ? invocation.Setting("join-token") : TextFile.Read(tokenFile, tokenFile).Trim();
-        await UnusedRegion.SetAsideAsync(settings, joinToken is not null, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
+        await UnusedRegion.SetAsideAsync(settings, joinToken is not null, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation)
+            .ConfigureAwait(false);
         var (advertise, bind) = (settings.AdvertiseAddress, AgentAddresses.Bind(settings.BindAddress));
         await AddressWait.WaitAsync(settings, () => AgentAddresses.Advertise(advertise, bind), invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
         settings = await AutomaticTls.PrepareAsync(settings, joinToken, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);

@@ -11,7 +11,6 @@ using Actors.Deploy.Ci;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
-using Actors.Deploy.Jobs;
 using Actors.Machine;
 using Actors.Tls;
 

@@ -17,7 +17,7 @@ internal static class MachineCommands
 
     private static readonly Flag[] InstallFlags =
     [
-        Flag.List("package", "path", "Debian package to install. Can be repeated, once for each architecture. Default: that of this version, or built from the checkout."),
+        Flag.List("package", "path", "Debian package to install. Can be repeated, once for each architecture. Default: that of this version."),
         Flag.Text("config", "path", $"HOCON file with further settings for all agents. It becomes /etc/actors/{SiteFiles.AllFile}."),
         Flag.Text("server-config", "path", $"HOCON file with settings for servers only, such as backups. It becomes /etc/actors/{SiteFiles.ServersFile}."),
         Confirmation.Yes,
