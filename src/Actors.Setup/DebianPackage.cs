@@ -48,7 +48,11 @@ internal sealed record DebianPackage(string Path, string Sha256)
         var name = $"actors_{version}_{architecture}.deb";
         var release = session.ReleaseUrl ?? assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(item => item.Key == "ReleaseUrl")?.Value;
         if (release is not null)
-            return ReleaseDownload.ProvideAsync(session, release, name);
+        {
+            var path = Path.Combine(session.Host.Contexts.PathOf("packages", ".cache"), name);
+            return ReleaseDownload.ProvideAsync(release, path, url => session.Host.Report("Download", url), session.Cancellation);
+        }
+
         return CheckoutBuild.Find(session, version, architecture)?.ProvideAsync(name) ?? throw new SetupException(
             $"This pbm is of no release and of no checkout, so it has no Debian package. Add -package {name}, or set {SetupSession.ReleaseVariable}.");
     }

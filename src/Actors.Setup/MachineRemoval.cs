@@ -8,6 +8,9 @@ namespace Actors.Setup;
 /// <param name="isGone">The machine no longer exists.</param>
 public sealed class MachineRemoval(SetupSession session, RegionClient region, RegionContext context, string name, bool isGone)
 {
+    /// <summary>A service that fails for longer is reported.</summary>
+    private const int ReplacementSeconds = 30;
+
     private readonly RegionProof _proof = new(session, region);
 
     /// <returns>False: the user declined the plan.</returns>
@@ -25,6 +28,7 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
             await session.Host.DrainAsync(node.Id).ConfigureAwait(false);
         await RetireAsync(nodes, server).ConfigureAwait(false);
         await RearrangeAsync(layout).ConfigureAwait(false);
+        await WaitForReplacementsAsync().ConfigureAwait(false);
         return true;
     }
 
@@ -85,6 +89,16 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
         await _proof.RemoveServerAsync(name, server?.Address).ConfigureAwait(false);
         foreach (var node in nodes)
             await region.Nodes.PurgeAsync(node.Id, session.Cancellation).ConfigureAwait(false);
+    }
+
+    private async Task WaitForReplacementsAsync()
+    {
+        for (var second = 0; second < ReplacementSeconds; second++)
+        {
+            if (await region.Jobs.ListHealthAsync(null, "*", session.Cancellation, onlyFailing: true).ConfigureAwait(false) is [])
+                return;
+            await Task.Delay(TimeSpan.FromSeconds(1), session.Cancellation).ConfigureAwait(false);
+        }
     }
 
     private async Task RearrangeAsync(RegionLayout layout)

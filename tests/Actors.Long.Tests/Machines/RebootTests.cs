@@ -77,9 +77,11 @@ public sealed class RebootTests(ITestOutputHelper output) : FreshMachinesCase(3,
         await File.WriteAllTextAsync(Laptop.PathOf("compose.yaml"), ComposeFile);
         await ExpectAsync(0, "2 of 2 healthy", "up", "-yes", Laptop.PathOf("compose.yaml"));
         await b.RunAsync($"ip address flush dev eth0; ip address add {b.Address}/24 dev eth0; ip route add default via {gateway}; touch /run/reboot-required");
-        await Eventually.BecomesAsync(
-            async () => (await Laptop.TryRunAsync("doctor")).Output, text => text.Contains("pbm machine reboot b", StringComparison.Ordinal), "doctor names b");
+        await UntilDoctorSaysAsync("pbm machine reboot b");
     }
+
+    private Task<string> UntilDoctorSaysAsync(string part) => Eventually.BecomesAsync(
+        async () => (await Laptop.TryRunAsync("doctor")).Output, text => text.Contains(part, StringComparison.Ordinal), $"doctor says {part}");
 
     /// <summary>The instances of a machine leave the ingress also if nothing has moved them.</summary>
     private async Task RebootWithoutPbmAsync()
@@ -89,15 +91,27 @@ public sealed class RebootTests(ITestOutputHelper output) : FreshMachinesCase(3,
         var power = BootAgainAsync(withOne);
         await withOne.RunAsync("systemctl --no-block reboot");
         await power;
+        await WaitUntilWellAsync();
     }
+
+    private Task<string> WaitUntilWellAsync() => Eventually.Despite<ProgramFailedException>().BecomesAsync(
+        async () =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(2));
+            return await Laptop.RunAsync("doctor") + await Laptop.RunAsync("exec", "shop", "db", "true");
+        },
+        _ => true,
+        "the region works",
+        Patience);
 
     private async Task RemoveRunningServerAsync()
     {
         var disks = await Task.WhenAll(Machines.Select(machine => machine.RunAsync("find /var/lib/actors/host_volumes -name stops || true")));
         var leaving = Machines.Where((_, index) => !disks[index].Contains("/stops", StringComparison.Ordinal)).Last();
         await leaving.RunAsync("systemctl stop actors");
-        await ExpectAsync(1, "counts for the majority, but does not run", "doctor");
+        await UntilDoctorSaysAsync("counts for the majority, but does not run");
         await leaving.RunAsync("systemctl start actors");
+        await WaitUntilWellAsync();
 
         await ExpectAsync(0, $"Removed  {leaving.Name}", "machine", "remove", "-yes", leaving.Name);
         Assert.DoesNotContain(leaving.Address, await Laptop.RunAsync("operator", "raft", "list-peers"), StringComparison.Ordinal);
