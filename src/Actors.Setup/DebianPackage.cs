@@ -49,7 +49,7 @@ internal sealed record DebianPackage(string Path, string Sha256)
         var release = session.ReleaseUrl ?? assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(item => item.Key == "ReleaseUrl")?.Value;
         if (release is not null)
         {
-            var path = Path.Combine(session.Host.Contexts.PathOf("packages", ".cache"), name);
+            var path = System.IO.Path.Combine(session.Host.Contexts.PathOf("packages", ".cache"), name);
             return ReleaseDownload.ProvideAsync(release, path, url => session.Host.Report("Download", url), session.Cancellation);
         }
 
