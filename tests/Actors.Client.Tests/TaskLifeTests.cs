@@ -287,9 +287,12 @@ public sealed class TaskLifeTests
     {
         await using var client = await TestClient.StartAsync();
         var order = Path.Combine(client.Data, "order");
-        TaskGroup Group(string name, string pause) =>
-            Given.Job(Given.Shell("main", $"trap 'sleep {pause}; echo {name} >>{order}; exit 1' TERM; echo ready; while :; do sleep 0.02; done"))
-                .TaskGroups[0] with { Name = name, RestartPolicy = new RestartPolicy { Attempts = 0, Mode = "fail" } };
+        TaskGroup Group(string name, string pause)
+        {
+            var task = Given.Shell("main", $"trap 'sleep {pause}; echo {name} >>{order}; exit 1' TERM; echo ready; while :; do sleep 0.02; done");
+            return Given.Job(task).TaskGroups[0] with { Name = name, RestartPolicy = new RestartPolicy { Attempts = 0, Mode = "fail" } };
+        }
+
         var job = Given.Job() with { TaskGroups = [Group("db", "0"), Group("web", "0.5") with { Meta = EquatableMap.Of((GroupOrder.MetaKey, "db")) }] };
         var allocations = job.TaskGroups.Select(group => Given.Allocation(job) with { TaskGroup = group.Name }).ToList();
         allocations.ForEach(allocation => client.Server.Want(allocation, job));
