@@ -4,7 +4,6 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Actors.Contracts.Serialization;
-using Actors.Ingress.Dns;
 using Actors.Testing;
 using Actors.Tls;
 
