@@ -50,7 +50,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         return Moves(first) ? $"{name} pauses while it moves" : $"{name} pauses until the machine is back";
     }
 
-    private static bool Moves(ApiLostAllocation instance) => instance is { IsReplaced: true, IsBatch: false, HasStandby: false };
+    private static bool Moves(ApiLostAllocation instance) => instance is { IsReplaced: true, IsBatch: false, HasData: false, HasStandby: false };
 
     private static (string, string, string) KeyOf(ApiGroupHealth group) => (group.Namespace, group.JobId, group.Group);
 
@@ -150,7 +150,8 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         (await region.Jobs.ListHealthAsync(null, "*", _cancellation).ConfigureAwait(false)).Where(group => group.Status != "healthy");
 
     private async Task<IReadOnlyList<ApiLostAllocation>> ListInstancesAsync(ApiNode node) =>
-        (await region.Nodes.ExplainLossAsync(node.Id, _cancellation).ConfigureAwait(false)).Allocations;
+        (await region.Nodes.ExplainLossAsync(node.Id, _cancellation).ConfigureAwait(false)).Allocations
+        ?? throw new SetupException("The servers are of a release that cannot say which services would pause. First run: pbm machine upgrade");
 
     private async Task<string?> ReadBootAsync(ApiNode node) =>
         (await region.Nodes.GetAsync(node.Id, _cancellation).ConfigureAwait(false)).Attributes[NodeAttributes.Instance];

@@ -110,6 +110,15 @@ internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text, 
 
 /// <param name="Others">The instances of its group that run on other nodes.</param>
 /// <param name="IsReplaced">Another node could run it.</param>
+/// <param name="HasData">It keeps files on this node.</param>
 /// <param name="HasStandby">It is a database whose standby would take over.</param>
 internal sealed record LostAllocationModel(
-    [property: JsonPropertyName("ID")] string Id, string Namespace, string Job, string Group, int Others, bool IsReplaced, bool IsBatch, bool HasStandby);
+    [property: JsonPropertyName("ID")] string Id,
+    string Namespace,
+    string Job,
+    string Group,
+    int Others,
+    bool IsReplaced,
+    bool IsBatch,
+    bool HasData,
+    bool HasStandby);

@@ -124,7 +124,8 @@ public sealed class ApiNodeScore : ApiObject
 
 public sealed class ApiExplanation : ApiObject
 {
-    public IReadOnlyList<ApiLostAllocation> Allocations => List<ApiLostAllocation>("Allocations");
+    /// <summary>Null: the server is of an earlier release.</summary>
+    public IReadOnlyList<ApiLostAllocation>? Allocations => Json.TryGetProperty("Allocations", out _) ? List<ApiLostAllocation>("Allocations") : null;
     public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
     public ApiMap<ApiList<ApiNodeScore>> Nodes => new(Member("Nodes"), nodes => new(nodes));
     public IReadOnlyList<string> Text => Texts("Text");

@@ -14,6 +14,9 @@ public sealed record LostAllocation(Allocation Allocation, int Others, string? O
 {
     public bool IsBatch { get; init; }
 
+    /// <summary>It keeps files on this node, which a replacement would not find.</summary>
+    public bool HasData { get; init; }
+
     /// <summary>It is a database whose standby would take over.</summary>
     public bool HasStandby { get; init; }
 }
@@ -38,6 +41,7 @@ public static class NodeLoss
                select new LostAllocation(allocation, CountOthers(state, allocation), hasStandby ? null : Obstacle(state, trial, job, user, allocation))
                {
                    IsBatch = job.Type == JobTypes.Batch,
+                   HasData = user.Group.VolumesWrittenBy(allocation.NameIndex).Any() || user.Group.EphemeralDisk?.Sticky == true,
                    HasStandby = hasStandby,
                },
         ];
