@@ -48,6 +48,11 @@ internal sealed record ClientContext
 
     public required NodeFirewall Firewall { get; init; }
 
+    public required NodeConfinement Confinement { get; init; }
+
+    /// <summary>Whether everything that leaves a container needs <c>allow_privileged</c>.</summary>
+    public required Protection StrictContainers { get; init; }
+
     /// <summary>The region's services.</summary>
     public required ServiceTable Services { get; init; }
 

@@ -39,6 +39,9 @@ public sealed record TaskConfig
     /// <summary>Which of the region's images the task may run; null: there is no region.</summary>
     internal RegionImageAccess? RegionImages { get; init; }
 
+    /// <summary>Null: the node is not strict, and the task is not confined.</summary>
+    internal Docker.ContainerLimits? Limits { get; init; }
+
     /// <summary>Called by container drivers once they have the image. Its result replaces <see cref="Mounts"/>.</summary>
     internal Func<TaskConfig, Docker.ImageFiles, CancellationToken, Task<IReadOnlyList<TaskMount>>>? PrepareMounts { get; init; }
 

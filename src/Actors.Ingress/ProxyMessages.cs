@@ -38,11 +38,26 @@ public sealed record ProxyUpdate(bool IsWhole, IReadOnlyList<OfferedService> Ser
 
     /// <summary>What all jobs ask for; null: as before, or nothing if <see cref="IsWhole"/>.</summary>
     public IReadOnlyList<JobClaim>? Claims { get; init; }
+
+    /// <summary>Null: as before.</summary>
+    public RelayAccess? Relays { get; init; }
+}
+
+/// <summary>How proxies prove to the relays of groups that they belong to the region.</summary>
+/// <param name="Keys">By the ID of the relay's node. Nodes of earlier releases have none.</param>
+/// <param name="Unproven">The addresses that need no proof: those of all nodes, while one of them cannot give it.</param>
+public sealed record RelayAccess(IReadOnlyDictionary<string, byte[]> Keys, IReadOnlyList<string> Unproven)
+{
+    public static RelayAccess None { get; } = new(new Dictionary<string, byte[]>(), []);
 }
 
 /// <param name="Network">The path of the network's namespace.</param>
 /// <param name="Ports">Those on which the group's tasks say that they listen.</param>
-public sealed record GroupNetwork(string Network, string Namespace, string Job, EquatableList<int> Ports);
+public sealed record GroupNetwork(string Network, string Namespace, string Job, EquatableList<int> Ports)
+{
+    /// <summary>It gets no port that leads to another namespace.</summary>
+    public bool IsConfined { get; init; }
+}
 
 /// <summary>A port inside of one network that leads to a service.</summary>
 /// <param name="Network">The path of the network's namespace.</param>

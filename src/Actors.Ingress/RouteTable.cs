@@ -35,6 +35,7 @@ public sealed record StablePort(int Port, Destination Destination, string Confli
     public bool IsOpenIn(GroupNetwork? group)
     {
         if (group is null) return !Rule.IsPortOfJob;
+        if (group.IsConfined && group.Namespace != Service.Namespace) return false;
         var isOwn = group.Namespace == Service.Namespace && Destination.Jobs.Contains(group.Job);
         return !group.Ports.Contains(Port) && (isOwn || !Rule.IsPortOfJob);
     }

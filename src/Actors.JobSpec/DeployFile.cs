@@ -19,6 +19,9 @@ public sealed record DeploySettings
     /// <summary>The job's namespace. Default: the caller's.</summary>
     public string Namespace { get; init; } = "";
 
+    /// <summary>Make the namespace <see href="network.md#confined-namespaces">confined</see>, so that its tasks reach no other one. Default: as it is.</summary>
+    public bool? Confined { get; init; }
+
     /// <summary>The <see href="machines.md#contexts">context</see> of the region. Default: the current one.</summary>
     public string Context { get; init; } = "";
 
@@ -43,6 +46,7 @@ public sealed record DeploySettings
         Name = environment.Name.Length > 0 ? environment.Name : Name,
         Namespace = environment.Namespace.Length > 0 ? environment.Namespace : Namespace,
         Context = environment.Context.Length > 0 ? environment.Context : Context,
+        Confined = environment.Confined ?? Confined,
         Rollback = environment.Rollback ?? Rollback,
         Build = environment.Build ?? Build,
         Variables = environment.Variables.Aggregate(Variables, (all, variable) => all.SetItem(variable.Key, variable.Value)),

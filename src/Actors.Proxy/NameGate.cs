@@ -27,15 +27,15 @@ internal sealed class NameGate(ProxyTables tables, TcpGate tcp, IEnumerable<Upst
     private async Task TakeAsync(Socket connection)
     {
         var destination = DestinationOf(connection) ?? new IPEndPoint(IPAddress.None, 0);
-        var header = _ports.Contains(destination) ? null : RelayGate.HeaderFor(destination.Port);
-        UpstreamPort[] services = [.. _ports[header is null ? destination : new IPEndPoint(destination.Address, JobNames.RelayPort)]];
+        int? relayed = _ports.Contains(destination) ? null : destination.Port;
+        UpstreamPort[] services = [.. _ports[relayed is null ? destination : new IPEndPoint(destination.Address, JobNames.RelayPort)]];
         if (services.Length > 0 && !Array.Exists(services, IsReady)) await tcp.WakeAsync(services[0]).ConfigureAwait(false);
         for (var start = Stopwatch.GetTimestamp(); services.Length > 0 && Stopwatch.GetElapsedTime(start) < ReadyWithin;)
         {
             Random.Shared.Shuffle(services);
             if (Array.Find(services, IsReady) is { } service)
             {
-                tcp.Take(connection, service, header);
+                tcp.Take(connection, service, relayed);
                 return;
             }
 

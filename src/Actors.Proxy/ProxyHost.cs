@@ -268,8 +268,8 @@ public sealed class ProxyHost : IAsyncDisposable
             entries[new ListenAddress(upstream.Network, upstream.Address, upstream.Port)] = connection => _tcp.Take(connection, upstream);
         foreach (var names in _tables.Upstreams.Where(upstream => upstream.Job.Length > 0).GroupBy(upstream => upstream.Network))
             entries[new ListenAddress(names.Key, localhost, JobNames.ProxyPort)] = new NameGate(_tables, _tcp, names).Take;
-        foreach (var network in _tables.Upstreams.Where(upstream => upstream.OpensRelay).Select(upstream => upstream.Network).Distinct())
-            entries[new ListenAddress(network, IPAddress.Any.ToString(), JobNames.RelayPort)] = new RelayGate(network, _tcp).Take;
+        foreach (var relay in _tables.Upstreams.Where(upstream => upstream.OpensRelay))
+            entries[new ListenAddress(relay.Network, IPAddress.Any.ToString(), JobNames.RelayPort)] = new RelayGate(relay, _tables, _tcp).Take;
         foreach (var names in _tables.Upstreams.Where(upstream => upstream.PrivateAddress.Length > 0).GroupBy(upstream => upstream.Network))
         {
             datagrams[new ListenAddress(names.Key, IPAddress.Any.ToString(), JobNames.ProxyPort, IsUdp: true)] = DatagramsOf(names);

@@ -101,6 +101,8 @@ internal sealed class ProxyTables
 
     public IReadOnlyList<GroupNetwork> Groups { get; private set; } = [];
 
+    public RelayAccess Relays { get; private set; } = RelayAccess.None;
+
     /// <summary>All that the agent said, for another proxy.</summary>
     public ProxyUpdate Whole =>
         new(IsWhole: true, [.. _services.Select(service => new OfferedService(service.Key, service.Value))], _current.Settings, Networks)
@@ -108,6 +110,7 @@ internal sealed class ProxyTables
             Upstreams = Upstreams,
             Groups = Groups,
             Claims = _claims,
+            Relays = Relays,
         };
 
     /// <summary>Takes what the agent says. Not for several threads at once.</summary>
@@ -129,6 +132,7 @@ internal sealed class ProxyTables
 
         foreach (var service in update.Services) Change(service.Name, service.Instances, update.Settings);
         (Networks, Upstreams, Groups) = (update.Networks, update.Upstreams, update.Groups);
+        Relays = update.Relays ?? Relays;
         var routes = RouteTable.Of(_known.Values.SelectMany(service => service.Offers).Concat(_claimed));
         var targets = _known.ToDictionary(service => service.Key, service => service.Value.Targets);
         var pauses = _claims.Where(claim => claim.PausedUntil is not null)

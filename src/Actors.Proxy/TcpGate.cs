@@ -17,6 +17,8 @@ internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
 
     private int _open;
 
+    private delegate byte[] HeaderWriter(Target target);
+
     /// <summary>How many connections are open.</summary>
     public int Open => Volatile.Read(ref _open);
 
@@ -32,9 +34,14 @@ internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
     }
 
     /// <summary>Takes a connection to a port in a group's network: any instance of the job gets it for a host name, else the nearest.</summary>
-    /// <param name="header">Sent to the instance first.</param>
-    public void Take(Socket connection, UpstreamPort port, byte[]? header = null) =>
+    /// <param name="relayed">The port that the instance's relay is asked for; null: the service is no relay.</param>
+    public void Take(Socket connection, UpstreamPort port, int? relayed = null)
+    {
+        HeaderWriter? header = relayed is { } inside
+            ? target => RelayGate.HeaderFor(tables.Relays, port, target.Registration.NodeId.ToString(), inside)
+            : null;
         _ = RunAsync(connection, caller: null, tables.Current.BackendOf(port), OfUpstreams, isNearest: port.Job.Length == 0, header);
+    }
 
     /// <summary>Starts the service behind a host name if it has scaled to zero, and waits for it.</summary>
     public Task WakeAsync(UpstreamPort port) => waitingRoom.WaitAsync(
@@ -63,7 +70,7 @@ internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
         await RunAsync(connection, caller, started ?? backend, destination.Newest.Rule, isNearest).ConfigureAwait(false);
     }
 
-    private async Task RunAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, byte[]? header = null)
+    private async Task RunAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, HeaderWriter? header = null)
     {
         Interlocked.Increment(ref _open);
         backend.Meter.Begin();
@@ -88,7 +95,7 @@ internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
     }
 
     /// <returns>False: no instance could be reached.</returns>
-    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, byte[]? header)
+    private static async Task<bool> ForwardAsync(Socket connection, IPEndPoint? caller, Backend backend, IngressRule rule, bool isNearest, HeaderWriter? header)
     {
         Target? failed = null;
         for (var attempt = 0; attempt < Backend.MaxAttempts; attempt++)
@@ -115,7 +122,7 @@ internal sealed class TcpGate(ProxyTables tables, WaitingRoom waitingRoom)
             {
                 KeepAlive(instance);
                 await using var watch = target.Left.Register(() => _ = SilentInstances.WatchAsync(instance));
-                if (header is not null) await instance.SendAsync(header).ConfigureAwait(false);
+                if (header is not null) await instance.SendAsync(header(target)).ConfigureAwait(false);
                 if (rule.Protocol == InstanceProtocol.TcpWithHeader) await instance.SendAsync(Header(caller ?? (IPEndPoint)connection.RemoteEndPoint!, (IPEndPoint)connection.LocalEndPoint!)).ConfigureAwait(false);
                 await Task.WhenAll(CopyAsync(connection, instance), CopyAsync(instance, connection)).ConfigureAwait(false);
             }

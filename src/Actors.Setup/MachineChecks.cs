@@ -24,6 +24,12 @@ internal static class MachineChecks
             $"{string.Join(" and ", named.Select(machine => machine.Destination))} have the same name, {named.Key}. Change it with hostnamectl."));
     }
 
+    public static IEnumerable<string> OfMesh(IEnumerable<MachineFacts> machines, IPNetwork range) =>
+        from machine in machines
+        from own in machine.Addresses
+        where range.Contains(own.Address) || own.Network.Contains(range.BaseAddress)
+        select $"{machine.Destination} is in the network {own.Network}, which overlaps that of the mesh, {range}. Set client.mesh.range with -config.";
+
     public static IEnumerable<string> OfRestic(IEnumerable<MachineFacts> machines) => machines.Where(machine => Restic.IsTooOld(machine.ResticVersion))
         .Select(machine => $"{machine.Destination} has or offers restic {machine.ResticVersion}. Backups need 0.14 or later. "
             + "Run there: apt install restic && restic self-update");

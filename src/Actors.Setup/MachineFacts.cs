@@ -1,17 +1,14 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Actors.Contracts.Nodes;
 using Actors.Machine;
 
 namespace Actors.Setup;
 
 public sealed record MachineAddress(string Interface, IPAddress Address, IPNetwork Network)
 {
-    /// <summary>RFC 1918, and the range of carriers, which Tailscale uses.</summary>
-    private static readonly IPNetwork[] PrivateRanges =
-        [IPNetwork.Parse("10.0.0.0/8"), IPNetwork.Parse("172.16.0.0/12"), IPNetwork.Parse("192.168.0.0/16"), IPNetwork.Parse("100.64.0.0/10")];
-
-    public bool IsPrivate => Array.Exists(PrivateRanges, range => range.Contains(Address));
+    public bool IsPrivate => PrivateAddresses.Contains(Address);
 }
 
 /// <summary>What the step <c>facts</c> found on a machine.</summary>
@@ -69,6 +66,9 @@ public sealed class MachineFacts(string destination, string text, DateTimeOffset
     public string? Authority => ReadFile("ca.pem")?.Trim();
 
     public string? Setup => ReadFile(RegionLayout.SetupFile);
+
+    /// <summary>Null: it is not in the mesh.</summary>
+    public string? Mesh => ReadFile(MeshSettings.File);
 
     public IEnumerable<string> ListeningPorts => _values["port"];
 

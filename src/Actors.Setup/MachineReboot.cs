@@ -10,12 +10,10 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
     /// <summary>Tasks get 10 minutes to stop, and a rented server may take as long to boot.</summary>
     private static readonly TimeSpan BootWithin = TimeSpan.FromMinutes(20);
 
-    private static readonly TimeSpan WorkWithin = TimeSpan.FromMinutes(10);
-
     private readonly ISetupHost _host = session.Host;
     private readonly RegionProof _proof = new(session, region);
     private readonly CancellationToken _cancellation = session.Cancellation;
-    private HashSet<(string Namespace, string Job, string Group)> _failedBefore = [];
+    private readonly ServiceWatch _services = new(region, session.Cancellation);
     private HashSet<(string Namespace, string Job, string Group)> _withStandby = [];
 
     /// <param name="names">Machines of the context.</param>
@@ -26,7 +24,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         await _proof.WaitForServersAsync(1).ConfigureAwait(false);
         var servers = await region.Operator.ListPeersAsync(_cancellation).ConfigureAwait(false);
         var turns = await PlanAsync([.. names.OrderBy(name => servers.Any(server => server.Leader && server.Id == name))]).ConfigureAwait(false);
-        _failedBefore = [.. (await ListUnhealthyAsync().ConfigureAwait(false)).Where(group => group.IsFailing).Select(KeyOf)];
+        await _services.BeginAsync().ConfigureAwait(false);
         _withStandby = [.. turns.SelectMany(turn => turn.Instances).Where(instance => instance.HasStandby).Select(KeyOf)];
         if (!Confirm(turns, servers))
             return false;
@@ -51,8 +49,6 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
     }
 
     private static bool Moves(ApiLostAllocation instance) => instance is { IsReplaced: true, IsBatch: false, HasData: false, HasStandby: false };
-
-    private static (string, string, string) KeyOf(ApiGroupHealth group) => (group.Namespace, group.JobId, group.Group);
 
     private static (string, string, string) KeyOf(ApiLostAllocation instance) => (instance.Namespace, instance.Job, instance.Group);
 
@@ -85,7 +81,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
     {
         var node = turn.Node;
         var boot = await ReadBootAsync(node).ConfigureAwait(false);
-        await _proof.WaitAsync(() => FindLateStandbyAsync(turn), WorkWithin).ConfigureAwait(false);
+        await _proof.WaitAsync(() => FindLateStandbyAsync(turn), ServiceWatch.WorkWithin).ConfigureAwait(false);
         await region.Nodes.SetEligibilityAsync(node.Id, isEligible: false, _cancellation).ConfigureAwait(false);
         try
         {
@@ -103,7 +99,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         await _proof.WaitForServersAsync(serverCount).ConfigureAwait(false);
         await region.Nodes.SetEligibilityAsync(node.Id, turn.WasEligible, _cancellation).ConfigureAwait(false);
         await _proof.WaitForNodeAsync(node.Name, needsEngine: false).ConfigureAwait(false);
-        await _proof.WaitAsync(FindUnhealthyAsync, WorkWithin).ConfigureAwait(false);
+        await _proof.WaitAsync(FindUnhealthyAsync, ServiceWatch.WorkWithin).ConfigureAwait(false);
         _host.ReportSuccess($"{node.Name} is back, and the services work");
 
         async Task<string?> FindOldBootAsync() => await ReadBootAsync(node).ConfigureAwait(false) == boot ? $"{node.Name} has not come back." : null;
@@ -129,7 +125,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         async () => (await ListInstancesAsync(node).ConfigureAwait(false)).Any(left => left.Id == instance.Id)
             ? $"{instance.Job}/{instance.Group} has not left {node.Name}. See: pbm why {instance.Job}"
             : await FindUnhealthyAsync().ConfigureAwait(false),
-        WorkWithin);
+        ServiceWatch.WorkWithin);
 
     /// <summary>An earlier reboot may have moved a database here, or stopped its standby.</summary>
     private async Task<string?> FindLateStandbyAsync(Turn turn)
@@ -139,15 +135,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         return late is null ? null : $"The standby of {late.Job}/{late.Group} is not in sync. See: pbm volume status";
     }
 
-    private async Task<string?> FindUnhealthyAsync()
-    {
-        var unhealthy = (await ListUnhealthyAsync().ConfigureAwait(false)).Where(group => !_failedBefore.Contains(KeyOf(group)));
-        var lines = unhealthy.Select(group => $"{group.JobId}: {group.Text}").ToList();
-        return lines.Count == 0 ? null : $"No further machine is restarted.\n{string.Join('\n', lines)}";
-    }
-
-    private async Task<IEnumerable<ApiGroupHealth>> ListUnhealthyAsync() =>
-        (await region.Jobs.ListHealthAsync(null, "*", _cancellation).ConfigureAwait(false)).Where(group => group.Status != "healthy");
+    private Task<string?> FindUnhealthyAsync() => _services.FindUnhealthyAsync("No further machine is restarted.");
 
     private async Task<IReadOnlyList<ApiLostAllocation>> ListInstancesAsync(ApiNode node) =>
         (await region.Nodes.ExplainLossAsync(node.Id, _cancellation).ConfigureAwait(false)).Allocations

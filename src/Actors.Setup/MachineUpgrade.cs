@@ -8,10 +8,11 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
 {
     private readonly ISetupHost _host = session.Host;
     private readonly RegionProof _proof = new(session, region);
+    private readonly MeshChange? _mesh = session.WantsMesh == true ? new(session, region) : null;
     private Dictionary<string, DebianPackage> _packages = [];
 
     /// <summary>New settings alone install no package.</summary>
-    private bool KeepsPackage => (session.Site.ForAll ?? session.Site.ForServers) is not null && session.Packages.Count == 0;
+    private bool KeepsPackage => (session.Site.ForAll ?? session.Site.ForServers) is not null && session.Packages.Count == 0 && _mesh is null;
 
     /// <returns>False: the user declined a plan.</returns>
     public async Task<bool> RunAsync(IReadOnlyList<string> destinations)
@@ -32,13 +33,22 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
         }
 
         var plan = await PlanAsync(machines).ConfigureAwait(false);
+        _mesh?.Check(machines, plan.OtherNodes);
         await _host.CheckUpgradeAsync().ConfigureAwait(false);
         if (!Confirm(plan))
             return false;
         await SaveSnapshotAsync().ConfigureAwait(false);
         foreach (var turn in plan.Turns)
             await UpgradeAsync(turn, plan.ServerCount).ConfigureAwait(false);
+        if (_mesh is not null)
+            await _mesh.RunAsync([.. plan.Turns.Where(turn => turn.Node is not null).Select(turn => turn.Machine)], RestartAsync).ConfigureAwait(false);
         return true;
+
+        async Task RestartAsync(MachineFacts machine, string[] steps)
+        {
+            await new RemoteShell(session, machine.Destination).RunAsync([.. steps, "start", "wait_ready"]).ConfigureAwait(false);
+            await WaitUntilBackAsync(plan.Turns.First(turn => turn.Machine == machine), plan.ServerCount).ConfigureAwait(false);
+        }
     }
 
     private void CheckMembers(List<MachineFacts> machines) => SetupException.ThrowIfAny(machines
@@ -79,6 +89,7 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
     private bool Confirm(Plan plan)
     {
         _host.Report("Plan", $"upgrade {string.Join(", then ", plan.Turns.Select(turn => turn.Machine.Name))}");
+        _mesh?.ShowPlan();
         if (plan.OtherNodes.Count > 0)
             _host.Note($"These nodes are not upgraded unless you name their machines: {string.Join(", ", plan.OtherNodes)}");
         return _host.Confirm();
@@ -88,12 +99,17 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
 
     private async Task UpgradeAsync(Turn turn, int serverCount)
     {
+        var version = await ApplyAsync(turn.Machine, isServer: turn.Server is not null).ConfigureAwait(false);
+        await WaitUntilBackAsync(turn, serverCount).ConfigureAwait(false);
+        _host.ReportSuccess($"{turn.Machine.Name} runs {version}");
+    }
+
+    private async Task WaitUntilBackAsync(Turn turn, int serverCount)
+    {
         var (machine, server, node) = turn;
-        var version = await ApplyAsync(machine, isServer: server is not null).ConfigureAwait(false);
         await _proof.WaitForServersAsync(serverCount).ConfigureAwait(false);
         if (node is not null || server is null)
             await _proof.WaitForNodeAsync(node?.Name ?? machine.Name, needsEngine: false).ConfigureAwait(false);
-        _host.ReportSuccess($"{machine.Name} runs {version}");
     }
 
     /// <returns>The version that runs.</returns>

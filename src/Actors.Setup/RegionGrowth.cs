@@ -39,6 +39,7 @@ public sealed class RegionGrowth(SetupSession session, RegionClient region, Regi
             "{",
             RemoteShell.Step("join_from", package.AbsoluteUri, first.Link.Address.ToString(), RemoteShell.Encode(layout.ClientTemplate), token),
             .. session.Site.Or(first.Facts).StepsFor(isServer: false),
+            .. MeshSettings.StepsFor(layout.Mesh),
             "start; wait_ready; forget_token",
             "} </dev/null\n",
         ];

@@ -24,14 +24,25 @@ public sealed record RegionLayout(IReadOnlyList<PlannedMachine> Machines)
 
     public bool IsPrivate => Machines.All(machine => machine.Link.IsPrivate);
 
-    /// <summary>Servers stay servers. One or two machines get one server, because two would stop when either fails.</summary>
+    /// <summary>The <see cref="MeshSettings"/> that new machines get; null: the region has no mesh.</summary>
+    public string? Mesh { get; init; }
+
+    /// <summary>Servers stay servers. One or two machines get one server, because two would stop when either fails. Those behind NAT do not count.</summary>
     /// <param name="machines">Each must have passed <see cref="MachineChecks.OfMachines"/>.</param>
     /// <param name="wantedInterface">The interface between the machines; null: a private network that they share.</param>
-    public static RegionLayout Of(IReadOnlyList<MachineFacts> machines, string? wantedInterface)
+    /// <param name="wantsMesh">For a new region. Null: it gets the mesh unless its machines have a private network, or an interface is named.</param>
+    public static RegionLayout Of(IReadOnlyList<MachineFacts> machines, string? wantedInterface, bool? wantsMesh = null)
     {
-        var servers = Math.Max(machines.Count(IsServer), machines.Count >= ServerCount ? ServerCount : 1);
+        var hasOnlyPublic = wantedInterface is null && machines.Any(machine => !machine.Addresses.Any(address => address.IsPrivate));
+        var servers = Math.Max(machines.Count(IsServer), machines.Count(machine => !IsBehindNat(machine)) >= ServerCount ? ServerCount : 1);
         var used = machines.Select(FindUsedLink).OfType<MachineAddress>().ToList();
-        return new([.. machines.OrderByDescending(IsServer).Select((machine, i) => new PlannedMachine(machine, ChooseLink(machine), i < servers))]);
+        var ordered = machines.OrderByDescending(IsServer).ThenBy(IsBehindNat);
+        var layout = new RegionLayout([.. ordered.Select((machine, i) => new PlannedMachine(machine, ChooseLink(machine), i < servers))]);
+        if (machines.FirstOrDefault(machine => machine.HasData) is { } member)
+            return layout with { Mesh = member.Mesh };
+        return layout with { Mesh = wantsMesh ?? (wantedInterface is null && !layout.IsPrivate) ? MeshSettings.On : null };
+
+        bool IsBehindNat(MachineFacts machine) => hasOnlyPublic && machine.Addresses.All(address => address.IsPrivate);
 
         MachineAddress ChooseLink(MachineFacts machine) => FindUsedLink(machine) ?? machine.Addresses
             .OrderByDescending(own => own.Interface == wantedInterface)

@@ -114,6 +114,10 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
             : $"Node {name} cannot run containers. Check there: systemctl status docker";
     });
 
+    /// <summary>Waits until each node has sent a packet of full size to every other one through its tunnel.</summary>
+    public Task WaitForMeshAsync() => WaitAsync(async () =>
+        (await region.Nodes.GetMeshAsync(session.Cancellation).ConfigureAwait(false)).Problems is [_, ..] problems ? string.Join('\n', problems) : null);
+
     /// <summary>Runs a service in a <c>bridge</c> network on each node, and lets the nodes connect to all of them.</summary>
     /// <param name="needsBackup">Also waits for a backup of the region, which is due as soon as it has a job.</param>
     /// <returns>The number of connections between different nodes. All of them work.</returns>

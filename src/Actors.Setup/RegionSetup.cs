@@ -94,6 +94,8 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
         using var region = _host.Connect(context);
         var proof = new RegionProof(session, region);
         await proof.WaitForLayoutAsync(layout).ConfigureAwait(false);
+        if (layout.Mesh is not null)
+            await proof.WaitForMeshAsync().ConfigureAwait(false);
         var connections = await proof.ConnectServicesAsync(needsBackup: _site.Settings.BackupTarget is not null).ConfigureAwait(false);
         _host.ReportSuccess(layout.Machines.Count == 1
             ? "1 node ready, and a service on it answers"
@@ -148,8 +150,10 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
             _host.Report(index == 0 ? "Plan" : "", $"{facts.Name} ({facts.SystemTitle}, {machine.Link.Address}): {role}; {DescribeChange(machine)}");
         }
 
-        if (layout.Machines.Count > 1 && !layout.IsPrivate)
-            _host.Note("The machines share no private network, and connections between services are not encrypted. Use a VPN, and -interface.");
+        if (layout.Mesh is not null)
+            _host.Report("", "encrypt the connections between services with WireGuard");
+        else if (session.WantsMesh == true || (layout.Machines.Count > 1 && !layout.IsPrivate))
+            _host.Note("Connections between the services of these machines are not encrypted. To change that: pbm machine upgrade -mesh");
         foreach (var machine in layout.Machines.Select(machine => machine.Facts).Where(facts => !facts.HasData))
         {
             foreach (var port in machine.ListeningPorts.Intersect(["80", "443"]))
@@ -229,6 +233,7 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
         {
             _host.Report("Start", $"{machine.Facts.Name} as a {(machine.IsServer ? "server" : "client")}");
             steps.AddRange(_site.Or(machine.Facts).Or(First.Facts).StepsFor(machine.IsServer));
+            steps.AddRange(MeshSettings.StepsFor(layout.Mesh));
         }
 
         if (machine.IsServer && layout.Servers.Count > 1)

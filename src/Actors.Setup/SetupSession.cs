@@ -62,6 +62,9 @@ public sealed record SetupSession(ISetupHost Host, SiteFiles Site, SshConnection
     /// <summary>The network interface between the machines; null: a private network that they share.</summary>
     public string? Interface { get; init; }
 
+    /// <summary>Whether the region must get the mesh; null: the networks of a new region's machines decide.</summary>
+    public bool? WantsMesh { get; init; }
+
     /// <summary>The full paths of Debian packages. Without any, they are downloaded, or built from the checkout.</summary>
     public IReadOnlyList<string> Packages { get; init; } = [];
 
@@ -104,6 +107,8 @@ public sealed record SetupSession(ISetupHost Host, SiteFiles Site, SshConnection
         var machines = await ExamineAsync(destinations).ConfigureAwait(false);
         SetupException.ThrowIfAny(MachineChecks.OfMachines(machines, Interface, Site.Settings.BridgeSubnet));
         CheckRestic(machines);
-        return RegionLayout.Of(machines, Interface);
+        var layout = RegionLayout.Of(machines, Interface, WantsMesh);
+        SetupException.ThrowIfAny(layout.Mesh is null ? [] : MachineChecks.OfMesh(machines.Where(machine => machine.Mesh is null), Site.Settings.MeshRange));
+        return layout;
     }
 }

@@ -1,7 +1,12 @@
+using System.Net;
+
 namespace Actors.Setup;
 
 /// <summary>The settings of agents that the setup depends on, as the given files or the defaults say.</summary>
-public sealed record SiteSettings(string Region, string BridgeSubnet, string? BackupTarget, string? MasterKeyFile);
+public sealed record SiteSettings(string Region, string BridgeSubnet, string? BackupTarget, string? MasterKeyFile)
+{
+    public required IPNetwork MeshRange { get; init; }
+}
 
 /// <summary>The operator's own configuration. Agents read files by name, so these win over <c>setup.hocon</c>.</summary>
 /// <param name="ForAll">Null: machines keep the file that they have.</param>

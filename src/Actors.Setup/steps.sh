@@ -30,11 +30,11 @@ facts() {
   [ ! -e $data/tls/cert.pem ] || echo "certificate=yes"
   [ ! -e $data/tls/ca-key.pem ] || echo "signs=yes"
   if systemctl is-active --quiet actors 2>/dev/null; then echo "running=yes"; fi
-  for file in $data/tls/ca.pem /etc/actors/setup.hocon /etc/actors/site.hocon /etc/actors/site_servers.hocon; do
+  for file in $data/tls/ca.pem /etc/actors/setup.hocon /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/mesh.hocon; do
     [ ! -e "$file" ] || echo "${file##*/}=$(base64 -w 0 "$file")"
   done
   # An address with a peer has no prefix of its own.
-  ip -o -4 address show scope global | awk '!seen[$2]++ { print "address=" $2 " " $4 ($4 ~ /\// ? "" : "/32") }'
+  ip -o -4 address show scope global | awk '$2 != "actors0" && !seen[$2]++ { print "address=" $2 " " $4 ($4 ~ /\// ? "" : "/32") }'
   ss -Hltn | awk '{ sub(/.*:/, "", $4); print "port=" $4 }'
   echo "time=$(date +%s)"
 }
@@ -50,6 +50,14 @@ apt_install() {
   apt-get install -y -q --no-install-recommends --no-remove -o DPkg::Lock::Timeout=600 -o Dpkg::Options::=--force-confold "$@"
 }
 
+# "update" has no option to wait for its lock. If it fails otherwise, the lists may still be good enough.
+update_lists() {
+  for _ in $(seq 120); do
+    answer=$(apt-get update -q -o Acquire::Retries=1 2>&1) && break
+    case $answer in *"Could not get lock"*) sleep 5 ;; *) break ;; esac
+  done
+}
+
 # install_dependencies [without-engine]
 install_dependencies() {
   without_engine=${1:-}
@@ -62,11 +70,7 @@ install_dependencies() {
   [ -n "$without_engine" ] || has docker || has podman || set -- "$@" docker.io
   [ $# -gt 0 ] || ! has_icu || return 0
 
-  # "update" has no option to wait for its lock. If it fails otherwise, the lists may still be good enough.
-  for _ in $(seq 120); do
-    answer=$(apt-get update -q -o Acquire::Retries=1 2>&1) && break
-    case $answer in *"Could not get lock"*) sleep 5 ;; *) break ;; esac
-  done
+  update_lists
   case $* in *docker.io)
     if apt-cache policy docker-cli 2>/dev/null | grep -q 'Candidate: [0-9]'; then set -- "$@" docker-cli; fi
     if grep -qs Y /sys/module/apparmor/parameters/enabled; then set -- "$@" apparmor; fi ;;
@@ -75,6 +79,14 @@ install_dependencies() {
 
   # Only .NET programs that run without a container need it. Its name has the version.
   has_icu || apt_install "$(apt-cache pkgnames libicu | grep -x 'libicu[0-9]*' | sort | tail -n 1)" || true
+}
+
+# wireguard-go stands in for a kernel without the module.
+install_mesh() {
+  set --
+  has wg || set -- wireguard-tools
+  if ! has wireguard-go && ! unshare --net ip link add trial type wireguard 2>/dev/null; then set -- "$@" wireguard-go; fi
+  [ $# = 0 ] || { update_lists && apt_install "$@"; }
 }
 
 has_icu() { ldconfig -p | grep -q 'libicuuc\.so'; }
@@ -190,8 +202,9 @@ retire() {
   systemctl disable --quiet --now actors
   systemctl kill actors 2>/dev/null || true
   for table in $(nft list tables | awk '$3 ~ /^actors_/ { print $2 ":" $3 }'); do nft delete table "${table%:*}" "${table#*:}"; done
+  ip link delete actors0 2>/dev/null || true
   suffix=removed-$(date -u +%Y%m%d-%H%M%S)
-  for path in $data.master-key $data /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/setup.hocon; do
+  for path in $data.master-key $data /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/setup.hocon /etc/actors/mesh.hocon; do
     [ ! -e "$path" ] || mv "$path" "$path.$suffix"
   done
 }

@@ -69,7 +69,31 @@ public sealed class BrokenRouteTests : IAsyncLifetime
         _shop.Put(With(RunningShop.Node, NetworkAttributes.Firewall, NetworkAttributes.FirewallOn));
         if (other is not null) _shop.Put(With(Samples.Node(2), NetworkAttributes.Firewall, other));
 
-        Assert.Equal(isOn, FirewallDefault.IsOn(_api.Region.State, Samples.Node(3).Id));
+        Assert.Equal(isOn, ProtectionDefault.IsOn(_api.Region.State, Samples.Node(3).Id, NodeKeys.Firewall));
+    }
+
+    [Theory]
+    [InlineData("/v1/nodes/doctor")]
+    [InlineData("/v1/job/shop/explain")]
+    public async Task A_path_that_loses_large_packets_is_named(string path)
+    {
+        _shop.Put(With(Samples.Node(2), NodeKeys.LosesLargePacketsTo, $"{RunningShop.Node.Id}"));
+
+        Assert.Contains("Large packets between nodes node-2 and node-1 are lost", await ReadAsync(path), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("unique.mesh.port", "UDP port 4651 is probably blocked")]
+    [InlineData("unique.mesh.nat", "Both are behind NAT")]
+    [InlineData("unique.mesh.problem", "The tunnel of node node-1 is down")]
+    public async Task The_cause_of_a_silent_tunnel_is_named(string attribute, string cause)
+    {
+        Node InMesh(Node node) => With(With(With(node, MeshKeys.IsMember, "1"), MeshKeys.Port, "4651"), attribute, "4651");
+        _shop.Put(InMesh(RunningShop.Node));
+        _shop.Put(With(InMesh(Samples.Node(2)), MeshKeys.SilentPeers, $"{RunningShop.Node.Id}"));
+
+        Assert.Contains(cause, await ReadAsync("/v1/nodes/doctor"), StringComparison.Ordinal);
+        Assert.Contains(cause, await ReadAsync("/v1/nodes/mesh"), StringComparison.Ordinal);
     }
 
     private static Node With(Node node, string attribute, string value) => node with { Attributes = new Dictionary<string, string>(node.Attributes) { [attribute] = value } };

@@ -15,17 +15,17 @@ public sealed class TestHosts : IAsyncDisposable
     private readonly string _subnet;
     private readonly List<SlowLink> _slow = [];
 
-    private TestHosts(int count)
+    private TestHosts(int count, bool isPublic)
     {
         // Another test process may have the same subnet, if the IDs of the two differ by a multiple of 250.
         var addresses = File.ReadAllText("/proc/net/fib_trie");
         var made = Interlocked.Increment(ref _made);
-        for (var skipped = 0; skipped < 50 && addresses.Contains($" {SubnetOf(made)}.254", StringComparison.Ordinal); skipped++)
+        for (var skipped = 0; skipped < 50 && addresses.Contains($" {SubnetOf(made, isPublic)}.254", StringComparison.Ordinal); skipped++)
             made = Interlocked.Increment(ref _made);
 
         // Interface names have at most 15 characters.
         _name = string.Create(CultureInfo.InvariantCulture, $"ac{Environment.ProcessId % 100_000}x{made % 100}");
-        _subnet = SubnetOf(made);
+        _subnet = SubnetOf(made, isPublic);
         Count = count;
     }
 
@@ -34,9 +34,10 @@ public sealed class TestHosts : IAsyncDisposable
 
     /// <summary>Creates the hosts.</summary>
     /// <exception cref="InvalidOperationException">The machine does not allow it; the message has the command's output.</exception>
-    public static async Task<TestHosts> CreateAsync(int count)
+    /// <param name="isPublic">Their addresses are not private ones. They are of the block that is reserved for benchmarks.</param>
+    public static async Task<TestHosts> CreateAsync(int count, bool isPublic = false)
     {
-        var hosts = new TestHosts(count);
+        var hosts = new TestHosts(count, isPublic);
         try
         {
             await hosts.CreateAsync();
@@ -93,6 +94,29 @@ public sealed class TestHosts : IAsyncDisposable
         _slow.Add(new SlowLink(Hub, near, far, delay, lossPercent));
     }
 
+    /// <summary>Gives a host a private address behind a router, which gets the address of the host and forwards only SSH.</summary>
+    public Task PutBehindNatAsync(int host) => RunAsync("sh", "-ec", $$"""
+        ip -n {{Hub}} link set host{{host}} nomaster
+        ip -n {{Hub}} address add 192.168.77.253/24 dev host{{host}}
+        ip -n {{Hub}} address add {{Address(host)}}/24 dev bridge
+        ip -n {{Namespace(host)}} address flush dev eth0
+        ip -n {{Namespace(host)}} address add 192.168.77.2/24 dev eth0
+        ip -n {{Namespace(host)}} route replace default via 192.168.77.253
+        ip netns exec {{Hub}} sysctl -q net.ipv4.ip_forward=1
+        ip netns exec {{Hub}} nft 'table ip router {
+          chain arriving { type nat hook prerouting priority dstnat; ip daddr {{Address(host)}} tcp dport 22 dnat to 192.168.77.2; }
+          chain leaving { type nat hook postrouting priority srcnat; ip saddr 192.168.77.2 masquerade random; }
+          chain own { type filter hook input priority 0; iifname bridge drop; }
+        }'
+        """);
+
+    /// <summary>The switch drops the packets that match, such as <c>udp dport 53</c>; null: none.</summary>
+    public Task DropAsync(string? match) => RunAsync("ip", "netns", "exec", Hub, "nft", $$"""
+        table bridge faults
+        delete table bridge faults
+        table bridge faults { chain passing { type filter hook forward priority 0; {{(match is null ? "" : $"{match} drop;")}} }; }
+        """);
+
     /// <summary>Removes the hosts. Processes on them keep running without a network.</summary>
     public async ValueTask DisposeAsync()
     {
@@ -107,7 +131,10 @@ public sealed class TestHosts : IAsyncDisposable
             await RunAsync("ip", "netns", "delete", Hub);
     }
 
-    private static string SubnetOf(int made) => string.Create(CultureInfo.InvariantCulture, $"10.{200 + (made % 50)}.{Environment.ProcessId % 250}");
+    // The mesh has 10.212.0.0/16.
+    private static string SubnetOf(int made, bool isPublic) => isPublic
+        ? string.Create(CultureInfo.InvariantCulture, $"198.{18 + (made % 2)}.{Environment.ProcessId % 250}")
+        : string.Create(CultureInfo.InvariantCulture, $"10.{150 + (made % 50)}.{Environment.ProcessId % 250}");
 
     private async Task CreateAsync()
     {

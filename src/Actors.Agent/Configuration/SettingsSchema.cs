@@ -7,6 +7,7 @@ using Actors.Client.Artifacts;
 using Actors.Client.Dns;
 using Actors.Client.Hosting;
 using Actors.Client.Ingress;
+using Actors.Client.Mesh;
 using Actors.Client.Networks;
 using Actors.Client.Vault;
 using Actors.Contracts.Text;
@@ -156,6 +157,17 @@ internal static class SettingsSchema
             "a list of addresses or networks, such as [\"10.0.0.7\", \"10.1.0.0/16\"]",
             (s, values) => Networks(s, o => o with { AllowFrom = [.. values.Select(value => IPNetwork.Parse(Block(value)))] }),
             value => IPNetwork.TryParse(Block(value), out _)),
+        ConfigKey.Flag("client.strict-containers", (s, value) => Client(s, o => o with { StrictContainers = value })),
+        ConfigKey.Choice(
+            "client.mesh.mode",
+            Enum.GetValues<MeshMode>().ToDictionary(mode => mode.ToString().ToLowerInvariant()),
+            (s, value) => Mesh(s, o => o with { Mode = value })),
+        new("client.mesh.range", "a block of 256 to 16 million IPv4 addresses such as 10.212.0.0/16", (s, node, _) =>
+            node is HoconScalar text && IsMeshRange(text.Text) ? Mesh(s, o => o with { Range = IPNetwork.Parse(text.Text) }) : null),
+        ConfigKey.Whole("client.mesh.port", 1, 65535, (s, value) => Mesh(s, o => o with { Port = value })),
+        ConfigKey.Whole("client.mesh.mtu", 576, 9000, (s, value) => Mesh(s, o => o with { Mtu = value })),
+        new("client.mesh.interface", "a name of up to 15 letters and digits", (s, node, _) =>
+            node is HoconScalar { Text: { Length: > 0 and <= 15 } name } && name.All(char.IsAsciiLetterOrDigit) ? Mesh(s, o => o with { Interface = name }) : null),
         ConfigKey.Text("client.cni.path", (s, value) => Networks(s, o => o with { CniPath = value })),
         ConfigKey.Text("client.cni.config-dir", (s, value) => Networks(s, o => o with { CniConfigDir = value })),
         ConfigKey.Text("client.bridge.name", (s, value) => Networks(s, o => o with { BridgeName = value })),
@@ -302,6 +314,11 @@ internal static class SettingsSchema
     private static bool IsEndPoint(string text) => IPEndPoint.TryParse(text, out var address) && address.Port > 0;
 
     private static AgentSettings Networks(AgentSettings settings, Func<NetworkOptions, NetworkOptions> change) => Client(settings, client => client with { Networks = change(client.Networks) });
+
+    private static AgentSettings Mesh(AgentSettings settings, Func<MeshOptions, MeshOptions> change) =>
+        Networks(settings, networks => networks with { Mesh = change(networks.Mesh) });
+
+    private static bool IsMeshRange(string text) => IPNetwork.TryParse(text, out var range) && !text.Contains(':') && range.PrefixLength is >= 8 and <= 24;
 
     private static AgentSettings Network(AgentSettings settings, string name, Func<HostNetworkOptions, HostNetworkOptions> change) => Client(settings, client => client with
     {

@@ -114,6 +114,7 @@ internal static class RouteNeeds
 
         ("GET /v1/nodes", Need.NodeRead),
         ("GET /v1/nodes/doctor", Need.NodeRead),
+        ("GET /v1/nodes/mesh", Need.NodeRead),
         ("GET /v1/nodes/advice", Need.NodeRead),
         ("PUT /v1/node/pool/{id}/resume", Need.NodeWrite),
         ("GET /v1/node/{id}", Need.NodeRead),

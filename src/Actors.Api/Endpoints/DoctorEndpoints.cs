@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Actors.Api.Http;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Machine;
 using Actors.Operations.Health;
@@ -13,6 +15,12 @@ namespace Actors.Api.Endpoints;
 /// <param name="Omitted">The number of findings that are not listed.</param>
 internal sealed record DoctorModel(int Nodes, IReadOnlyList<NodeFinding> Findings, int Omitted);
 
+/// <param name="Problems">Why not every node is known to reach every other one through the mesh.</param>
+/// <param name="Outside">The instances of services whose dynamic ports are not in the mesh yet, although those of their node are.</param>
+internal sealed record MeshModel(IReadOnlyList<string> Problems, IReadOnlyList<OutsideMeshModel> Outside);
+
+internal sealed record OutsideMeshModel([property: JsonPropertyName("ID")] string Id, string Namespace, string Job, string Group);
+
 /// <summary><c>/v1/nodes/doctor</c>: what is wrong with the machines, and with the network between them.</summary>
 internal static class DoctorEndpoints
 {
@@ -22,13 +30,25 @@ internal static class DoctorEndpoints
     {
         routes.Group = "Nodes";
         routes.Get("/v1/nodes/doctor", "Lists the problems of nodes and of the connections between them", ExamineAsync).Answers<DoctorModel>();
+        routes.Get("/v1/nodes/mesh", "Tells whether the encrypted network works, and what does not use it yet", ReadMeshAsync).Answers<MeshModel>();
+    }
+
+    private static async Task ReadMeshAsync(ApiRequest request)
+    {
+        var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Allocations);
+        var outside =
+            from allocation in NetworkFindings.FindOutsideMesh(state)
+            let job = allocation.JobId
+            where request.Sees(job.Namespace) && state.FindJob(job)?.Job.Type is JobTypes.Service or JobTypes.System
+            select new OutsideMeshModel(allocation.Id.ToString(), job.Namespace, job.Id, allocation.TaskGroup);
+        await request.WriteJsonAsync(new MeshModel(NetworkFindings.FindUnproven(state), [.. outside]), index);
     }
 
     private static async Task ExamineAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Services);
         var ofVolumes = VolumeFindings.Of(state, home => Requirement.InNamespace(home, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights));
-        List<NodeFinding> findings = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. NodeFindings.Of(state)];
+        List<NodeFinding> findings = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. NodeFindings.Of(state, request.Sees)];
         await request.WriteJsonAsync(new DoctorModel(state.Nodes.Count, [.. findings.Take(MaxFindings)], Math.Max(0, findings.Count - MaxFindings)), index);
     }
 

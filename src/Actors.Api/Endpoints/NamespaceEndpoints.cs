@@ -4,6 +4,7 @@ using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
 using Actors.State.Access;
+using Actors.State.Operators;
 
 namespace Actors.Api.Endpoints;
 
@@ -38,11 +39,15 @@ internal static class NamespaceEndpoints
         var body = await request.ReadJsonAsync<NamespaceModel>(request.Options.MaxBodyBytes, "a namespace");
         if (request.Id.Length > 0 && request.Id != body.Name)
             throw ApiException.BadRequest($"Namespace name does not match: the path names \"{request.Id}\", the body \"{body.Name}\"");
+
+        // Nomad's tools do not know the key, and must not end a confinement by leaving it out.
+        var isConfined = body.Confined ?? (await request.ReadOnceAsync()).IsConfined(body.Name);
         var accepted = await request.SendAsync<CommandAccepted>(new ApplyNamespace(request.NewCommand(), new Namespace
         {
             Name = body.Name,
             Description = body.Description ?? "",
             Quota = string.IsNullOrEmpty(body.Quota) ? null : body.Quota,
+            IsConfined = isConfined,
             Meta = (body.Meta ?? new Dictionary<string, string>()).ToEquatableMap(),
             Capabilities = body.Capabilities is { } may
                 ? new NamespaceCapabilities
@@ -64,6 +69,7 @@ internal static class NamespaceEndpoints
         Name = found.Name,
         Description = found.Description,
         Quota = found.Quota ?? "",
+        Confined = found.IsConfined ? true : null,
         Meta = found.Meta.Count == 0 ? null : found.Meta.ToDictionary(m => m.Key, m => m.Value),
         Capabilities = found.Capabilities is { } may
             ? new NamespaceCapabilitiesModel(OrNull(may.EnabledTaskDrivers), OrNull(may.DisabledTaskDrivers), OrNull(may.EnabledNetworkModes), OrNull(may.DisabledNetworkModes))

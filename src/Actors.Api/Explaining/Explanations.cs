@@ -209,6 +209,8 @@ internal static class Explanations
     {
         yield return $"Job {job.Id} (version {job.Version}, {job.Type}) is {job.Status}{(job.StatusDescription.Length > 0 ? $": {job.StatusDescription}" : "")}.";
         foreach (var health in ServiceHealth.Of(state, job, now).Where(health => health.IsFailing)) yield return health.Text;
+        foreach (var refusal in IsolationFindings.OfJob(state, id)) yield return refusal;
+        foreach (var closed in BlockedPlacements.Of(state, id).Count > 0 ? NetworkFindings.DescribeClosedNodes(state) : []) yield return closed;
         if (job.Stop == true) yield return $"It was stopped. Start it again: pbm job start {ShellWord.Quote(job.Id)}";
         var live = state.AllocationsOfJob(id).Where(a => !a.Terminal).ToLookup(a => a.TaskGroup, StringComparer.Ordinal);
         var done = state.AllocationsOfJob(id).Where(a => IsDone(job, a)).ToLookup(a => a.TaskGroup, StringComparer.Ordinal);

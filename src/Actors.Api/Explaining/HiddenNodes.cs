@@ -32,7 +32,8 @@ internal static class HiddenNodes
             case JsonObject body:
                 foreach (var (name, value) in body.ToList())
                 {
-                    if (name is "NodeID" or "NodeName") body[name] = "";
+                    if (name is "Name" or "Namespace" && body.ContainsKey("Namespace")) continue;
+                    if (name is "NodeID" or "NodeId" or "NodeName") body[name] = "";
                     else if (value is JsonValue text && text.TryGetValue(out string? written)) body[name] = Without(written, names);
                     else Hide(value, names);
                 }
@@ -41,8 +42,8 @@ internal static class HiddenNodes
             case JsonArray list:
                 for (var i = list.Count - 1; i >= 0; i--)
                 {
-                    // Lists of nodes say nothing without them. The placements of the caller's own allocations stay.
-                    if (list[i] is JsonObject item && item.ContainsKey("NodeID") && !item.ContainsKey("AllocID")) list.RemoveAt(i);
+                    // Lists of nodes say nothing without them. The caller's own allocations and volumes stay.
+                    if (list[i] is JsonObject item && item.ContainsKey("NodeID") && !item.ContainsKey("AllocID") && !item.ContainsKey("Namespace")) list.RemoveAt(i);
                     else if (list[i] is JsonValue text && text.TryGetValue(out string? written)) list[i] = Without(written, names);
                     else Hide(list[i], names);
                 }

@@ -227,6 +227,10 @@ internal sealed record NamespaceModel
 
     public NamespaceCapabilitiesModel? Capabilities { get; init; }
 
+    /// <summary>Null in a request: as before.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? Confined { get; init; }
+
     public IReadOnlyDictionary<string, string>? Meta { get; init; }
 
     public ulong CreateIndex { get; init; }

@@ -67,6 +67,7 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(List<IngressPortModel>))]
 [JsonSerializable(typeof(IngressExplanation))]
 [JsonSerializable(typeof(Endpoints.DoctorModel))]
+[JsonSerializable(typeof(Endpoints.MeshModel))]
 [JsonSerializable(typeof(Releases.ReleaseRequest))]
 [JsonSerializable(typeof(Releases.ReleaseModel))]
 [JsonSerializable(typeof(Releases.UndoModel))]

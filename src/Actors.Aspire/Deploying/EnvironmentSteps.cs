@@ -93,7 +93,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         // Aspire's own builds have run since the job was read.
         target.Remember(_before);
         var values = await _secrets.ReadAsync(app.Items, _stored, context.CancellationToken).ConfigureAwait(false);
-        var user = new PipelineUser(context, api, Settings.Id);
+        var user = new PipelineUser(context, api, Settings.Id, target);
         var deployment = new Deployment(new AppHostInput(target, app, values, context, user), user);
         user.ShowResult(await deployment.RunAsync().ConfigureAwait(false));
     }

@@ -1,5 +1,8 @@
+using Actors.Connection.Answers;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
+using Actors.Deploy.Deploying;
 using Actors.Ingress;
 
 namespace Actors.Aspire.Deploying;
@@ -10,7 +13,8 @@ namespace Actors.Aspire.Deploying;
 internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, string? Problem, IReadOnlyList<string> Addresses)
 {
     /// <param name="firstIndex">The index before this deployment. Older instances were not replaced.</param>
-    public static GroupStatus Of(TaskGroup group, ulong version, ulong firstIndex, IEnumerable<Allocation> allocations)
+    /// <param name="known">The nodes that are known in detail.</param>
+    public static GroupStatus Of(TaskGroup group, ulong version, ulong firstIndex, IEnumerable<Allocation> allocations, IReadOnlyList<ApiNode>? known = null)
     {
         var current = allocations.Where(allocation => allocation.TaskGroup == group.Name && allocation.JobVersion == version).ToList();
         var healthy = current.FindAll(allocation => allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Running } && (allocation.Health?.Healthy ?? allocation.DeploymentId is null));
@@ -19,7 +23,7 @@ internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, str
         var problem = isHealthy ? null : current.Where(IsFailing).OrderByDescending(allocation => allocation.CreateIndex).Select(RootCause.Of).FirstOrDefault(cause => cause is not null);
         var nodes = healthy.Count == 0 ? "" : " on " + string.Join(", ", healthy.Select(allocation => allocation.NodeName).Distinct().Order(StringComparer.Ordinal));
         var unchanged = isHealthy && healthy.TrueForAll(allocation => allocation.CreateIndex <= firstIndex) ? ", not replaced" : "";
-        return new GroupStatus(group.Name, isHealthy, $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}", problem, AddressesOf(group, healthy));
+        return new GroupStatus(group.Name, isHealthy, $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}", problem, AddressesOf(group, healthy, known ?? []));
     }
 
     /// <summary>Instances that were healthy in their deployment may not work any more.</summary>
@@ -31,10 +35,10 @@ internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, str
         allocation.Health is { Healthy: false } || (allocation.Health is null && allocation.TaskStates.Values.Any(task => task.Failed || task.Restarts > 0));
 
     // An address without a host answers on every node.
-    private static IReadOnlyList<string> AddressesOf(TaskGroup group, IEnumerable<Allocation> instances)
+    private static IReadOnlyList<string> AddressesOf(TaskGroup group, IEnumerable<Allocation> instances, IReadOnlyList<ApiNode> nodes)
     {
         var ip = instances.SelectMany(allocation => allocation.Resources.Ports).Select(port => port.HostIp).Order(StringComparer.Ordinal).FirstOrDefault("");
-        var host = ip.Contains(':', StringComparison.Ordinal) ? $"[{ip}]" : ip;
+        var host = HostText.Bracket(nodes.Aggregate(ip, (address, node) => RegionNodes.OutsideAddressOf(node, address)));
         return [.. group.Services.SelectMany(service => IngressMeta.Address.Read(service.Meta)?.Split(',', StringSplitOptions.RemoveEmptyEntries) ?? [])
             .Select(address => address.Replace("://:", $"://{host}:", StringComparison.Ordinal))];
     }

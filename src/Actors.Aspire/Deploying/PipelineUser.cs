@@ -13,7 +13,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Aspire.Deploying;
 
 /// <summary>Shows a deployment as tasks and messages of a step.</summary>
-internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, JobId id) : IDeploymentUser
+internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, JobId id, DeployTarget target) : IDeploymentUser
 {
     private ulong _indexBefore;
     private string? _failure;
@@ -63,7 +63,8 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
     {
         foreach (var warning in registration.Change.Warnings)
             ShowWarning(warning);
-        _failure = await new Rollout(context, api, id).FollowAsync(registration.Document.Job, _indexBefore).ConfigureAwait(false);
+        var nodes = await target.ReadNodesAsync().ConfigureAwait(false);
+        _failure = await new Rollout(context, api, id, nodes.Details).FollowAsync(registration.Document.Job, _indexBefore).ConfigureAwait(false);
         return _failure is null ? RolloutEnd.Succeeded : RolloutEnd.Failed;
     }
 

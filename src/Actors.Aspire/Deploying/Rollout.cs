@@ -11,7 +11,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Aspire.Deploying;
 
 /// <summary>Reports each group of a job as a task, until all are healthy or the deployment has failed.</summary>
-internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId id)
+internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId id, IReadOnlyList<ApiNode> nodes)
 {
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
 
@@ -41,7 +41,8 @@ internal sealed class Rollout(PipelineStepContext context, RegionApi api, JobId 
             var isCurrent = found.Report?.Job.Version == version;
             var allocations = await ListAllocationsAsync().ConfigureAwait(false);
             var failing = await FindFailingAsync().ConfigureAwait(false);
-            var statuses = job.TaskGroups.Select(group => GroupStatus.Of(group, version, firstIndex, allocations).With(failing.GetValueOrDefault(group.Name)));
+            var statuses = job.TaskGroups
+                .Select(group => GroupStatus.Of(group, version, firstIndex, allocations, nodes).With(failing.GetValueOrDefault(group.Name)));
             foreach (var status in statuses.Where(status => isCurrent || status.Problem is not null))
                 await ShowAsync(status).ConfigureAwait(false);
             if (isCurrent && found.Report!.Health == JobHealth.Healthy && failing.Count == 0)

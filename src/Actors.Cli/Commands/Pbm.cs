@@ -81,6 +81,12 @@ internal static class Pbm
             Complain(cli, e.Message);
             return e.ExitCode == 1 ? ErrorCode(command) : e.ExitCode;
         }
+        catch (ApiException e) when (e.IsUnknownRoute)
+        {
+            var needed = typeof(Pbm).Assembly.GetName().Version?.ToString(3);
+            Complain(cli, $"The server runs a release that lacks this command (404, {e.Body}). Actors {needed} has it. To upgrade: pbm machine upgrade");
+            return ErrorCode(command);
+        }
         catch (ApiException e)
         {
             Complain(cli, e.Message);

@@ -40,12 +40,12 @@ internal static class WhyCommand
         if (invocation.Flags.IsOn("if-lost"))
         {
             var node = await Lookup.IdAsync(api, ThingKind.Node, prefix, cancellation).ConfigureAwait(false);
-            return await ReadAsync(api.Nodes.ExplainLossAsync(node, cancellation)).ConfigureAwait(false);
+            return await api.Nodes.ExplainLossAsync(node, cancellation).ConfigureAwait(false);
         }
 
         var withNodes = invocation.Flags.IsOn("nodes");
         if (await Lookup.FindJobAsync(api, prefix, cancellation).ConfigureAwait(false) is var (job, home))
-            return await ReadAsync(api.Jobs.ExplainAsync(job, home, cancellation, withNodes)).ConfigureAwait(false);
+            return await api.Jobs.ExplainAsync(job, home, cancellation, withNodes).ConfigureAwait(false);
         foreach (var kind in (ThingKind[])[ThingKind.Allocation, ThingKind.Evaluation, ThingKind.Deployment])
         {
             if ((await Lookup.MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false)).Count == 0)
@@ -57,22 +57,10 @@ internal static class WhyCommand
                 ThingKind.Evaluation => api.Evaluations.ExplainAsync(id, cancellation, withNodes),
                 _ => api.Deployments.ExplainAsync(id, cancellation, withNodes),
             };
-            return await ReadAsync(explanation).ConfigureAwait(false);
+            return await explanation.ConfigureAwait(false);
         }
 
         throw new CommandFailedException($"no job, allocation, evaluation or deployment has the ID or prefix \"{prefix}\"");
-    }
-
-    private static async Task<ApiExplanation> ReadAsync(Task<ApiExplanation> explanation)
-    {
-        try
-        {
-            return await explanation.ConfigureAwait(false);
-        }
-        catch (ApiException e) when (e.IsUnknownRoute)
-        {
-            throw new CommandFailedException("the agent does not support this command", 1, e);
-        }
     }
 
     private static async Task<int> NodesAsync(Invocation invocation, ApiExplanation explanation)

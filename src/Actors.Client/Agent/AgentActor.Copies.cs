@@ -53,6 +53,8 @@ internal sealed partial class AgentActor
     {
         if (_isCopy) return;
         (_isCopy, _remembered) = (true, []);
+        _context.Firewall.Mesh.Forbid();
+        _networkWatch.Tell(new Reachability.NetworkChanged());
         _log.Error(
             "Another running agent has the node ID {NodeId}, so this data directory was copied from its machine. This agent runs nothing. "
             + "Stop it, delete the folders alloc, client and tls in {DataDir}, and join again as a new node",

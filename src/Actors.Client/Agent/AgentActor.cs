@@ -73,8 +73,8 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         _reports = Context.ActorOf(Props.Create(() => new ReportActor(_link, context.Store)), "reports");
         _usage = Context.ActorOf(Props.Create(() => new UsageReporter(context, status, _link)), "usage");
         _services = context.Options.Services.Enabled ? Context.ActorOf(Props.Create(() => new ServiceFollowerActor(context.Services, _link, context.Proxy != null)), "services") : ActorRefs.Nobody;
-        _networkWatch = Context.ActorOf(Props.Create(() => new NetworkWatchActor(context.Firewall, context.Services, status.NodeId!.Value)), "network");
-        _facts.Take(new NetworkFound(context.Firewall.Attributes));
+        _networkWatch = Context.ActorOf(Props.Create(() => new NetworkWatchActor(context, status.NodeId!.Value)), "network");
+        _facts.Take(NetworkWatchActor.Describe(context));
         streams.Agent = Self;
         var self = Self;
         context.Proxy?.Findings.Follow(attributes => self.Tell(new IngressFound(attributes)));
@@ -161,7 +161,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     {
         if (!_looking.IsCompleted) return;
         var (options, live) = (_context.Options, _allocations.Values.Where(entry => entry.EndedAt is null).Select(entry => entry.Allocation).ToList());
-        var looking = Task.Run(() => HostFingerprint.TakeAsync(options, _networks, _footprints, live, _life.Token));
+        var looking = Task.Run(() => HostFingerprint.TakeAsync(options, _networks, _footprints, live, _context.Firewall.Mesh.Address, _life.Token));
         _looking = looking;
         looking.PipeTo(Self, success: facts => new HostFound(facts), failure: e => new HostNotFound(e));
     }
@@ -191,6 +191,8 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
 
     private void Restore()
     {
+        _context.Firewall.Mesh.AllowStart();
+        if (_context.Firewall.Mesh.IsEnabled) _networkWatch.Tell(new NetworkChanged());
         if (_remembered.Count == 0) return;
 
         // All of them first: what waits must find what it waits for.
@@ -223,7 +225,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
 
             ReadsCompressedJobs = true,
             FollowsNodeAddresses = true,
-            AsksForFirewallDefault = _context.Firewall.Mode.IsUndecided,
+            AsksForFirewallDefault = _context.Firewall.Mode.IsUndecided || _context.StrictContainers.IsUndecided,
             IsCopy = _isCopy,
 
             // What the servers list and is not here can't be told as removed: then a full set is needed.
@@ -243,7 +245,8 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
                 (_connected, _region, _status.ConnectedServer, _status.Servers) = (true, frame.Welcome.Region, frame.Welcome.ServerName, [.. frame.Welcome.Servers]);
                 ConfirmInstance();
                 _status.LastHeartbeat = _context.Time.GetUtcNow();
-                if (_context.Firewall.Mode.IsUndecided) _context.Firewall.Mode.DecideAsync(frame.Welcome.FirewallIsDefault).PipeTo(Self);
+                _context.Firewall.Mode.DecideAsync(frame.Welcome.FirewallIsDefault).PipeTo(Self);
+                _context.StrictContainers.DecideAsync(frame.Welcome.StrictIsDefault).PipeTo(Self);
                 _status.BecameReady();
                 _silentSince = null;
                 Timers.Cancel(nameof(SilenceDue));
@@ -313,6 +316,11 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     {
         // What it is told to begin while it removes everything would outlive it.
         if (_leaving || _isCopy) return;
+        if (desired.Confinement is { } confinement)
+        {
+            _context.Confinement.TakeAsync(confinement).PipeTo(Self);
+            _networkWatch.Tell(new NetworkChanged());
+        }
 
         try
         {

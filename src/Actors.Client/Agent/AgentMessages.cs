@@ -29,7 +29,11 @@ internal sealed record CloudFound(IReadOnlyDictionary<string, string> Attributes
 internal sealed record VaultFound(string? Version) : IAgentEvent;
 
 /// <summary>The firewall, or the connections to other nodes, have changed.</summary>
-internal sealed record NetworkFound(IReadOnlyDictionary<string, string> Attributes) : IAgentEvent;
+internal sealed record NetworkFound(IReadOnlyDictionary<string, string> Attributes) : IAgentEvent
+{
+    /// <summary>The node's network in the mesh, or null.</summary>
+    public Contracts.Nodes.NodeNetwork? Mesh { get; init; }
+}
 
 /// <summary>What the proxy finds wrong has changed.</summary>
 internal sealed record IngressFound(IReadOnlyDictionary<string, string> Attributes) : IAgentEvent;

@@ -21,7 +21,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     private HostFacts? _host;
     private IReadOnlyDictionary<string, string> _cloud = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _ingress = new Dictionary<string, string>();
-    private IReadOnlyDictionary<string, string> _network = new Dictionary<string, string>();
+    private NetworkFound _network = new(new Dictionary<string, string>());
     private readonly Dictionary<string, string> _own = new() { [NodeKeys.Instance] = instance };
 
     public EmptyVolumes EmptyVolumes { get; } = new(volumes);
@@ -41,7 +41,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
 
     public void Take(IngressFound found) => _ingress = found.Attributes;
 
-    public void Take(NetworkFound found) => _network = found.Attributes;
+    public void Take(NetworkFound found) => _network = found;
 
     /// <summary>Vault was asked. A node that had it keeps it while it is away: its tasks wait.</summary>
     public void Take(VaultFound found)
@@ -71,9 +71,10 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         NodeKeys.MissingVolumes.Write(_own, [.. missing]);
         NodeKeys.Standbys.Write(_own, volumes.Standbys);
         NodeKeys.EmptyVolumes.Write(_own, EmptyVolumes.Ids);
-        var attributes = _host.Attributes.Concat(_cloud).Concat(_network).Concat(_ingress).Concat(_own);
+        var attributes = _host.Attributes.Concat(_cloud).Concat(_network.Attributes).Concat(_ingress).Concat(_own);
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
+        if (_network.Mesh is { } mesh) host = host with { Networks = [.. host.Networks, mesh] };
         var node = NodeComposer.Compose(id, secret, options, host, _drivers) with
         {
             HostVolumes = offered,

@@ -23,7 +23,14 @@ internal static class HostFingerprint
 
     /// <summary>Looks now.</summary>
     /// <param name="live">The allocations that have not ended.</param>
-    public static async Task<HostFacts> TakeAsync(ClientOptions options, NetworkFingerprint own, AllocationFootprints footprints, IReadOnlyList<Allocation> live, CancellationToken cancellationToken)
+    /// <param name="meshAddress">It is not lost while the tunnel is down.</param>
+    public static async Task<HostFacts> TakeAsync(
+        ClientOptions options,
+        NetworkFingerprint own,
+        AllocationFootprints footprints,
+        IReadOnlyList<Allocation> live,
+        string? meshAddress,
+        CancellationToken cancellationToken)
     {
         var attributes = new SortedDictionary<string, string>(StringComparer.Ordinal);
         var (mhz, cores) = Cpu(attributes, options);
@@ -34,7 +41,7 @@ internal static class HostFingerprint
         NodeKeys.DiskFill.Write(attributes, Machine.DiskFill.Of(options.DataDir));
         var disk = Storage(attributes, options.DataDir, free => footprints.Written(live, free));
         IReadOnlyList<NodeNetwork> networks = [.. Networks(attributes, options), .. await own.TakeAsync(attributes, cancellationToken).ConfigureAwait(false)];
-        NodeKeys.LostAddresses.Write(attributes, [.. AllocationFootprints.LostAddresses(live, networks)]);
+        NodeKeys.LostAddresses.Write(attributes, [.. AllocationFootprints.LostAddresses(live, networks).Where(address => address != meshAddress)]);
         attributes["unique.hostname"] = Environment.MachineName;
         attributes["nomad.version"] = NomadVersion;
         if (Revision is { Length: > 0 } revision) attributes["nomad.revision"] = revision;
@@ -124,6 +131,8 @@ internal static class HostFingerprint
         var (address, prefixLength) = AddressOf(chosen);
         var ip = options.NetworkIp.Length > 0 ? options.NetworkIp : address.ToString();
         NodeKeys.IpAddress.Write(attributes, ip);
+        if (options.Networks.Mesh.Mode == Mesh.MeshMode.Off && ThisMachine.HasNamespaces && chosen?.Supports(NetworkInterfaceComponent.IPv4) == true)
+            NodeKeys.Mtu.Write(attributes, chosen.GetIPProperties().GetIPv4Properties().Mtu);
         var speed = chosen is { Speed: > 0 } ? (int)Math.Min(int.MaxValue, chosen.Speed / 1_000_000) : 1000;
         return [new NodeNetwork("host", chosen?.Name ?? "lo", ip, $"{ip}/{prefixLength}", speed), .. HostNetworks(interfaces, options)];
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Text.RegularExpressions;
 using Actors.Client.Allocations.Hooks;
+using Actors.Client.Mesh;
 using Actors.Client.Networks;
 using Actors.Client.State;
 using Actors.Contracts;
@@ -28,7 +29,7 @@ internal sealed partial class NodeFirewall
     private volatile string? _inputFilter;
 
     /// <param name="remembered">Their ports stay closed while a restarted agent finds one allocation after the other.</param>
-    public NodeFirewall(NetworkOptions options, NodeId node, NetworkManager networks, FirewallMode mode, PeerAddresses peers, IEnumerable<AllocationRecord> remembered)
+    public NodeFirewall(NetworkOptions options, NodeId node, NetworkManager networks, Protection mode, PeerAddresses peers, IEnumerable<AllocationRecord> remembered)
     {
         (_options, _networks, _tableName, Mode, Peers) = (options, networks, $"actors_{node.Short}", mode, peers);
         foreach (var record in remembered)
@@ -38,9 +39,11 @@ internal sealed partial class NodeFirewall
         }
     }
 
-    public FirewallMode Mode { get; }
+    public Protection Mode { get; }
 
     public PeerAddresses Peers { get; }
+
+    public required NodeMesh Mesh { get; init; }
 
     public Dictionary<string, string> Attributes
     {
@@ -161,7 +164,11 @@ internal sealed partial class NodeFirewall
         List<HostPort> ports = [.. _ports.Values.SelectMany(ofAllocation => ofAllocation)];
         var peers = ports.Count == 0 ? [] : Peers.Current.Keys.Select(address => address.GetAddressBytes());
         var sources = peers.Select(bytes => new IPNetwork(new IPAddress(bytes), bytes.Length * 8)).Concat(_options.AllowFrom);
-        return new FirewallTable(_tableName, Mode.Current, ports, [.. sources], ["lo", _options.BridgeName, "docker*", "podman*", "cni*", .. _dockerBridges]);
+        return new FirewallTable(_tableName, Mode.Current, ports, [.. sources], ["lo", _options.BridgeName, "docker*", "podman*", "cni*", .. _dockerBridges])
+        {
+            Tunnel = Mesh.Address is { } address ? (_options.Mesh.Interface, address) : null,
+            Listed = _options.AllowFrom,
+        };
     }
 
     // Other names with "br-" may be the machine's uplink.

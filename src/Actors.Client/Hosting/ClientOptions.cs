@@ -102,6 +102,9 @@ public sealed record ClientOptions
     /// <summary>How groups' networks are made.</summary>
     public NetworkOptions Networks { get; init; } = new();
 
+    /// <summary>Whether devices, and all else that leaves a container, need <c>allow_privileged</c>; null: the region's default.</summary>
+    public bool? StrictContainers { get; init; }
+
     /// <summary>How services are found on this node.</summary>
     public ServiceOptions Services { get; init; } = new();
 

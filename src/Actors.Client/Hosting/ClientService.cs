@@ -7,6 +7,7 @@ using Actors.Client.Firewall;
 using Actors.Client.Identity;
 using Actors.Client.Images;
 using Actors.Client.Ingress;
+using Actors.Client.Mesh;
 using Actors.Client.Networks;
 using Actors.Client.Services;
 using Actors.Client.State;
@@ -58,9 +59,14 @@ internal sealed class ClientService(
         var remembered = _store.ReadAllocations();
         var peers = new PeerAddresses(_store);
         var firewall = ThisMachine.HasNamespaces ? options.Networks.Firewall : false;
-        var firewallMode = await FirewallMode.LoadAsync(_store, firewall, isNewNode: _store.ReadFact(NodeFact) is null).ConfigureAwait(false);
+        var isNewNode = _store.ReadFact(NodeFact) is null;
+        var firewallMode = await Protection.LoadAsync(_store, "firewall", firewall, isNewNode).ConfigureAwait(false);
+        var strictContainers = await Protection.LoadAsync(_store, "strict_containers", options.StrictContainers, isNewNode).ConfigureAwait(false);
         status.NodeId = NodeId.From(Guid.Parse(await RememberAsync(_store, NodeFact, options.FirstNodeId).ConfigureAwait(false)));
         var secret = await RememberAsync(_store, SecretFact).ConfigureAwait(false);
+        var confinement = new NodeConfinement(options.Networks, _store);
+        var mesh = new NodeMesh(options.Networks.Mesh, status.NodeId.Value, _store, peers, Path.Combine(data, "client", "wireguard.log"));
+        await mesh.PrepareAsync(cancellationToken).ConfigureAwait(false);
 
         _plugins = await DriverPlugins.LoadAsync(options, time, logger, cancellationToken).ConfigureAwait(false);
         var offered = DriverPlugins.Offered(options, drivers, _plugins);
@@ -80,7 +86,8 @@ internal sealed class ClientService(
         if (options.Services is { Enabled: true, Ingress: { Enabled: true, Command.Count: > 0 } ingress })
         {
             var settings = ingress.Proxy with { NodeId = status.NodeId.Value.ToString(), Datacenter = options.Datacenter };
-            _proxy = new ProxySupervisor(ingress, settings, Path.Combine(data, "client", "ingress"), services, new GroupNetworks(networks, registry, remembered).Current, time, logger);
+            var groups = new GroupNetworks(networks, registry, remembered, confinement, peers);
+            _proxy = new ProxySupervisor(ingress, settings, Path.Combine(data, "client", "ingress"), services, groups.Current, time, logger);
             _proxy.Load();
             status.Ingress = () => _proxy?.Status;
         }
@@ -95,7 +102,9 @@ internal sealed class ClientService(
             KeptLogs = new KeptLogs(Path.Combine(data, "logs"), options.KeepLogsFor, options.KeepLogsBytes, time),
             Registry = registry,
             Networks = networks,
-            Firewall = new NodeFirewall(options.Networks, status.NodeId.Value, networks, firewallMode, peers, remembered),
+            Firewall = new NodeFirewall(options.Networks, status.NodeId.Value, networks, firewallMode, peers, remembered) { Mesh = mesh },
+            Confinement = confinement,
+            StrictContainers = strictContainers,
             Proxy = _proxy,
             Services = services,
             Variables = _variables = new VariableReader(status, options, secret),

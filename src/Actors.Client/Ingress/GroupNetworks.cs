@@ -1,4 +1,5 @@
 using Actors.Client.Allocations;
+using Actors.Client.Firewall;
 using Actors.Client.Networks;
 using Actors.Client.State;
 using Actors.Contracts;
@@ -16,13 +17,16 @@ internal sealed record ProxyNetworks(IReadOnlyList<string> Paths, IReadOnlyList<
 
     public IReadOnlyList<GroupNetwork> Groups { get; init; } = [];
 
+    public RelayAccess? Relays { get; init; }
+
     public bool IsSame(ProxyNetworks other) =>
-        Paths.SequenceEqual(other.Paths) && Upstreams.SequenceEqual(other.Upstreams) && Groups.SequenceEqual(other.Groups);
+        ReferenceEquals(Relays, other.Relays) && Paths.SequenceEqual(other.Paths) && Upstreams.SequenceEqual(other.Upstreams) && Groups.SequenceEqual(other.Groups);
 }
 
 /// <summary>Finds the networks of this node's groups and what they want from the proxy.</summary>
 /// <param name="remembered">After a restart of the agent, their ports stay open although the allocations are looked for only later.</param>
-internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry registry, IEnumerable<AllocationRecord> remembered)
+internal sealed class GroupNetworks(
+    NetworkManager networks, AllocationRegistry registry, IEnumerable<AllocationRecord> remembered, NodeConfinement confinement, PeerAddresses peers)
 {
     private readonly Dictionary<AllocationId, (JobId Job, TaskGroup Group, IReadOnlyList<JobName> Names)> _remembered = remembered
         .Select(record => (record.Allocation, record.Job, Group: record.Job.TaskGroups.FirstOrDefault(group => group.Name == record.Allocation.TaskGroup)))
@@ -37,6 +41,7 @@ internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry 
         return new ProxyNetworks([.. found.Select(network => network.Path)], [.. found.SelectMany(network => PortsOf(network.Allocation, network.Path))])
         {
             Groups = [.. found.Select(network => Describe(network.Allocation, network.Path)).OfType<GroupNetwork>()],
+            Relays = peers.Relays,
         };
     }
 
@@ -57,7 +62,7 @@ internal sealed class GroupNetworks(NetworkManager networks, AllocationRegistry 
     {
         if (Find(id) is not (var job, { } group, _)) return null;
         var ports = group.Networks.SelectMany(asked => asked.ReservedPorts.Concat(asked.DynamicPorts)).Select(port => port.To).Where(port => port > 0);
-        return new GroupNetwork(network, job.Namespace, job.Id, [.. ports]);
+        return new GroupNetwork(network, job.Namespace, job.Id, [.. ports]) { IsConfined = confinement.IsConfined(job.Namespace) };
     }
 
     private IEnumerable<UpstreamPort> PortsOf(AllocationId id, string network)

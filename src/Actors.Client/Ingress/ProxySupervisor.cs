@@ -211,6 +211,7 @@ internal sealed partial class ProxySupervisor(
                     Upstreams = current.Upstreams,
                     Groups = current.Groups,
                     Claims = claims,
+                    Relays = ReferenceEquals(current.Relays, told.Relays) ? null : current.Relays,
                 }
                 : null;
             (needsWhole, told, toldClaims) = (needsWhole && !isWhole, current, latest);

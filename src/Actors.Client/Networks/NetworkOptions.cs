@@ -25,4 +25,6 @@ public sealed record NetworkOptions
 
     /// <summary>Addresses outside the region that dynamic ports admit.</summary>
     public IReadOnlyList<IPNetwork> AllowFrom { get; init; } = [];
+
+    public Mesh.MeshOptions Mesh { get; init; } = new();
 }

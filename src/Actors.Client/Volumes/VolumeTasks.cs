@@ -1,6 +1,8 @@
 using System.Text;
 using Actors.Client.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
+using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
 using Actors.Drivers;
 using Actors.Machine;
@@ -13,8 +15,9 @@ internal sealed record VolumeTask(RegisteredAllocation Allocation, JobTask Task,
 /// <summary>Finds the tasks that use a volume, and runs the commands of its backups in them.</summary>
 internal sealed class VolumeTasks(ClientContext context)
 {
-    private const int ShownCharacters = 300;
+    private const int KeptCharacters = 8000;
 
+    private static readonly LogLimits LogSize = new(MaxFiles: 2, MaxFileBytes: 1024 * 1024);
     private static readonly TimeSpan CommandWithin = TimeSpan.FromHours(6);
     private static readonly TimeSpan FoundWithin = TimeSpan.FromMinutes(1);
 
@@ -58,7 +61,8 @@ internal sealed class VolumeTasks(ClientContext context)
 
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
         deadline.CancelAfter(CommandWithin);
-        await using var exec = await chosen.Running.ExecAsync(new ExecRequest(command), deadline.Token).ConfigureAwait(false);
+        var words = await AddSecretsAsync(chosen, command, deadline.Token).ConfigureAwait(false);
+        await using var exec = await chosen.Running.ExecAsync(new ExecRequest(words), deadline.Token).ConfigureAwait(false);
         await exec.CloseInputAsync(deadline.Token).ConfigureAwait(false);
         var said = "";
         await foreach (var piece in exec.ReadAsync(deadline.Token).ConfigureAwait(false))
@@ -66,7 +70,7 @@ internal sealed class VolumeTasks(ClientContext context)
             if (output is null || piece.IsError)
             {
                 said += Encoding.UTF8.GetString(piece.Data.Span);
-                said = said[Math.Max(said.Length - ShownCharacters, 0)..];
+                said = said[Math.Max(said.Length - KeptCharacters, 0)..];
                 continue;
             }
 
@@ -75,6 +79,37 @@ internal sealed class VolumeTasks(ClientContext context)
         }
 
         if (await exec.Exited.WaitAsync(deadline.Token).ConfigureAwait(false) is not 0 and var code)
-            throw new IOException($"The command {command[0]} ended with code {code} in task {chosen.Task.Name}. {said.ReplaceLineEndings(" ")}".Trim());
+            throw new IOException($"The command {command[0]} ended with code {code} in task {chosen.Task.Name}. {KeepOutput(chosen, said)}".Trim());
+    }
+
+    /// <summary>The reason of a failed backup is shown to tokens that may not read logs.</summary>
+    /// <returns>Where the output is, or "".</returns>
+    private string KeepOutput(VolumeTask task, string output)
+    {
+        if (output.Length == 0) return "";
+        var (allocation, name) = (task.Allocation.Allocation, $"{task.Task.Name}-backup");
+        var control = Directory.CreateDirectory(Path.Combine(task.Allocation.Directory, AllocationDirectory.ControlName, name)).FullName;
+        var folder = context.Directories.PathsOf(allocation.Id, task.Task.Name).Logs;
+        using var log = new RotatedLog(folder, $"{name}.stdout", LogSize, Path.Combine(control, "backup.position"));
+        log.Write(Encoding.UTF8.GetBytes($"{output.TrimEnd()}\n"));
+        return $"For its output: pbm alloc logs {ShellWord.InNamespace(allocation.JobId.Namespace, allocation.Id.Short)} {ShellWord.Quote(name)}";
+    }
+
+    private async Task<IReadOnlyList<string>> AddSecretsAsync(VolumeTask task, IReadOnlyList<string> command, CancellationToken cancellationToken)
+    {
+        if (command.All(word => BackupSecrets.ItemOf(word) is null)) return command;
+        var allocation = task.Allocation.Allocation;
+        var ofGroup = $"nomad/jobs/{allocation.JobId.Id}/{allocation.TaskGroup}";
+        var items = new Dictionary<string, string>();
+        foreach (var path in (string[])[ofGroup, $"{ofGroup}/{task.Task.Name}"])
+        {
+            var query = new VariablesQuery { AllocId = allocation.Id.ToString(), Task = task.Task.Name, Path = path };
+            var (found, _) = await context.Variables.ReadAsync(query, cancellationToken).ConfigureAwait(false);
+            foreach (var (key, value) in (found ?? []).SelectMany(variable => variable.Items)) items[key] = value;
+        }
+
+        return [.. command.Select(word => BackupSecrets.ItemOf(word) is { } item ? ValueOf(item) : word)];
+
+        string ValueOf(string item) => items.GetValueOrDefault(item) ?? throw new IOException($"Cannot read {item} of the variable {ofGroup}. Deploy again");
     }
 }

@@ -76,6 +76,20 @@ public sealed class ApiDiagnosis : ApiObject
     public long? Omitted => OptionalNumber("Omitted");
 }
 
+public sealed class ApiMesh : ApiObject
+{
+    public IReadOnlyList<ApiOutsideMesh> Outside => List<ApiOutsideMesh>("Outside");
+    public IReadOnlyList<string> Problems => Texts("Problems");
+}
+
+public sealed class ApiOutsideMesh : ApiObject
+{
+    public string Group => Json.Text("Group");
+    public string Id => Json.Text("ID");
+    public string Job => Json.Text("Job");
+    public string Namespace => Json.Text("Namespace");
+}
+
 public sealed class ApiFinding : ApiObject
 {
     public string Advice => Json.Text("Advice");

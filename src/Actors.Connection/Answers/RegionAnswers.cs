@@ -18,6 +18,7 @@ public sealed class ApiNamedThing : ApiObject
 {
     public JsonElement? Capabilities => Json.Child("Capabilities");
     public string Description => Json.Text("Description");
+    public bool IsConfined => Json.Flag("Confined");
     public TextMap Meta => TextMap("Meta");
     public string Name => Json.Text("Name");
     public string Quota => Json.Text("Quota");

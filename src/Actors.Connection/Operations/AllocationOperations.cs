@@ -80,6 +80,20 @@ public sealed class AllocationOperations(RegionClient client) : ApiArea(client)
             .OpenSocketAsync(cancellation);
     }
 
+    /// <summary>Earlier servers ignore <see cref="ExecRequest.InNewContainer"/>. They also lack this route, which came with the same release.</summary>
+    public async Task<bool> CanRunInNewContainerAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            await Get("/v1/acl/missing").ListTextsAsync(cancellation).ConfigureAwait(false);
+            return true;
+        }
+        catch (ApiException e)
+        {
+            return !e.IsNotFound;
+        }
+    }
+
     /// <summary>Connects to a port of the allocation, through the servers.</summary>
     public Task<WebSocket> OpenPortAsync(string id, string portLabel, string? jobNamespace, CancellationToken cancellation) =>
         Get($"/v1/client/allocation/{id}/forward").With("port", portLabel).In(jobNamespace).OpenSocketAsync(cancellation);

@@ -32,6 +32,8 @@ public sealed class NodeOperations(RegionClient client) : ApiArea(client)
 
     public Task<ApiDiagnosis> DiagnoseAsync(CancellationToken cancellation) => Get("/v1/nodes/doctor").ReadAsync<ApiDiagnosis>(cancellation);
 
+    public Task<ApiMesh> GetMeshAsync(CancellationToken cancellation) => Get("/v1/nodes/mesh").ReadAsync<ApiMesh>(cancellation);
+
     public Task<ApiNodeAdvice> GetAdviceAsync(CancellationToken cancellation) => Get("/v1/nodes/advice").ReadAsync<ApiNodeAdvice>(cancellation);
 
     /// <summary>Lets the region add and remove the machines of a pool again.</summary>

@@ -15,8 +15,22 @@ public sealed record NamedThingRequest(string Name, string Description, IEnumera
 
     public string? Quota { get; init; }
 
-    internal override void WriteMembers(Utf8JsonWriter json) =>
+    /// <summary>Null: as before.</summary>
+    public bool? IsConfined { get; init; }
+
+    /// <summary>Writes an object as it is.</summary>
+    public static NamedThingRequest Of(string name, ApiNamedThing known) =>
+        new(name, known.Description, known.Meta.ToDictionary(entry => entry.Name, entry => entry.Value))
+        {
+            Capabilities = known.Capabilities,
+            Quota = known.Quota.Length > 0 ? known.Quota : null,
+        };
+
+    internal override void WriteMembers(Utf8JsonWriter json)
+    {
         json.Add("Name", Name).Add("Description", Description).Add("Capabilities", Capabilities).Add("Quota", Quota).Add("Meta", Meta);
+        if (IsConfined is { } isConfined) json.WriteBoolean("Confined", isConfined);
+    }
 }
 
 /// <summary>Objects that are listed, read, written and deleted alike. Their key is a name or an ID.</summary>

@@ -84,6 +84,27 @@ public static class NodeKeys
     /// <inheritdoc cref="NetworkAttributes.InputFilter"/>
     public static TypedKey<string?> InputFilter { get; } = TypedKey.Text(NetworkAttributes.InputFilter);
 
+    /// <summary>The node's <c>client.strict-containers</c>, with the values of <see cref="Firewall"/>.</summary>
+    public static TypedKey<string?> StrictContainers { get; } = TypedKey.Text("unique.containers.strict");
+
+    /// <summary>The node keeps the tasks of confined namespaces from others.</summary>
+    public static TypedKey<bool> Confines { get; } = TypedKey.Flag("actors.confines");
+
+    /// <summary>Why the node cannot write the rules of a confined group.</summary>
+    public static TypedKey<string?> ConfinementProblem { get; } = TypedKey.Text("unique.network.confinement-problem");
+
+    /// <summary>Recent connections that confinement refused, each as the ID of an allocation, <c>=</c> and the destination.</summary>
+    public static TypedKey<IReadOnlyList<string>> RefusedConnections { get; } = TypedKey.List("unique.network.refused");
+
+    /// <summary>The node's proxy proves itself to relays, and asks for that proof.</summary>
+    public static TypedKey<bool> ProvesToRelays { get; } = TypedKey.Flag("actors.relay_proof");
+
+    /// <summary>The MTU of the interface by which other nodes reach this one.</summary>
+    public static TypedKey<int?> Mtu { get; } = TypedKey.Number("unique.network.mtu");
+
+    /// <summary>The IDs of the nodes that answer small pings of this one, but no large ones.</summary>
+    public static TypedKey<IReadOnlyList<string>> LosesLargePacketsTo { get; } = TypedKey.List("unique.network.large-packets-lost");
+
     private static TypedKey<IReadOnlyList<DateTimeOffset>> Times(string name) => new(
         name,
         text => [.. (text ?? "").Split(',').Select(SecondsOf).Where(seconds => seconds > 0).Select(DateTimeOffset.FromUnixTimeSeconds)],

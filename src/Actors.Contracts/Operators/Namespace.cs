@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Operators;
 
@@ -21,6 +22,10 @@ public sealed record Namespace
     /// <summary>The name of its <see cref="Operators.Quota"/>; null: its jobs may use as much as they want.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Quota { get; init; }
+
+    /// <summary>Its tasks cannot connect to those of other namespaces.</summary>
+    [Feature("confined-namespaces"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsConfined { get; init; }
 
     /// <summary>The index that created it; set by applying.</summary>
     public ulong CreateIndex { get; init; }

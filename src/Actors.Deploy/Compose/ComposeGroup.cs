@@ -49,7 +49,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             Hostnames = [.. Service.Hostnames],
             Check = Service.Ports.Count == 0 && script is not null ? (NameOf(""), script) : null,
             Volumes = [.. volumes.Select(Volume)],
-            Settings = ServiceSchedules.AddTo(Service.Settings, reader, Service) with
+            Settings = main.Settings with
             {
                 Standby = Service.Settings.Standby ?? reader.Flag(Service["x-standby"]),
             },

@@ -21,7 +21,7 @@ internal sealed class ComposeTask
         Environment = new TaskEnvironment(reader, service, target, variable);
         Files = new TaskFiles(reader, service, target, Environment);
         _needs = new NodeNeeds(reader, target);
-        Mounts = new TaskMounts(reader, service, target, Files, _needs);
+        Mounts = new TaskMounts(reader, service, target, Files, _needs, Environment);
         Policies = new ServicePolicies(reader, service);
         (Build, Image) = (build, build is null ? reader.Text(service["image"]) ?? "" : null);
         if (Image is "" && service["image"]?.Text?.Contains('?') != true)
@@ -47,6 +47,9 @@ internal sealed class ComposeTask
 
     public ServiceHealth Health { get; private set; } = new(null, false, TimeSpan.Zero);
 
+    /// <summary>With the schedules of the compose file.</summary>
+    public ServiceSettings Settings { get; private set; } = new();
+
     /// <summary>What it requires of a node.</summary>
     public IEnumerable<Constraint> Constraints()
     {
@@ -66,6 +69,8 @@ internal sealed class ComposeTask
         var pulled = Service.FindPulled(Image);
         var meta = ImagePulls.Origin.With(Mounts.Meta, pulled is null ? null : Image);
         var config = new ContainerConfig(_reader, Service, _target, _needs).Read(pulled ?? Image ?? Service.Name, Environment, Files, Mounts);
+        if (Service.Host is null)
+            Settings = ServiceSchedules.AddTo(Service.Settings, _reader, Service, Environment);
         var (resources, limit) = Policies.Resources(_target.Driver == "docker");
         var task = new JobTask
         {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -94,6 +95,8 @@ internal sealed class ContainerConfig(ComposeReader reader, ComposeService servi
             _values["devices"] = ConfigValue.Of(devices.Select(device => Block(("host_path", ConfigValue.Of(device[0])), ("container_path", ConfigValue.Of(device.ElementAtOrDefault(1) ?? device[0])), ("cgroup_permissions", ConfigValue.Of(device.ElementAtOrDefault(2) ?? "rwm")))));
         foreach (var key in ((string[])["privileged", "devices"]).Where(_values.ContainsKey))
             needs.Privileges(service[key]!);
+        if (reader.Texts(service["security_opt"]).Exists(ContainerRights.LoosensSecurity))
+            needs.PrivilegesIfStrict(service["security_opt"]!);
         if (reader.Items(service["security_opt"]).FirstOrDefault(option => reader.Text(option)?.Split([':', '='], 2) is ["seccomp", not "unconfined"]) is { } profile)
             reader.Error(profile, "a seccomp profile from a file is not supported", "remove it, or write seccomp=unconfined", DiagnosticCodes.NotSupported);
     }

@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Compose;
@@ -15,6 +16,12 @@ internal sealed class NodeNeeds(ComposeReader reader, ComposeTarget target)
 
     public void Privileges(YamlValue place) =>
         Require(place, "privileged.enabled", "true", $"{place.Key} needs a node that allows privileged containers", Advice("allow_privileged = true"));
+
+    public void PrivilegesIfStrict(YamlValue place)
+    {
+        if (_fitting?.Exists(node => NodeKeys.StrictContainers.Read(node) == NetworkAttributes.FirewallOn) == true)
+            Privileges(place);
+    }
 
     public void EngineSocket(YamlValue place) => Require(
         place, "engine_socket.enabled", "true", "the socket of the container engine needs a node that allows it", Advice("allow_engine_socket = true"));

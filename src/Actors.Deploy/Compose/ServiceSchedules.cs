@@ -7,12 +7,12 @@ namespace Actors.Deploy.Compose;
 internal static class ServiceSchedules
 {
     /// <summary>The settings with the schedules of the compose file. Those of <c>deploy.hcl</c> win.</summary>
-    public static ServiceSettings AddTo(ServiceSettings settings, ComposeReader reader, ComposeService service)
+    public static ServiceSettings AddTo(ServiceSettings settings, ComposeReader reader, ComposeService service, TaskEnvironment environment)
     {
         foreach (var entry in reader.Entries(service["x-schedule"]).Where(entry => !settings.Schedules.ContainsKey(entry.Key)))
         {
             reader.Map(entry, ["cron", "time_zone", "command"]);
-            var words = reader.Words(entry["command"]).Select(word => reader.Plain(entry["command"]!, word));
+            var words = environment.ScheduledWords(entry["command"]);
             var schedule = new ScheduledCommand(reader.Text(entry["cron"]) ?? "", reader.Text(entry["time_zone"]) ?? "", [.. words]);
             if ((schedule.Command.Count == 0 ? "the command is missing" : schedule.FindProblem(entry.Key)) is { } problem)
                 reader.Error(entry, problem, "write it like this: nightly: { cron: \"0 3 * * *\", command: ./clean-up }");

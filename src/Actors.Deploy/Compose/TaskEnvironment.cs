@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
+using Actors.Contracts.Volumes;
 using Actors.Deploy.Jobs;
 using Actors.JobSpec;
 
@@ -58,7 +59,31 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
         var words = reader.Words(place);
         if (place is not null)
             service.Texts.Add(("", string.Join(' ', words.Select(word => word.Text)), place));
-        return [.. words.Select((word, index) => IsSecret(words, index) ? $"${{{Hide(string.Create(CultureInfo.InvariantCulture, $"COMPOSE_ARGUMENT_{++_arguments}"), word, place!)}}}" : Literal(reader.Plain(place!, word)))];
+        return [.. words.Select((word, index) => IsSecret(words, index) ? HideArgument(word, place!) : Literal(reader.Plain(place!, word)))];
+    }
+
+    /// <summary>The words of a scheduled command. Unlike in <see cref="Arguments"/>, <c>$${NOMAD_…}</c> is for the node.</summary>
+    public List<string> ScheduledWords(YamlValue? place)
+    {
+        var words = reader.Words(place);
+        return [.. words.Select((word, index) => IsSecret(words, index) ? HideArgument(word, place!) : reader.Plain(place!, word))];
+    }
+
+    /// <summary>The words of a command of backups. It also runs in the version before this one, whose environment lacks the secrets.</summary>
+    /// <param name="name">Unique among these commands.</param>
+    /// <param name="mayRun">The command may run in this task.</param>
+    public List<string> BackupWords(YamlValue? place, string name, bool mayRun)
+    {
+        var words = reader.Words(place);
+        return [.. words.Select((word, index) => IsSecret(words, index) ? Refer(word, index) : reader.Plain(place!, word))];
+
+        string Refer(Expanded word, int index)
+        {
+            var key = string.Create(CultureInfo.InvariantCulture, $"backup_{NoIdentifier().Replace(name, "_")}_{index}");
+            if (mayRun && !Secrets.Exists(secret => secret.Key == key))
+                Store(key, word, place!);
+            return BackupSecrets.Refer(key);
+        }
     }
 
     /// <summary>Makes a value a secret environment variable.</summary>
@@ -80,6 +105,9 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
         Store(key, value, place);
         return Reading($"secrets/{key}", $"{{{{ {JobSecrets.Item(key)} }}}}", "");
     }
+
+    private string HideArgument(Expanded word, YamlValue place) =>
+        $"${{{Hide(string.Create(CultureInfo.InvariantCulture, $"COMPOSE_ARGUMENT_{++_arguments}"), word, place)}}}";
 
     private IEnumerable<string> ReadDeclared()
     {

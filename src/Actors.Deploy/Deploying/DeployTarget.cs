@@ -30,6 +30,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>Whether releases that fail their users are undone. Null: as before, and for a new job they are.</summary>
     public bool? RollsBack { get; init; }
 
+    /// <summary>Make the namespace confined, if it is not.</summary>
+    public bool IsConfined { get; init; }
+
     /// <summary>Make no backup before the migrations.</summary>
     public bool SkipsMarks { get; init; }
 

@@ -15,6 +15,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private readonly VersionGuard _guard = new(input.Target, user.ShowNote);
     private readonly KeyRings _keyRings = new(input.Target.Variables, user.ShowNote);
     private readonly RegionReleases _releases = new(input.Target, user);
+    private readonly NamespaceConfinement _confinement = new(input.Target, user.ShowNote);
     private MajorUpgrade? _upgrade;
 
     /// <exception cref="DeployException">A step failed.</exception>
@@ -32,7 +33,10 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan).ConfigureAwait(false);
             var registration = await (_upgrade?.RunAsync(() => RegisterAsync(plan, origin)) ?? RegisterAsync(plan, origin)).ConfigureAwait(false);
-            return await VerifyAsync(plan, registration).ConfigureAwait(false);
+            var result = await VerifyAsync(plan, registration).ConfigureAwait(false);
+            if (result.Rollout == RolloutEnd.Succeeded)
+                await _confinement.ApplyAsync().ConfigureAwait(false);
+            return result;
         }
         catch (HttpRequestException e)
         {
@@ -45,6 +49,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private async Task CheckAsync(SourceOrigin origin)
     {
         await input.CheckRightsAsync().ConfigureAwait(false);
+        await _confinement.CheckAsync().ConfigureAwait(false);
         await _target.RememberJobAsync().ConfigureAwait(false);
         await _releases.CheckCommitAsync(origin).ConfigureAwait(false);
         await input.CheckAsync().ConfigureAwait(false);
@@ -76,7 +81,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
-        job = MajorUpgrade.KeepEarlier(job, _target.JobBefore);
+        job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
         var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
         job = _upgrade?.ToJob() ?? job;
@@ -98,6 +103,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     {
         // The question may have been open for long.
         await _guard.CheckAsync().ConfigureAwait(false);
+        await _confinement.BeginAsync().ConfigureAwait(false);
         await _releases.BeginAsync(plan).ConfigureAwait(false);
         var isPassword = plan.Secrets.Changes.ToLookup(secret => secret.Volume is not null);
         await _target.Secrets.StoreAsync(isPassword[true], user.ShowStoredSecrets).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Actors.Connection.Answers;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Deploy.Deploying;
 
@@ -37,15 +38,24 @@ public sealed record RegionNodes(NodeSummary Summary, IReadOnlyList<ApiNode> All
     internal bool HaveBridge(string driver) => Details.Where(node => node.Drivers.Find(driver)?.Healthy == true)
         .All(node => node.NodeResources?.Networks.Any(network => network.Mode == "bridge") == true);
 
-    /// <summary>For each node with a driver: its attributes <c>driver.&lt;name&gt;.*</c> without this prefix.</summary>
+    /// <summary>For each node with a driver: its attributes <c>driver.&lt;name&gt;.*</c> without this prefix, and whether it is strict.</summary>
     internal List<IReadOnlyDictionary<string, string>> AttributesOf(string driver)
     {
         var prefix = $"driver.{driver}.";
-        var nodes = Details.Select(node => node.Attributes
-            .Where(attribute => attribute.Name.StartsWith(prefix, StringComparison.Ordinal))
-            .ToDictionary(attribute => attribute.Name[prefix.Length..], attribute => attribute.Value));
-        return [.. nodes.Where(node => node.Count > 0)];
+        return [.. Details.Select(Read).Where(node => node.Count > 0)];
+
+        Dictionary<string, string> Read(ApiNode node)
+        {
+            var own = node.Attributes.Where(attribute => attribute.Name.StartsWith(prefix, StringComparison.Ordinal))
+                .ToDictionary(attribute => attribute.Name[prefix.Length..], attribute => attribute.Value);
+            if (own.Count > 0) NodeKeys.StrictContainers.Write(own, node.Attributes[NodeKeys.StrictContainers]);
+            return own;
+        }
     }
+
+    /// <summary>The address of a node that users know, for one of its ports. They cannot reach its address in the mesh.</summary>
+    public static string OutsideAddressOf(ApiNode? node, string portAddress) =>
+        node is not null && node.Attributes[MeshKeys.Address] == portAddress ? node.Attributes[NodeKeys.IpAddress] ?? portAddress : portAddress;
 
     internal string NameOf(string id) => All.Where(node => node.Id == id).Select(node => node.Name).FirstOrDefault(id);
 

@@ -85,7 +85,7 @@ internal sealed class AddressProbe(DeployTarget target)
             if (listener is null && !runsService) return null;
 
             var bound = BoundAddress(listener);
-            var ip = bound?.ToString() ?? PublicAddressOf(facts) ?? node.Ip;
+            var ip = bound?.ToString() ?? PublicAddressOf(facts) ?? RegionNodes.OutsideAddressOf(facts, node.Ip);
             var address = onNode.Host.Length > 0 ? onNode : onNode with { Host = HostText.Bracket(ip) };
             if (listener?.Problem is { Length: > 0 } problem)
                 return new AddressAnswer(address.ToString(), Reach.Fails, $"Node {node.Name}: {problem}") { IsPortClosed = true };

@@ -119,14 +119,30 @@ public sealed class JobVerification(DeployTarget target, Job job)
 
         var ports = group.Healthy.SelectMany(PortsOf).Where(port => !ClusterRules.IsMemberPort(port.Label)).ToList();
         if (ports.Count == 0) return [];
-        if (await FindInstanceAsync(ports.Select(AddressOf)).ConfigureAwait(false) is { } found) return [found];
+        var isInMesh = await IsInMeshAsync(group.Healthy[0]).ConfigureAwait(false);
+        if (!isInMesh && await FindInstanceAsync(ports.Select(AddressOf)).ConfigureAwait(false) is { } found) return [found];
 
         // The firewall admits only nodes to this port, so a first deployment without an address ends here.
         var forward = $"pbm forward {ShellWord.InNamespace(target.Namespace, $"{job.Id}/{group.Definition.Name}")} {ShellWord.Quote(ports[0].Label)}";
-        var silent = new AddressAnswer($"{AddressOf(ports[0])} (no HTTP response). It has no public address. To reach it: {forward}", Reach.Works);
+        var place = isInMesh ? $"port {ports[0].Label}" : $"{AddressOf(ports[0])} (no HTTP response)";
+        var silent = new AddressAnswer($"{place}. It has no public address. To reach it: {forward}", Reach.Works);
         return [(await probing.ConfigureAwait(false)).Confirm(silent, group.Definition.Name, ports[0].Label)];
 
         static string AddressOf(ApiPort port) => $"{HostText.Bracket(port.HostIp)}:{port.Value}";
+    }
+
+    private async Task<bool> IsInMeshAsync(ApiAllocation allocation)
+    {
+        try
+        {
+            var node = await target.Region.Nodes.GetAsync(allocation.NodeId, _cancellation).ConfigureAwait(false);
+            return PortsOf(allocation).All(port => RegionNodes.OutsideAddressOf(node, port.HostIp) != port.HostIp);
+        }
+        catch (ApiException)
+        {
+            // The token need not read nodes.
+            return false;
+        }
     }
 
     private static AddressAnswer AskStablePort(Group group, Service service, ServiceProbes probes)

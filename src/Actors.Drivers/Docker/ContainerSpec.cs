@@ -89,7 +89,8 @@ internal static class ContainerSpec
             CgroupnsMode = Optional(config, "cgroupns"),
             Privileged = config.Flag("privileged") ?? false,
             CapAdd = List(config, "cap_add"),
-            CapDrop = List(config, "cap_drop"),
+            // Raw sockets send past the rules of a confined network.
+            CapDrop = task.Limits is { IsConfined: true } ? [.. (config.TextList("cap_drop") ?? []).Union(["NET_RAW"])] : List(config, "cap_drop"),
             GroupAdd = List(config, "group_add"),
             SecurityOpt = SecurityOptions(task, config),
             // What another container's network is like is that container's to say.

@@ -86,7 +86,7 @@ public sealed partial class DockerDriver : ITaskDriver
     public async Task<IDriverTask> StartAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken)
     {
         var config = new ConfigReader(Schema.Canonical(task.Config));
-        var container = ContainerSpec.Build(task, config, _options);
+        var container = ContainerSpec.Build(task, config, task.Limits?.Apply(Name, _options) ?? _options);
         if (_runsWindows) WindowsContainers.Adapt(container.HostConfig!);
         Adjust?.Invoke(container, task);
         var image = await _images.EnsureAsync(task, config, events, cancellationToken).ConfigureAwait(false);
@@ -256,7 +256,7 @@ public sealed partial class DockerDriver : ITaskDriver
                 ($"driver.{Name}.allowed_caps", string.Join(',', capabilities)),
                 ($"driver.{Name}.engine_socket.enabled", _options.EngineSocket is null ? "false" : "true"),
                 ($"driver.{Name}.compose", "1"),
-                ($"driver.{Name}.system_mounts.enabled", _options.AllowPrivileged || _options.VolumesEnabled ? "true" : "false"),
+                ($"driver.{Name}.system_mounts.enabled", _options is { AllowPrivileged: true } or { VolumesEnabled: true, HasVolumesByDefault: false } ? "true" : "false"),
                 ($"driver.{Name}.tmpfs_exec", "1"),
                 ($"driver.{Name}.privileged.enabled", _options.AllowPrivileged ? "true" : "false"),
                 ($"driver.{Name}.volumes.enabled", _options.VolumesEnabled ? "true" : "false")));

@@ -20,6 +20,9 @@ public sealed record DockerOptions
     /// <summary>Tasks may mount any path of the host and named volumes; default false.</summary>
     public bool VolumesEnabled { get; init; }
 
+    /// <summary>The operator has not chosen <see cref="VolumesEnabled"/>, so it does not hold on a strict node.</summary>
+    internal bool HasVolumesByDefault { get; init; }
+
     /// <summary>Tasks may mount the socket of the engine, and so control the node.</summary>
     internal bool AllowEngineSocket { get; init; }
 

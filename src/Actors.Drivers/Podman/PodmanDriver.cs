@@ -38,6 +38,7 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers, IImageDriver
                 Endpoint = endpoint,
                 InsecurePull = (image, credentials, cancellationToken) => PodmanApi.PullAsync(endpoint, image, credentials, cancellationToken),
                 VolumesEnabled = volumes.Flag("enabled") ?? true,
+                HasVolumesByDefault = volumes.Flag("enabled") is null,
                 SeLinuxLabel = volumes.Text("selinuxlabel") ?? defaults.SeLinuxLabel,
                 RemoveContainers = keys.Block("gc", "container").Flag("container") ?? true,
                 RemoveImages = false,

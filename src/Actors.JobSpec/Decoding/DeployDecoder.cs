@@ -15,6 +15,7 @@ internal static class DeployDecoder
     {
         Name = b.Text("name"),
         Namespace = b.Text("namespace"),
+        Confined = b.Flag("confined"),
         Context = b.Text("context"),
         Rollback = b.Flag("rollback"),
         Variables = b.TextMap("variables"),

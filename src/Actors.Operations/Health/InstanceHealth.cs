@@ -36,7 +36,8 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
 
         // It gets requests already, but its deployment has yet to see that it keeps running.
         if (isStarting && IsInActiveDeployment(state, allocation)) return new(allocation, false, null);
-        return new(allocation, true, now is { } at ? CrashLoop(allocation, at) ?? DataFault(state, allocation, group, at) : null);
+        if (now is not { } at) return new(allocation, true, null);
+        return new(allocation, true, CrashLoop(allocation, at) ?? DataFault(state, allocation, group, at) ?? PacketFault(state, allocation));
     }
 
     /// <summary>Why an allocation failed or is lost.</summary>
@@ -103,6 +104,12 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
         var ofCaller = routes.Find(route => nodesOfCallers.Contains(route.From.Id));
         if ((ofCaller ?? routes.Find(route => route.From.Datacenter == route.To.Datacenter)) is not { } broken) return null;
         return new(allocation, Works: ofCaller is null, new HealthCause(CauseKind.Network, $"{broken.Problem} {broken.Advice.TrimEnd('.')}"));
+    }
+
+    private static HealthCause? PacketFault(RegionState state, Allocation allocation)
+    {
+        var lossy = BrokenPaths.Of(state)[allocation.NodeId].FirstOrDefault(path => path.LosesOnlyLargePackets && path.From.Datacenter == path.To.Datacenter);
+        return lossy is null || !RegionState.ServicesOf(allocation).Any() ? null : new(CauseKind.Network, $"{lossy.Problem} {lossy.Advice.TrimEnd('.')}");
     }
 
     private static bool Runs(Allocation allocation, TaskGroup group) => allocation.ClientStatus == AllocationClientStatus.Running

@@ -1,6 +1,5 @@
 using Actors.Contracts.Nodes;
 using Actors.State;
-using Actors.State.Nodes;
 
 namespace Actors.Operations.Health;
 
@@ -12,12 +11,12 @@ public sealed record NodeFinding(string Node, bool IsProblem, string Text, strin
 public static class NodeFindings
 {
     /// <summary>Problems first.</summary>
-    public static IReadOnlyList<NodeFinding> Of(RegionState state)
+    /// <param name="sees">Whether the caller may know the jobs of a namespace.</param>
+    public static IReadOnlyList<NodeFinding> Of(RegionState state, Func<string, bool> sees)
     {
-        var pairs = BrokenRoutes.Of(state).SelectMany(routes => routes).DistinctBy(route => (route.From.Id, route.To.Id, route.Service.Port));
-        var ofRoutes = pairs.Select(route => new NodeFinding(route.From.Name, IsProblem: true, route.Problem, route.Advice));
-        var findings = state.Nodes.SelectMany(node => node.Status == NodeStatus.Ready ? [.. OfMachine(node), .. OfFirewall(node)] : OfAbsent(node));
-        return [.. ofRoutes.Concat(findings).OrderByDescending(finding => finding.IsProblem).ThenBy(finding => finding.Text, StringComparer.Ordinal)];
+        var ofNodes = state.Nodes.SelectMany(node => node.Status == NodeStatus.Ready ? [.. OfMachine(node), .. OfFirewall(node)] : OfAbsent(node));
+        var findings = NetworkFindings.Of(state).Concat(ofNodes).Concat(IsolationFindings.Of(state, sees));
+        return [.. findings.OrderByDescending(finding => finding.IsProblem).ThenBy(finding => finding.Text, StringComparer.Ordinal)];
     }
 
     private static List<NodeFinding> OfAbsent(Node node) =>
@@ -61,6 +60,8 @@ public static class NodeFindings
             var advice = filter == "ufw"
                 ? $"Allow the ports of the ingress, and for each other node run: ufw allow from <address> to any port {ports} proto tcp"
                 : $"Allow the ports of the ingress, and ports {ports} from the other nodes.";
+            if (MeshKeys.HasPorts.Read(node.Attributes) && MeshKeys.Interface.Read(node.Attributes) is { } tunnel)
+                advice = $"Allow the ports of the ingress, UDP port {MeshKeys.Port.Read(node.Attributes)}, and all from {tunnel} (ufw allow in on {tunnel}).";
             var text = $"On node {node.Name}, {filter} drops incoming connections, except for containers with published ports and groups in mode bridge.";
             yield return new(node.Name, IsProblem: false, text, advice);
         }

@@ -145,6 +145,11 @@ internal static class StaticChecks
         _ => false,
         _ => "no CSI plugins");
 
+    /// <summary>Where a port is opened. A node whose tunnel is down has no place for those that belong into the mesh.</summary>
+    public static NodeNetwork? NetworkOf(Node node, PortAsk port) => port is { Static: 0, HostNetwork: "default" } && MeshKeys.HasPorts.Read(node.Attributes)
+        ? MeshKeys.NetworkOf(node)
+        : NetworkOf(node, port.HostNetwork);
+
     /// <summary>The network of a node that serves an alias: the first is <c>default</c> whatever it is called.</summary>
     public static NodeNetwork? NetworkOf(Node node, string alias)
     {

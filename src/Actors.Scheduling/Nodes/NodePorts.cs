@@ -14,6 +14,9 @@ internal sealed class NodePorts
     public NodePorts(Node node)
     {
         _node = node;
+
+        // Programs listen on all addresses, so a number that is in use on one of these is not free on the other.
+        if (MeshKeys.NetworkOf(node) is { } mesh) _byAddress[mesh.Ip] = Of(node.Resources.Networks[0].Ip);
         foreach (var (from, to) in NumberRanges.Of(node.Reserved.Ports))
         {
             foreach (var network in node.Resources.Networks)

@@ -25,7 +25,7 @@ internal static class PortAssigner
             {
                 var ask = asks[i];
                 if (ask.Static > 0 != isStatic) continue;
-                if (StaticChecks.NetworkOf(node, ask.HostNetwork) is not { } network || Choose(node, ask, used.Of(network.Ip), ref seed) is not (>= 0 and var port))
+                if (StaticChecks.NetworkOf(node, ask) is not { } network || Choose(node, ask, used.Of(network.Ip), ref seed) is not (>= 0 and var port))
                 {
                     failed = ask;
                     continue;

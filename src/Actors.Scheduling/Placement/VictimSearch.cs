@@ -175,7 +175,7 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
         if (wanted.DynamicPorts == 0) return null;
         foreach (var byNetwork in wanted.Ports.Where(p => p.Static == 0).GroupBy(p => p.HostNetwork, StringComparer.Ordinal))
         {
-            if (StaticChecks.NetworkOf(_nodes.Node[row]!, byNetwork.Key) is not { } network) return "";
+            if (StaticChecks.NetworkOf(_nodes.Node[row]!, byNetwork.First()) is not { } network) return "";
             var free = _nodes.PortsOf(row).FreeDynamic(network.Ip);
             foreach (var victim in _victims)
             {

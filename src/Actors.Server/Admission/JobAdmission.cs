@@ -66,7 +66,8 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
         if (state.Operator.FindNamespace(home) is not { } found)
             return new CheckedJob(job, []) { Misplaced = Homeless(home) };
 
-        job = JobCanonicalizer.Canonicalize(job with { Namespace = home, Region = region });
+        job = job with { Namespace = home, Region = region };
+        job = JobCanonicalizer.Canonicalize(found.IsConfined ? ConfinedJobs.Complete(job) : job);
         if (!NodePools.Exists(state, job.NodePool))
             return new CheckedJob(job, []) { Misplaced = new CommandRefused(RefusalKind.Invalid, $"nonexistent node pool \"{job.NodePool}\": the region has {Listed(NodePools.All(state).Select(p => p.Name))}") };
 

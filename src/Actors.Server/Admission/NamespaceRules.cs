@@ -11,6 +11,8 @@ internal static class NamespaceRules
     /// <summary>What of a job its namespace does not allow.</summary>
     public static IEnumerable<Diagnostic> Check(Job job, Namespace home)
     {
+        foreach (var problem in home.IsConfined ? ConfinedJobs.FindProblems(job) : [])
+            yield return Refused(ConfinedJobs.Refusal(home.Name, [problem]));
         if (home.Capabilities is not { } may) yield break;
 
         var drivers = job.TaskGroups.SelectMany(g => g.Tasks).Select(t => t.Driver).Distinct();

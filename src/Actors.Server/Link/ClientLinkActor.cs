@@ -1,4 +1,5 @@
 using Actors.Contracts;
+using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Server.Entities;
 using Actors.Server.Hosting;
@@ -28,6 +29,7 @@ internal sealed class ClientLinkActor : UntypedActor
     private readonly ReportTurns<IActorRef> _turns = new(LeastReports, MostReports);
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private IDisposable? _subscription;
+    private Confinement _confinement = new();
     private long _opened;
     private int _countedWaiting;
 
@@ -79,6 +81,7 @@ internal sealed class ClientLinkActor : UntypedActor
                 break;
             case ReplicaUpdate advanced:
                 OnAdvanced(advanced);
+                CompareConfinement(advanced);
                 break;
             case Terminated terminated:
                 _turns.Leave(terminated.ActorRef);
@@ -132,6 +135,21 @@ internal sealed class ClientLinkActor : UntypedActor
 
         _sessions.Remove(node);
         held.Session.Tell(new ClientSessionActor.Replaced());
+    }
+
+    private void CompareConfinement(ReplicaUpdate advanced)
+    {
+        var state = advanced.State;
+        var names = state.Operator.AllNamespaces.Where(found => found.IsConfined).Select(found => found.Name).ToHashSet();
+        var isSameSet = names.SetEquals(_confinement.Namespaces.Select(found => found.Name));
+        if (isSameSet && names.Count == 0) return;
+        if (isSameSet && advanced.Changes is { Nodes.Count: 0 } changes && !changes.Allocations.Any(change => names.Contains(change.JobId.Namespace))) return;
+
+        var current = ConfinementFrames.Of(state);
+        if (current.Equals(_confinement)) return;
+        _confinement = current;
+        foreach (var (session, _) in _sessions.Values)
+            session.Tell(new ClientSessionActor.ConfinementChanged());
     }
 
     private void OnAdvanced(ReplicaUpdate advanced)

@@ -94,6 +94,10 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
                 _desired?.Changed(touched.Allocations);
                 SendDesired();
                 break;
+            case ConfinementChanged:
+                _desired?.CompareConfinement();
+                SendDesired();
+                break;
             case DesiredWritten:
                 _desiredUnderWay = false;
                 SendDesired();
@@ -258,7 +262,8 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
         welcome.UsageIntervalMs = _link.UsageIntervalMs;
         welcome.Servers.Add(_link.RpcAddresses());
         welcome.DeletedVolumes.Add(_link.Replica.State.LeftVolumesOf(_facts!));
-        welcome.FirewallIsDefault = _asksForFirewallDefault && FirewallDefault.IsOn(_link.Replica.State, _node);
+        welcome.FirewallIsDefault = _asksForFirewallDefault && ProtectionDefault.IsOn(_link.Replica.State, _node, NodeKeys.Firewall);
+        welcome.StrictIsDefault = _asksForFirewallDefault && ProtectionDefault.IsOn(_link.Replica.State, _node, NodeKeys.StrictContainers);
         Send(new ServerFrame { Welcome = welcome });
         if (registered.Hello is not { } hello)
             return;
@@ -448,6 +453,9 @@ internal sealed class ClientSessionActor : UntypedActor, IWithTimers
     {
         public static CheckSilence Instance { get; } = new();
     }
+
+    /// <summary>What confined tasks may reach has changed somewhere in the region.</summary>
+    internal sealed record ConfinementChanged : INoSerializationVerificationNeeded;
 
     /// <summary>A newer session of the same client is there.</summary>
     internal sealed record Replaced : INoSerializationVerificationNeeded;

@@ -26,9 +26,11 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
     private bool _full = true;
     private bool _all = true;
     private bool _resumed;
+    private bool _comparesConfinement;
+    private Confinement? _confinementTold;
 
     /// <summary>There may be something to tell.</summary>
-    public bool HasNews => _full || _all || _changed.Count > 0;
+    public bool HasNews => _full || _all || _comparesConfinement || _changed.Count > 0;
 
     /// <summary>Starts anew for a client that connected.</summary>
     /// <param name="known">The allocations that the client has, with their AllocModifyIndex.</param>
@@ -41,6 +43,8 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
             _told[id] = index;
         (_full, _all, _resumed) = (!resumes, true, resumes);
     }
+
+    public void CompareConfinement() => _comparesConfinement = true;
 
     /// <summary>Sends all allocations again, because the client may know others under the same indexes from a history that was lost.</summary>
     public void DoubtClient()
@@ -133,11 +137,20 @@ internal sealed class DesiredSet(NodeId node, DesiredJobs jobs, int frameBytes =
                 _told[id] = allocation.AllocModifyIndex;
         }
 
-        if (!_full && frame.Allocations.Count == 0 && frame.Removed.Count == 0)
+        AddConfinement(frame, state);
+        if (!_full && frame.Allocations.Count == 0 && frame.Removed.Count == 0 && frame.Confinement is null)
             return null;
 
         _full = false;
         return frame;
+    }
+
+    private void AddConfinement(Desired frame, RegionState state)
+    {
+        _comparesConfinement = false;
+        var current = ConfinementFrames.Of(state, node);
+        if (!current.Equals(_confinementTold))
+            frame.Confinement = _confinementTold = current;
     }
 
     private void LookAt(AllocationId id)

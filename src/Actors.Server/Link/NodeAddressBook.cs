@@ -1,12 +1,10 @@
-using System.Net;
 using Actors.Contracts.Link;
-using Actors.Contracts.Nodes;
 using Actors.State;
 
 namespace Actors.Server.Link;
 
 /// <summary>
-/// Sends clients the addresses of the region's nodes, for their firewalls: all at first, then the changes.
+/// Sends clients the addresses of the region's nodes, for their firewalls and tunnels: all at first, then the changes.
 /// Each change is computed once for all clients of this server.
 /// </summary>
 internal sealed class NodeAddressBook(IReplica replica, TimeProvider time)
@@ -15,6 +13,7 @@ internal sealed class NodeAddressBook(IReplica replica, TimeProvider time)
 
     private readonly Lock _gate = new();
     private Dictionary<string, bool> _addresses = [];
+    private Dictionary<string, NodePeer> _peers = [];
     private Change _last = new();
     private ulong _index;
     private long? _readAt;
@@ -32,7 +31,7 @@ internal sealed class NodeAddressBook(IReplica replica, TimeProvider time)
         lock (_gate)
         {
             Compare();
-            (sent, whole) = (_last, new NodeAddresses { Whole = true, Added = { _addresses } });
+            (sent, whole) = (_last, new NodeAddresses { Whole = true, Added = { _addresses }, Peers = { _peers.Values } });
         }
 
         await contact.WriteAsync(new ServerFrame { NodeAddresses = whole }, cancellationToken).ConfigureAwait(false);
@@ -66,28 +65,21 @@ internal sealed class NodeAddressBook(IReplica replica, TimeProvider time)
         var addresses = new Dictionary<string, bool>();
         foreach (var node in state.Nodes)
         {
-            // Simulated nodes have no such attribute, and nobody must connect to their addresses.
-            var isProbed = NodeKeys.Firewall.Read(node.Attributes) is not null;
-            foreach (var address in AddressesOf(node)) addresses[address] = isProbed || addresses.GetValueOrDefault(address);
+            var isProbed = NodeAddressList.IsReal(node);
+            foreach (var address in NodeAddressList.Of(node)) addresses[address] = isProbed || addresses.GetValueOrDefault(address);
         }
 
+        var peers = NodeAddressList.PeersOf(state);
         var frame = new NodeAddresses
         {
             Added = { addresses.Except(_addresses).ToDictionary() },
             Removed = { _addresses.Keys.Except(addresses.Keys) },
+            Peers = { peers.Values.Except(_peers.Values) },
+            RemovedPeers = { _peers.Keys.Except(peers.Keys) },
         };
-        (_addresses, _index, _readAt) = (addresses, index, time.GetTimestamp());
-        if (frame.Added.Count + frame.Removed.Count > 0) _last = _last.Next = new Change { Frame = frame };
-    }
-
-    private static IEnumerable<string> AddressesOf(Node node)
-    {
-        foreach (var network in node.Resources.Networks)
-        {
-            if (IPAddress.TryParse(network.Ip, out var address)) yield return address.ToString();
-        }
-
-        if (IPEndPoint.TryParse(node.HttpAddress, out var advertised)) yield return advertised.Address.ToString();
+        (_addresses, _peers) = (addresses, peers);
+        (_index, _readAt) = (index, time.GetTimestamp());
+        if (frame.CalculateSize() > 0) _last = _last.Next = new Change { Frame = frame };
     }
 
     /// <summary>Changes link forwards only, so those that all clients have are garbage.</summary>

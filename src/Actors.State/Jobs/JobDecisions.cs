@@ -127,6 +127,7 @@ public static partial class JobDecisions
         if (state.FindVersion(command.Version) is not { } earlier)
             return Decision.Refuse(RefusalKind.NotFound, $"job {state.Id} has no version {command.Version}: it has {string.Join(", ", state.Versions.Select(v => v.Version))}");
         if (UpgradeRules.WhyUnfit(region, earlier) is { } unfit) return Decision.Refuse(RefusalKind.Conflict, unfit);
+        if (Operators.Confinements.WhyUnfit(region, earlier) is { } loose) return Decision.Refuse(RefusalKind.Invalid, loose);
 
         var version = AsVersionOf(SingleWriters.Limit(region, ScaledCounts.Keep(state, earlier)) with { Stop = false }, state, region, context);
         return NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, submission: state.FindSubmission(command.Version));

@@ -23,6 +23,8 @@ public sealed record BrokenRoute(Node From, Node To, Allocation Allocation, Serv
             var ports = Service.Port >= lowest && Service.Port <= highest ? $"{lowest}:{highest}" : $"{Service.Port}";
             if (NodeKeys.FirewallProblem.Read(To.Attributes) is { } problem)
                 return $"Node {To.Name} cannot write its firewall rules. {problem}";
+            if (Service.Address == MeshKeys.Address.Read(To.Attributes))
+                return MeshAdvice();
             return NodeKeys.InputFilter.Read(To.Attributes) switch
             {
                 "ufw" when !IsBridged => $"ufw on {To.Name} drops incoming connections. Run there: ufw allow from {source} to any port {ports} proto tcp",
@@ -30,6 +32,19 @@ public sealed record BrokenRoute(Node From, Node To, Allocation Allocation, Serv
                 _ => $"A firewall on one of the nodes or between them probably drops the packets. Allow ports {ports} from {source} to {Service.Address}.",
             };
         }
+    }
+
+    private string MeshAdvice()
+    {
+        if (!MeshKeys.IsMember.Read(From.Attributes))
+            return $"Node {From.Name} is not in the mesh. Run: pbm machine upgrade -mesh";
+        if (MeshKeys.Problem.Read(From.Attributes) is { } problem)
+            return $"The tunnel of node {From.Name} is down. {problem}";
+        var tunnel = MeshKeys.Interface.Read(To.Attributes);
+        var isFiltered = !IsBridged && NodeKeys.InputFilter.Read(To.Attributes) is not null && BrokenPaths.Between(From, To) is null;
+        return isFiltered
+            ? $"The firewall of {To.Name} drops incoming connections. Allow those from the interface {tunnel} (ufw allow in on {tunnel})."
+            : new BrokenPath(From, To, LosesOnlyLargePackets: false).Advice;
     }
 }
 

@@ -36,6 +36,7 @@ public static partial class OperatorDecisions
                 : Done(new RegionRestored(restore.State, request, now) { KeepsVolumes = true }),
             ApplyNamespace { Namespace: var applied } => NotAName(applied.Name, "namespace") ?? TooLong(applied.Description)
                 ?? (applied.Quota is { } named && !state.Quotas.ContainsKey(named) ? Decision.Refuse(RefusalKind.Invalid, $"quota \"{named}\" not found") : null)
+                ?? (Confinements.WhyNot(region, applied) is { } obstacle ? Decision.Refuse(RefusalKind.Invalid, obstacle) : null)
                 ?? Done(new NamespaceApplied(applied, request, now)),
             DeleteNamespace { Name: var name } => name == JobId.DefaultNamespace
                 ? Decision.Refuse(RefusalKind.Invalid, "default namespace can not be deleted")

@@ -68,6 +68,6 @@ public sealed class WhySpecs
         Assert.Contains("has the ID or prefix \"zzz\"", (await agent.PbmAsync("why", "zzz")).Error, StringComparison.Ordinal);
 
         agent.Answers("/v1/jobs", """[{"ID":"web","Namespace":"default"}]""").Answers("/v1/job/web/explain", "no such path: /v1/job/web/explain", 404);
-        Assert.Contains("the agent does not support this command", (await agent.PbmAsync("why", "web")).Error, StringComparison.Ordinal);
+        Assert.Matches(@"a release that lacks this command .* Actors \d+\.\d+\.\d+ has it", (await agent.PbmAsync("why", "web")).Error);
     }
 }

@@ -31,6 +31,23 @@ public sealed class LayoutSpecs
         Assert.Equal((expected, isPrivate), (layout.Machines[0].Link.Address.ToString(), layout.IsPrivate));
     }
 
+    [Theory]
+    [InlineData("eth0 203.0.113.#/24", null, null, true)]
+    [InlineData("eth0 203.0.113.#/24", null, false, false)]
+    [InlineData("eth0 203.0.113.#/24", "eth0", null, false)]
+    [InlineData("eth0 10.0.0.#/24", null, null, false)]
+    [InlineData("eth0 10.0.0.#/24", null, true, true)]
+    public void A_new_region_gets_the_mesh_unless_it_has_a_private_network(string addresses, string? wanted, bool? flag, bool hasMesh) =>
+        Assert.Equal(hasMesh, RegionLayout.Of([Facts(1, addresses: addresses), Facts(2, addresses: addresses)], wanted, flag).Mesh is not null);
+
+    [Fact]
+    public void A_machine_behind_NAT_is_no_server()
+    {
+        var layout = RegionLayout.Of([Facts(1), Facts(2, addresses: "eth0 203.0.113.#/24"), Facts(3, addresses: "eth0 203.0.113.#/24")], null);
+
+        Assert.Equal("m2", Assert.Single(layout.Servers).Facts.Name);
+    }
+
     [Fact]
     public void The_agent_reads_the_configuration_as_planned()
     {

@@ -7,12 +7,12 @@ namespace Actors.Long.Tests.Machines;
 
 /// <summary>Each test has Debian machines on which Actors is not installed yet.</summary>
 [Collection(Collections.Machines)]
-public abstract class FreshMachinesCase(int count, ITestOutputHelper output) : IAsyncLifetime
+public abstract class FreshMachinesCase(int count, ITestOutputHelper output, bool isPublic = false) : IAsyncLifetime
 {
     private const string WebJob = """
         job "web" {
           group "web" {
-            count = 3
+            count = COUNT
             network {
               port "http" {}
             }
@@ -45,7 +45,7 @@ public abstract class FreshMachinesCase(int count, ITestOutputHelper output) : I
 
     public async Task InitializeAsync()
     {
-        Hosts = await TestHosts.CreateAsync(count);
+        Hosts = await TestHosts.CreateAsync(count, isPublic);
         Machines = TestMachine.On(Hosts, _folder.Path);
         Laptop = await Laptop.CreateAsync(_folder.At("laptop"));
         await TestMachine.StartAllAsync(Machines, Laptop);
@@ -72,14 +72,17 @@ public abstract class FreshMachinesCase(int count, ITestOutputHelper output) : I
         return text;
     }
 
-    /// <summary>Runs three instances of a web server behind port 8080 of the ingress.</summary>
-    protected async Task RunWebAsync()
+    /// <summary>Runs a web server behind port 8080 of the ingress.</summary>
+    protected async Task RunWebAsync(int instances = 3)
     {
         foreach (var machine in Machines)
             File.Copy("/bin/busybox", machine.PathOf("/usr/local/bin/busybox"));
-        await File.WriteAllTextAsync(Laptop.PathOf("web.nomad.hcl"), WebJob);
+        await File.WriteAllTextAsync(Laptop.PathOf("web.nomad.hcl"), WebJob.Replace("COUNT", $"{instances}", StringComparison.Ordinal));
         await Laptop.RunAsync("run", Laptop.PathOf("web.nomad.hcl"));
     }
+
+    /// <summary>Gives each machine the image <c>box:1</c> with BusyBox.</summary>
+    protected Task ImportBoxAsync() => Task.WhenAll(Machines.Select(machine => machine.ImportBoxAsync()));
 
     /// <summary>For each machine, the agent's process and the times at which its files changed.</summary>
     protected Task<string[]> ReadStateAsync() => Task.WhenAll(Machines.Select(machine =>

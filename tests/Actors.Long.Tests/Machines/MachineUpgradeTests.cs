@@ -24,26 +24,55 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
         await RunWebAsync();
         await Programs.RunAsync("bash", Programs.Script("broken-package"), Laptop.PathOf("broken.deb"));
         string[] upgrade = ["machine", "upgrade", "-yes", .. Machines.Select(machine => machine.Destination), "-package"];
-        using var stop = new CancellationTokenSource(TimeSpan.FromMinutes(20));
-        var visits = Task.WhenAll((await Task.WhenAll(Machines.Select(WaitForPageAsync))).Select(page => VisitAsync(page, stop.Token)));
-        try
+        await SteadyVisitors.LoseNothingAsync(Machines, "motd", Output, async () =>
         {
             var before = await ReadStateAsync();
             await ExpectAsync(1, "does not start", [.. upgrade, Laptop.PathOf("broken.deb")]);
             Assert.Equal(before, await ReadStateAsync());
             await ExpectAsync(0, "✓ c runs", [.. upgrade, Builds.Package]);
             await ExpectAsync(0, "All nodes (3) are ready", "doctor");
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await visits;
-        }
+        });
+    }
 
-        var answered = (await visits).Sum(count => count.Answered);
-        var failed = (await visits).Sum(count => count.Failed);
-        Output.WriteLine($"{answered} requests were answered");
-        Assert.True(answered >= 100 && failed == 0, $"{answered} requests were answered, and {failed} failed.");
+    [Fact]
+    public async Task A_released_region_changes_to_the_mesh_and_a_service_with_two_instances_loses_no_request()
+    {
+        await StartByHandAsync();
+        await RunWebAsync(instances: 2);
+        await RunWithDeviceAsync();
+        string[] upgrade = ["machine", "upgrade", "-yes", "-mesh", "-package", Builds.Package];
+        await ExpectAsync(1, "Node c would not reach the services in the mesh", [.. upgrade, Machines[0].Destination, Machines[1].Destination]);
+
+        await SteadyVisitors.LoseNothingAsync(Machines, "motd", Output, () =>
+            ExpectAsync(0, "✓ Connections between services are encrypted", [.. upgrade, .. Machines.Select(machine => machine.Destination)]));
+
+        var findings = await ExpectAsync(0, "would then need allow_privileged: default/device (devices)", "doctor");
+        Assert.DoesNotContain("not encrypted", findings, StringComparison.Ordinal);
+        var instances = await ExpectAsync(0, "10.212.", "service", "info", "web");
+        Assert.DoesNotContain(Machines, machine => instances.Contains(machine.Address, StringComparison.Ordinal));
+        await ExpectAsync(0, "", "job", "restart", "-yes", "device");
+        await ExpectAsync(0, "/dev/x", "exec", "device", "t", "ls", "/dev/x");
+    }
+
+    private async Task RunWithDeviceAsync()
+    {
+        await ImportBoxAsync();
+        await File.WriteAllTextAsync(Laptop.PathOf("device.nomad.hcl"), """
+            job "device" {
+              group "g" {
+                task "t" {
+                  driver      = "docker"
+                  kill_signal = "SIGKILL"
+                  config {
+                    image   = "box:1"
+                    args    = ["sleep", "99999"]
+                    devices = [{ host_path = "/dev/null", container_path = "/dev/x" }]
+                  }
+                }
+              }
+            }
+            """);
+        await Laptop.RunAsync("run", Laptop.PathOf("device.nomad.hcl"));
     }
 
     private async Task StartByHandAsync()
@@ -61,33 +90,5 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
         var (servers, data) = (string.Join(',', Machines.Select(machine => $"https://{machine.Address}:4646")), Machines[0].PathOf("/var/lib/actors"));
         var token = await File.ReadAllTextAsync($"{data}/management-token");
         await Laptop.RunAsync("context", "add", "prod", "-address", servers, "-ca-cert", $"{data}/tls/ca.pem", "-token", token);
-    }
-
-    private static async Task<Uri> WaitForPageAsync(TestMachine machine)
-    {
-        await Eventually.IsSoAsync(() => TcpPorts.CanConnectAsync(machine.Address, 8080), $"the ingress of {machine.Name} listens");
-        return new Uri($"http://{machine.Address}:8080/motd");
-    }
-
-    private async Task<(int Answered, int Failed)> VisitAsync(Uri page, CancellationToken stop)
-    {
-        using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { Timeout = TimeSpan.FromSeconds(30) };
-        var (answered, failed) = (0, 0);
-        while (!stop.IsCancellationRequested)
-        {
-            try
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(50), CancellationToken.None);
-                await http.GetStringAsync(page, CancellationToken.None);
-                answered++;
-            }
-            catch (Exception e) when (e is HttpRequestException or TaskCanceledException)
-            {
-                if (failed++ == 0)
-                    Output.WriteLine($"{page}: {e.GetBaseException().Message}");
-            }
-        }
-
-        return (answered, failed);
     }
 }

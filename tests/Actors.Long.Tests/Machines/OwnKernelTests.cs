@@ -94,13 +94,14 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
     public async Task It_is_set_up_runs_tasks_makes_backups_and_reboots_without_waiting_for_them()
     {
         await File.WriteAllTextAsync(_laptop.PathOf("servers.hocon"), "actors.server.backups.target = /var/backups/actors");
-        string[] files = ["-package", Builds.Package, "-config", _laptop.SiteFile, "-server-config", _laptop.PathOf("servers.hocon")];
-        Assert.Contains("✓ The region has a backup", await PbmAsync(["machine", "init", "-yes", .. files, $"admin@{Address}"]), StringComparison.Ordinal);
+        string[] options = ["-mesh", "-package", Builds.Package, "-config", _laptop.SiteFile, "-server-config", _laptop.PathOf("servers.hocon")];
+        Assert.Contains("✓ The region has a backup", await PbmAsync(["machine", "init", "-yes", .. options, $"admin@{Address}"]), StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(_laptop.PathOf("compose.yaml"), ComposeFile);
         await PbmAsync("up", "-yes", _laptop.PathOf("compose.yaml"));
         await PbmAsync("volume", "backup", "shop--data");
         await ResolveNamesAsync();
+        await DeleteTunnelAsync();
 
         await PbmAsync("machine", "reboot", "-yes");
 
@@ -110,6 +111,21 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("Restarting system", _qemu!.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Waiting for process", _qemu.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Exit code", await PbmAsync("why", "shop"), StringComparison.Ordinal);
+    }
+
+    private async Task DeleteTunnelAsync()
+    {
+        const string Ask = "ip -details link show actors0; wg show actors0 listen-port; curl -fsS -m 20 http://localhost:8080/";
+        Assert.Contains("wireguard", await RunAsync(Ask), StringComparison.Ordinal);
+
+        await RunAsync("mv /usr/bin/wg /root; ip link delete actors0");
+        await Eventually.BecomesAsync(
+            () => _laptop.TryRunAsync("doctor"), found => found.Output.Contains("The program wg is missing", StringComparison.Ordinal), "doctor names it");
+        Assert.Contains("unreachable 10.212.0.0/16", await RunAsync("ip route"), StringComparison.Ordinal);
+        await RunAsync("mv /root/wg /usr/bin");
+
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => RunAsync(Ask), text => text.Contains("4651\nstart", StringComparison.Ordinal), "the agent has repaired the tunnel", TimeSpan.FromMinutes(3));
     }
 
     private async Task ResolveNamesAsync()

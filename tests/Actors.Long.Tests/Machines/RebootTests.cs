@@ -26,11 +26,6 @@ public sealed class RebootTests(ITestOutputHelper output) : FreshMachinesCase(3,
         volumes: { data: {} }
         """;
 
-    private const string ImportImage = """
-        mkdir -p /root/box/bin /root/box/tmp; cp /usr/local/bin/busybox /root/box/bin; chroot /root/box /bin/busybox --install -s /bin
-        tar -C /root/box -c . | docker import -c 'ENV PATH=/bin' - box:1
-        """;
-
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(15);
 
     private readonly ConcurrentQueue<string> _failures = new();
@@ -66,11 +61,7 @@ public sealed class RebootTests(ITestOutputHelper output) : FreshMachinesCase(3,
         var gateway = $"{b.Address[..b.Address.LastIndexOf('.')]}.253";
         await b.RunAsync($"ip address flush dev eth0; ip address add {b.Address} peer {gateway}/32 dev eth0; ip route add default via {gateway}");
         await b.RunAsync($"ip route add {gateway[..^3]}0/24 dev eth0");
-        foreach (var machine in Machines)
-        {
-            File.Copy("/bin/busybox", machine.PathOf("/usr/local/bin/busybox"));
-            await machine.RunAsync(ImportImage);
-        }
+        await ImportBoxAsync();
 
         string[] init = ["machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile];
         await ExpectAsync(0, "✓ 3 nodes ready, 6 of 6", [.. init, .. Machines.Select(machine => machine.Destination)]);

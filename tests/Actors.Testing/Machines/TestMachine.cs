@@ -54,6 +54,14 @@ public sealed class TestMachine(string name, string address, string root, string
         await File.WriteAllTextAsync(PathOf("/etc/dpkg/dpkg.cfg.d/tests"), "force-unsafe-io\n");
     }
 
+    /// <summary>Makes the image <c>box:1</c> with BusyBox.</summary>
+    public Task ImportBoxAsync()
+    {
+        Directory.CreateDirectory(PathOf("/root/box/bin"));
+        File.Copy("/bin/busybox", PathOf("/root/box/bin/busybox"), overwrite: true);
+        return RunAsync("cd /root/box; mkdir -p tmp; chroot . /bin/busybox --install -s /bin; tar -c . | docker import -c 'ENV PATH=/bin' - box:1");
+    }
+
     /// <summary>Switches the machine on, and waits until Docker runs.</summary>
     public async Task BootAsync()
     {

@@ -122,7 +122,7 @@ internal static class AgentCommand
         var settings = new AgentSettings();
         if (flags.IsOn("dev"))
         {
-            var client = settings.Client with { CloudMetadata = "", Networks = settings.Client.Networks with { Firewall = false } };
+            var client = settings.Client with { CloudMetadata = "", StrictContainers = false, Networks = settings.Client.Networks with { Firewall = false } };
             settings = settings with { Dev = true, ServerEnabled = true, ClientEnabled = true, BindAddress = "127.0.0.1", Client = client };
             settings = settings.WithDriver(MockDriver.DriverName, new JsonObject { ["enabled"] = true });
         }

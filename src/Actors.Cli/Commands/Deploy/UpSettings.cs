@@ -77,6 +77,7 @@ internal static partial class UpSettings
         Architecture = invocation.Flags.Text("arch"),
         Driver = invocation.Flags.Text("driver"),
         Forces = invocation.Flags.IsOn("force"),
+        IsConfined = settings.Values.Confined == true,
         RollsBack = settings.Values.Rollback,
         SkipsMarks = invocation.Flags.IsOn("skip-backup"),
         Pulls = invocation.Flags.IsOn("pull"),

@@ -37,6 +37,7 @@ internal static class MachineCommands
         [
             Flag.Text("context", "name", $"Name of the new context. Default: {DefaultContext}."),
             Flag.Text("recover", "path", "Recovery key of a region whose machines are all gone. Brings it back from the backups that -server-config names."),
+            Flag.Switch("mesh", "Encrypt the connections between services with WireGuard. Default: unless the machines have a private network."),
             .. SetupFlags,
         ],
         1,
@@ -71,7 +72,7 @@ internal static class MachineCommands
         "Install the package and the settings on one machine after the other: the other servers, the leader, then the clients. Services keep running. "
             + "It saves a snapshot first, and stops at the first failure.\n\nWithout arguments, it upgrades the machines of the context. "
             + "With -config or -server-config, it installs a package only if -package names one.",
-        InstallFlags,
+        [Flag.Switch("mesh", "Then encrypt the connections between services with WireGuard. It replaces the instances with dynamic ports."), .. InstallFlags],
         0,
         int.MaxValue,
         InSession(UpgradeAsync));
@@ -172,6 +173,7 @@ internal static class MachineCommands
         var session = new SetupSession(new TerminalSetupHost(invocation), ReadSiteFiles(invocation), connections, invocation.Cancellation)
         {
             Interface = invocation.Flags.Text("interface"),
+            WantsMesh = invocation.Flags.Choice("mesh"),
             Packages = [.. invocation.Flags.List("package").Select(invocation.Cli.FullPath)],
             ReleaseUrl = invocation.Cli.Variable(SetupSession.ReleaseVariable),
         };
@@ -194,7 +196,10 @@ internal static class MachineCommands
             var settings = SettingsReader.Read(new AgentSettings(), paths.OfType<string>(), cli.FullPath, cli.Variable, cli.Error.WriteLine);
             var texts = Array.ConvertAll(paths, path => path is null ? null : TextFile.Read(cli.FullPath(path), path));
             var server = settings.Server;
-            var relevant = new SiteSettings(settings.Region, settings.Client.Networks.BridgeSubnet, server.Backups.Target, server.Keyring.MasterKeyFile);
+            var relevant = new SiteSettings(settings.Region, settings.Client.Networks.BridgeSubnet, server.Backups.Target, server.Keyring.MasterKeyFile)
+            {
+                MeshRange = settings.Client.Networks.Mesh.Range,
+            };
             return new SiteFiles(texts[0], texts[1], relevant);
         }
         catch (Exception e) when (e is HoconException or ConfigException)

@@ -7,7 +7,8 @@ namespace Actors.Cli.Commands.Nodes;
 /// <summary><c>pbm doctor</c>.</summary>
 internal static class DoctorCommand
 {
-    private const string Description = "Show what is wrong with the region's machines: nodes that cannot reach each other's services, firewalls, drivers and clocks. "
+    private const string Description = "Show what is wrong with the region's machines: nodes that cannot reach each other's services, the mesh, firewalls, "
+        + "confinement, drivers and clocks. "
         + "The exit code is 1 if there is a problem.";
 
     public static Command Make() => new("doctor", "", Description, [Output.Json, Output.Template], 0, 0, RunAsync);

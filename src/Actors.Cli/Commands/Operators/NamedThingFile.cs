@@ -21,17 +21,26 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
     private static readonly KnownKeys CapabilityKeys = new([.. Capabilities.Select(c => c.Key)]) { IsClosed = true };
     private static readonly KnownKeys CapabilityFields = new([.. Capabilities.Select(c => c.Field)]) { IsClosed = true };
 
-    private static readonly KnownKeys Keys = new(["name", "capabilities", "meta", .. Texts.Select(t => t.Key)])
+    private static readonly KnownKeys Keys = new(["name", "capabilities", "confined", "meta", .. Texts.Select(t => t.Key)])
     {
         OfNomad = ["node_pool_config", "vault", "consul", "scheduler_config", "node_identity_ttl"],
         Inner = CapabilityKeys.Keys,
     };
 
-    private static readonly KnownKeys Fields = new("Name", "Description", "Quota", "Capabilities", "Meta", "Hash", "CreateIndex", "ModifyIndex")
+    private static readonly KnownKeys Fields = new("Name", "Description", "Quota", "Capabilities", "Confined", "Meta", "Hash", "CreateIndex", "ModifyIndex")
     {
         OfNomad = ["NodePoolConfiguration", "VaultConfiguration", "ConsulConfiguration", "SchedulerConfiguration", "NodeIdentityTTL"],
         Inner = CapabilityFields.Keys,
     };
+
+    public bool IsConfined
+    {
+        get
+        {
+            using var document = JsonDocument.Parse(Body);
+            return document.RootElement.Flag("Confined");
+        }
+    }
 
     /// <summary>Reads a file. That of a node pool has its content in a block <c>node_pool "name"</c>.</summary>
     /// <exception cref="CommandFailedException">It describes nothing of the kind.</exception>
@@ -70,6 +79,8 @@ internal sealed record NamedThingFile(string Name, byte[] Body, IReadOnlyList<st
         json.WriteString("Name", name);
         foreach (var (key, field) in Texts)
             if (TextOf(content, key) is { Length: > 0 } text) json.WriteString(field, text);
+        if (TextOf(content, "confined") is { Length: > 0 } confined)
+            json.WriteBoolean("Confined", bool.TryParse(confined, out var isOn) ? isOn : throw new JsonException("confined must be true or false"));
         if (content.Members.GetValueOrDefault("capabilities")?.Value is HoconObject capabilities)
         {
             json.WriteStartObject("Capabilities");

@@ -2,6 +2,7 @@ using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Access;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Deploy.Deploying;
 
 namespace Actors.Cli.Commands.Operators;
 
@@ -13,6 +14,12 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
     public static readonly NamedThings Namespaces = new("namespace", "Namespace", api => api.Namespaces);
 
     public static readonly NamedThings NodePools = new("node pool", "Node pool", api => api.NodePools);
+
+    private static readonly Flag[] NamespaceFlags =
+    [
+        Flag.Text("quota", "name", "Quota of the namespace. \"\" removes it."),
+        Flag.Switch("confined", "Its tasks cannot connect to those of other namespaces. -confined=false ends that."),
+    ];
 
     /// <summary><c>list</c>.</summary>
     public Command MakeList() => new(Command + " list", "", $"List {Command}s.", [Output.Json, Output.Template], 0, 0, ListAsync);
@@ -29,7 +36,7 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
         [
             Flag.Text("description", "text", "Description."),
             Flag.List("meta", "key=value", "Metadata. Can be repeated."),
-            .. this == Namespaces ? [Flag.Text("quota", "name", "Quota of the namespace. \"\" removes it.")] : Array.Empty<Flag>(),
+            .. this == Namespaces ? NamespaceFlags : [],
         ],
         1,
         1,
@@ -60,6 +67,7 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
                 ("Name", one.Name),
                 ("Description", one.Description),
                 .. one.Quota is { Length: > 0 } quota ? [("Quota", quota)] : Array.Empty<(string, string)>(),
+                .. one.IsConfined ? [("Confined", "true")] : Array.Empty<(string, string)>(),
                 .. Capabilities(one),
                 .. one.Meta.Select(meta => ($"Meta {meta.Name}", meta.Value)),
             ])).ConfigureAwait(false);
@@ -81,14 +89,17 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
         var flags = invocation.Flags;
         var listed = await In(api).ListAsync(invocation.Cancellation, prefix: name).ConfigureAwait(false);
         var known = listed.FirstOrDefault(one => one.Name == name) ?? new();
-        var meta = flags.Has("meta") ? flags.Pairs("meta") : known.Meta.ToDictionary(entry => entry.Name, entry => entry.Value);
-        var quota = flags.Text("quota") ?? known.Quota;
-        var request = new NamedThingRequest(name, flags.Text("description") ?? known.Description, meta)
+        var before = NamedThingRequest.Of(name, known);
+        var request = before with
         {
-            Capabilities = known.Capabilities,
-            Quota = quota.Length > 0 ? quota : null,
+            Description = flags.Text("description") ?? before.Description,
+            Meta = flags.Has("meta") ? flags.Pairs("meta") : before.Meta,
+            Quota = flags.Text("quota") is { } quota ? (quota.Length > 0 ? quota : null) : before.Quota,
+            IsConfined = flags.Choice("confined"),
         };
         await In(api).WriteAsync(name, request, invocation.Cancellation).ConfigureAwait(false);
+        if (request.IsConfined == true)
+            await NamespaceConfinement.ConfirmAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{name}\"!").ConfigureAwait(false);
         return 0;
     }
@@ -98,6 +109,8 @@ internal sealed record NamedThings(string Command, string Word, Func<ApiClient, 
         var file = NamedThingFile.Read(await AclFiles.ReadAsync(invocation, path, hasComments: true).ConfigureAwait(false), path);
         await KnownKeys.WarnAsync(invocation, path, file.WithoutEffect).ConfigureAwait(false);
         await In(api).WriteAsync(file.Name, file.Body, invocation.Cancellation).ConfigureAwait(false);
+        if (file.IsConfined && this == Namespaces)
+            await NamespaceConfinement.ConfirmAsync(api, file.Name, invocation.Cancellation).ConfigureAwait(false);
         await invocation.Cli.Out.WriteLineAsync($"Successfully applied {Word.ToLowerInvariant()} \"{file.Name}\"!").ConfigureAwait(false);
         return 0;
     }

@@ -17,6 +17,7 @@ internal sealed class NetworkHook : ITaskHook
         try
         {
             facts.Network = await start.Client.Networks.EnsureAsync(start.Scope, cancellationToken).ConfigureAwait(false);
+            await start.Client.Confinement.EnsureAsync(start.Scope, cancellationToken).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or DriverException or FormatException)
         {

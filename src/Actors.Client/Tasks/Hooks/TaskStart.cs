@@ -13,6 +13,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Drivers;
 using Actors.Drivers.Config;
+using Actors.Drivers.Docker;
 using Actors.Ingress;
 using Actors.Machine;
 
@@ -104,11 +105,23 @@ internal sealed class TaskStart
     }
 
     /// <summary>What the driver gets for a new run. A task that runs already is recovered without this check, so that it can be stopped.</summary>
-    /// <exception cref="InvalidTaskException">The configuration names an invalid image, or one that the job may not use.</exception>
+    /// <exception cref="InvalidTaskException">The configuration names an invalid image, or something that the job may not use.</exception>
     public TaskConfig ToCheckedConfig()
     {
-        ImageSource.ThrowIfForeign(Interpolation.Replace(Origin.Task.Config, Environment, _node), Origin);
-        return ToConfig();
+        var config = Interpolation.Replace(Origin.Task.Config, Environment, _node);
+        ImageSource.ThrowIfForeign(config, Origin);
+        var isConfined = Client.Confinement.IsConfined(Origin.Allocation.JobId.Namespace);
+        if (isConfined) ThrowIfUnconfined(config);
+        var isLimited = isConfined || Client.StrictContainers.Current == NetworkAttributes.FirewallOn;
+        return ToConfig() with { Limits = isLimited ? new ContainerLimits([.. ContainerRights.FindPrivileges(Driver.Name, config)], isConfined) : null };
+    }
+
+    private void ThrowIfUnconfined(EquatableMap<ConfigValue> config)
+    {
+        var jobNamespace = Origin.Allocation.JobId.Namespace;
+        List<string> problems = [.. ConfinedJobs.FindProblems(jobNamespace, Origin.Group), .. ConfinedJobs.FindProblems(Origin.Task, config)];
+        if (Driver.Capabilities.Isolation == FileSystemIsolation.None) problems.Add($"driver \"{Driver.Name}\" does not isolate its tasks on this node");
+        if (problems.Count > 0) throw new InvalidTaskException(ConfinedJobs.Refusal(jobNamespace, problems));
     }
 
     private TaskConfig ToConfig(EquatableMap<ConfigValue> config, ImageRegistry? registry) => new()

@@ -8,7 +8,9 @@ internal static class BackupExtension
 {
     private static readonly string[] Keys = ["enabled", "interval", "keep_daily", "keep_weekly", "max_pause", "continuous", "task", "before", "after", "dump"];
 
-    public static BackupSettings? Read(ComposeReader reader, YamlValue volume)
+    /// <param name="environment">That of a service which mounts the volume.</param>
+    /// <param name="runsCommands">The commands may run in that service, so it needs their secrets.</param>
+    public static BackupSettings? Read(ComposeReader reader, YamlValue volume, TaskEnvironment environment, bool runsCommands)
     {
         if (reader.Map(volume["x-backup"], Keys) is not { } written) return null;
         var settings = new BackupSettings
@@ -27,6 +29,6 @@ internal static class BackupExtension
         foreach (var (_, text) in HostVolumeValidator.ProblemsOf(settings)) reader.Error(written, text, null, DiagnosticCodes.OutOfRange);
         return settings;
 
-        IEnumerable<string> Command(string key) => reader.Words(written[key]).Select(word => reader.Plain(written[key]!, word));
+        IEnumerable<string> Command(string key) => environment.BackupWords(written[key], $"{volume.Key}_{key}", runsCommands);
     }
 }

@@ -13,7 +13,8 @@ namespace Actors.Deploy.Compose;
 internal sealed record HostMount(string Volume, string Inside, bool IsReadOnly, bool ChangesVolume, YamlValue Place);
 
 /// <summary>Gives each mount of a service, and each <c>VOLUME</c> of its image, a place in the region.</summary>
-internal sealed class TaskMounts(ComposeReader reader, ComposeService service, ComposeTarget target, TaskFiles files, NodeNeeds needs)
+internal sealed class TaskMounts(
+    ComposeReader reader, ComposeService service, ComposeTarget target, TaskFiles files, NodeNeeds needs, TaskEnvironment environment)
 {
     public List<ComposeMount> Written { get; } = new MountSyntax(reader).Read(service.Value);
 
@@ -101,7 +102,8 @@ internal sealed class TaskMounts(ComposeReader reader, ComposeService service, C
         reader.Map(declared, ["name", "external", "driver", "driver_opts"], "labels");
         var isExternal = declared["external"]?.Entries is not null || reader.Flag(declared["external"]) == true;
         var volume = reader.Text(declared["name"] ?? declared["external"]?["name"]) ?? (isExternal ? mount.Source : VolumeNames.Plain(target, mount.Source));
-        if (BackupExtension.Read(reader, declared) is { } backup)
+        var runsCommands = reader.Text(declared["x-backup"]?["task"]) is { } task ? task == service.TaskName : !mount.IsReadOnly;
+        if (BackupExtension.Read(reader, declared, environment, runsCommands) is { } backup)
             Backups[volume] = backup;
         var isMissing = target.Volumes is not null && !target.HasVolume(volume);
         var driver = declared["driver_opts"] ?? (reader.Text(declared["driver"]) is null or "local" ? null : declared["driver"]);
