@@ -106,7 +106,7 @@ public sealed class TestHosts : IAsyncDisposable
         ip netns exec {{Hub}} nft 'table ip router {
           chain arriving { type nat hook prerouting priority dstnat; ip daddr {{Address(host)}} tcp dport 22 dnat to 192.168.77.2; }
           chain leaving { type nat hook postrouting priority srcnat; ip saddr 192.168.77.2 masquerade random; }
-          chain own { type filter hook input priority 0; iifname bridge drop; }
+          chain own { type filter hook input priority 0; iifname "bridge" drop; }
         }'
         """);
 

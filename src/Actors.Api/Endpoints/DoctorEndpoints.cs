@@ -39,7 +39,7 @@ internal static class DoctorEndpoints
         var outside =
             from allocation in NetworkFindings.FindOutsideMesh(state)
             let job = allocation.JobId
-            where request.Sees(job.Namespace) && state.FindJob(job)?.Job.Type is JobTypes.Service or JobTypes.System
+            where SeesJobs(request, job.Namespace) && state.FindJob(job)?.Job.Type is JobTypes.Service or JobTypes.System
             select new OutsideMeshModel(allocation.Id.ToString(), job.Namespace, job.Id, allocation.TaskGroup);
         await request.WriteJsonAsync(new MeshModel(NetworkFindings.FindUnproven(state), [.. outside]), index);
     }
@@ -48,9 +48,11 @@ internal static class DoctorEndpoints
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Services);
         var ofVolumes = VolumeFindings.Of(state, home => Requirement.InNamespace(home, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights));
-        List<NodeFinding> findings = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. NodeFindings.Of(state, request.Sees)];
+        List<NodeFinding> findings = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. NodeFindings.Of(state, home => SeesJobs(request, home))];
         await request.WriteJsonAsync(new DoctorModel(state.Nodes.Count, [.. findings.Take(MaxFindings)], Math.Max(0, findings.Count - MaxFindings)), index);
     }
+
+    private static bool SeesJobs(ApiRequest request, string home) => Requirement.InNamespace(home, Capabilities.ReadJob).IsMetBy(request.Caller.Rights);
 
     private static IEnumerable<NodeFinding> OfVoters(IRegion region) =>
         from voter in region.Leader?.Log?.Voters ?? []
