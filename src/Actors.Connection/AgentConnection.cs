@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Http.Headers;
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Authentication;
 
 namespace Actors.Connection;
 
@@ -37,7 +39,7 @@ public sealed class AgentConnection : IDisposable
             ConnectTimeout = ConnectWithin,
             UseProxy = false,
             SslOptions = _trust.Options(_servers),
-            ConnectCallback = isSocket ? ConnectToSocketAsync : _servers.Length > 1 ? ConnectToAnyAsync : null,
+            ConnectCallback = isSocket ? ConnectToSocketAsync : _servers.Length > 1 ? (_, cancellation) => ConnectToAnyAsync(cancellation) : null,
         };
         Http = new HttpClient(Handler) { BaseAddress = isSocket ? new Uri("http://localhost") : Address };
 
@@ -83,9 +85,34 @@ public sealed class AgentConnection : IDisposable
         return MachineToken.Advice(file, Address, isUsed: token is not null);
     }
 
+    /// <summary>A connection to a server whose certificate was checked, for another program's HTTP. It has no token.</summary>
+    /// <exception cref="SocketException">No server answers.</exception>
+    /// <exception cref="AuthenticationException">The certificate is not trusted.</exception>
+    public async Task<Stream> OpenAsync(CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(ConnectWithin);
+        var plain = await ConnectToAnyAsync(deadline.Token).ConfigureAwait(false);
+        if (Address.Scheme != Uri.UriSchemeHttps)
+            return plain;
+        var stream = new SslStream(plain);
+        try
+        {
+            var options = _trust.Options(_servers);
+            options.TargetHost = Address.IdnHost;
+            await stream.AuthenticateAsClientAsync(options, deadline.Token).ConfigureAwait(false);
+            return stream;
+        }
+        catch
+        {
+            await stream.DisposeAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
     public void Dispose() => Http.Dispose();
 
-    private async ValueTask<Stream> ConnectToAnyAsync(SocketsHttpConnectionContext context, CancellationToken cancellation)
+    private async ValueTask<Stream> ConnectToAnyAsync(CancellationToken cancellation)
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (latest, winner) = (Address, (Stream?)null);

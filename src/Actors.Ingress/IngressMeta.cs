@@ -10,6 +10,10 @@ public static class IngressMeta
 
     public static TypedKey<string?> Redirect { get; } = TypedKey.Text(RuleReader.RedirectKey);
 
+    public static TypedKey<string?> Users { get; } = TypedKey.Text(RuleReader.UsersKey);
+
+    public static TypedKey<string?> Allowed { get; } = TypedKey.Text(RuleReader.AllowedKey);
+
     public static TypedKey<string?> Sticky { get; } = TypedKey.Text(RuleReader.StickyKey);
 
     public static TypedKey<string?> Protocol { get; } = TypedKey.Text(RuleReader.ProtocolKey);

@@ -125,6 +125,9 @@ public sealed record ProxySettings
 
     /// <summary>Whether the tags for Traefik and Fabio count.</summary>
     public bool Tags { get; init; }
+
+    /// <summary>Whether HTTP requests are written to the access logs of their jobs.</summary>
+    public bool AccessLog { get; init; } = true;
 }
 
 public sealed record ProxyReply

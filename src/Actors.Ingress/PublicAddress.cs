@@ -90,6 +90,6 @@ public sealed record PublicAddress(IngressProtocol Protocol, string Host, int Po
         return $"{Protocol.ToString().ToLowerInvariant()}://{Host}{port}{(Protocol is not (IngressProtocol.Http or IngressProtocol.Https) ? "" : Path.Length == 0 ? "/" : Path)}";
     }
 
-    internal static bool IsHost(string host) =>
+    public static bool IsHost(string host) =>
         Uri.CheckHostName(host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host) is UriHostNameType.Dns or UriHostNameType.IPv4;
 }

@@ -26,7 +26,7 @@ public static partial class RuleReader
     internal const string ProtocolKey = "ingress_protocol";
     internal const string PortScopeKey = "ingress_port_scope";
     internal const string ForwardedForKey = "ingress_forwarded_for";
-    private const string AllowedKey = "ingress_allow";
+    internal const string AllowedKey = "ingress_allow";
 
     /// <summary>Users of whom none can sign in.</summary>
     internal static IReadOnlyDictionary<string, string> Nobody { get; } = new Dictionary<string, string> { [""] = "" };
@@ -170,7 +170,7 @@ public static partial class RuleReader
 
     /// <summary>Reads lines of <c>htpasswd -nB</c>, separated by commas.</summary>
     /// <exception cref="FormatException">It has something else.</exception>
-    internal static IReadOnlyDictionary<string, string> Users(string text)
+    public static IReadOnlyDictionary<string, string> Users(string text)
     {
         var users = new Dictionary<string, string>(StringComparer.Ordinal);
         foreach (var user in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))

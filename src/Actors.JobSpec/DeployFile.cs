@@ -28,6 +28,18 @@ public sealed record DeploySettings
     /// <summary><see href="releases.md#automatic-rollback">Roll back</see> a release that fails its users. Default: as before; true for a new job.</summary>
     public bool? Rollback { get; init; }
 
+    /// <summary>Who may <see href="deploy.md#a-login-for-staging">sign in</see> at its addresses: lines of <c>htpasswd -nB</c>. Default: everybody.</summary>
+    public EquatableList<string> Login { get; init; } = [];
+
+    /// <summary>The callers that may use its addresses, such as <c>["203.0.113.0/24"]</c>. Default: all.</summary>
+    public EquatableList<string> Allow { get; init; } = [];
+
+    /// <summary>The address of an <see href="telemetry.md#applications">Aspire dashboard</see> for its traces, logs and metrics.</summary>
+    public string Dashboard { get; init; } = "";
+
+    /// <summary>Instead of a dashboard: the URL of your own OpenTelemetry collector.</summary>
+    public string Otlp { get; init; } = "";
+
     /// <summary>Values for the variables of a job file.</summary>
     public EquatableMap<string> Variables { get; init; } = EquatableMap<string>.Empty;
 
@@ -49,9 +61,15 @@ public sealed record DeploySettings
         Confined = environment.Confined ?? Confined,
         Rollback = environment.Rollback ?? Rollback,
         Build = environment.Build ?? Build,
+        Login = environment.Login.Count > 0 ? environment.Login : Login,
+        Allow = environment.Allow.Count > 0 ? environment.Allow : Allow,
+        Dashboard = (environment.HasTelemetry() ? environment : this).Dashboard,
+        Otlp = (environment.HasTelemetry() ? environment : this).Otlp,
         Variables = environment.Variables.Aggregate(Variables, (all, variable) => all.SetItem(variable.Key, variable.Value)),
         Services = environment.Services.Aggregate(Services, (all, service) => all.SetItem(service.Key, all.TryGetValue(service.Key, out var common) ? common.With(service.Value) : service.Value)),
     };
+
+    public bool HasTelemetry() => Dashboard.Length > 0 || Otlp.Length > 0;
 }
 
 /// <summary>How <c>pbm up</c> runs one service.</summary>

@@ -20,6 +20,8 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
 
     public string Id { get; } = registration.Id;
 
+    public string Allocation { get; } = registration.AllocationId.ToString();
+
     /// <summary>Stands for the instance in cookies and hashes.</summary>
     public ulong Mark { get; } = Hash(registration.Id);
 

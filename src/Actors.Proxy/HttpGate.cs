@@ -18,10 +18,11 @@ internal sealed partial class HttpGate
     private readonly WaitingRoom _waitingRoom;
     private readonly IHttpForwarder _forwarder;
     private readonly ILogger<HttpGate> _log;
+    private readonly AccessLog _accessLog;
     private readonly SignIn _signIn = new();
 
-    public HttpGate(ProxyTables tables, WaitingRoom waitingRoom, IHttpForwarder forwarder, ILogger<HttpGate> log) =>
-        (_tables, _waitingRoom, _forwarder, _log) = (tables, waitingRoom, forwarder, log);
+    public HttpGate(ProxyTables tables, WaitingRoom waitingRoom, AccessLog accessLog, IHttpForwarder forwarder, ILogger<HttpGate> log) =>
+        (_tables, _waitingRoom, _accessLog, _forwarder, _log) = (tables, waitingRoom, accessLog, forwarder, log);
 
     /// <summary>Another process takes the new connections: callers are asked to open one.</summary>
     public bool IsLeaving { get; set; }
@@ -43,45 +44,67 @@ internal sealed partial class HttpGate
             return;
         }
 
+        var begun = Stopwatch.GetTimestamp();
+        Target? target = null;
+        try
+        {
+            if (await AdmitAsync(context, origin, route, host).ConfigureAwait(false))
+                target = await ForwardAsync(context, view, origin, route).ConfigureAwait(false);
+        }
+        finally
+        {
+            if (view.Settings.AccessLog) _accessLog.Add(context, origin.Address, host, route.Destination.JobService, target, begun);
+        }
+    }
+
+    /// <returns>False: the request has its answer.</returns>
+    private async ValueTask<bool> AdmitAsync(HttpContext context, RequestOrigin origin, Route route, string host)
+    {
         if (route.Address.Protocol == IngressProtocol.Tls)
         {
             // Browsers use a connection for all hosts that its certificate has.
             await AnswerAsync(context, StatusCodes.Status421MisdirectedRequest, $"{host} needs a connection of its own. Reload the page.").ConfigureAwait(false);
-            return;
+            return false;
         }
 
         if (route.RedirectsTo is { } other)
         {
             var port = RequestTarget.AuthorityOf(context.Request).Port is { } asked ? $":{asked}" : "";
             Redirect(context, $"{(origin.IsTls ? "https" : "http")}://{other}{port}");
-            return;
+            return false;
         }
 
         if (!route.Rule.Allows(origin.Address))
         {
             await AnswerAsync(context, StatusCodes.Status403Forbidden, $"{host} is not open to {origin.Address}.").ConfigureAwait(false);
-            return;
+            return false;
         }
 
         if (route.Destination.Maintenance is { } page && !page.Admits(origin.Address))
         {
             await MaintenanceAnswer.WriteAsync(context, page).ConfigureAwait(false);
-            return;
+            return false;
         }
 
         if (route.Rule.Users.Count > 0 && !await _signIn.IsAcceptedAsync(route.Rule, context.Request.Headers.Authorization.ToString(), origin.Address, context.RequestAborted).ConfigureAwait(false))
         {
             context.Response.Headers.WWWAuthenticate = $"Basic realm=\"{host}\", charset=\"UTF-8\"";
             await AnswerAsync(context, StatusCodes.Status401Unauthorized, $"{host} needs a user and a password.").ConfigureAwait(false);
-            return;
+            return false;
         }
 
         if (Hops(context.Request) >= MaxHops)
         {
             await AnswerAsync(context, StatusCodes.Status508LoopDetected, $"The request went through this ingress {MaxHops} times. The service behind {host} sends it back: check where it forwards to.").ConfigureAwait(false);
-            return;
+            return false;
         }
 
+        return true;
+    }
+
+    /// <returns>The instance that got the request, or null.</returns>
+    private async Task<Target?> ForwardAsync(HttpContext context, ProxyView view, RequestOrigin origin, Route route)
+    {
         var backend = view.BackendOf(route.Destination);
         if (view.PauseOf(route.Destination.JobService) > TimeSpan.Zero)
         {
@@ -94,7 +117,7 @@ internal sealed partial class HttpGate
         try
         {
             var started = backend.IsReady ? null : await _waitingRoom.WaitAsync(route.Destination, context.RequestAborted).ConfigureAwait(false);
-            await SendAsync(context, origin, route, started ?? backend).ConfigureAwait(false);
+            return await SendAsync(context, origin, route, started ?? backend).ConfigureAwait(false);
         }
         finally
         {
@@ -106,7 +129,7 @@ internal sealed partial class HttpGate
         }
     }
 
-    private async Task SendAsync(HttpContext context, RequestOrigin origin, Route route, Backend backend)
+    private async Task<Target?> SendAsync(HttpContext context, RequestOrigin origin, Route route, Backend backend)
     {
         var config = new ForwarderRequestConfig
         {
@@ -122,7 +145,7 @@ internal sealed partial class HttpGate
             if (Choose(context, origin, route, backend, failed) is not { } target)
             {
                 await AnswerUnavailableAsync(context, route).ConfigureAwait(false);
-                return;
+                return null;
             }
 
             target.Begin();
@@ -136,7 +159,7 @@ internal sealed partial class HttpGate
                 target.End();
             }
 
-            if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return;
+            if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return target;
             var problem = context.Features.Get<IForwarderErrorFeature>()?.Exception;
             var isUnsent = IsUnsent(problem);
             if (isUnsent) target.Fail();
@@ -156,7 +179,7 @@ internal sealed partial class HttpGate
 
             LogFailed(route.Service, target.Authority, problem?.GetBaseException().Message ?? error.ToString());
             await AnswerAsync(context, context.Response.StatusCode, $"{RequestTarget.HostOf(context.Request)} did not answer. Try again in a moment.").ConfigureAwait(false);
-            return;
+            return target;
         }
     }
 

@@ -41,6 +41,7 @@ public sealed class ProxyHost : IAsyncDisposable
     private readonly WebApplication _app;
     private readonly ProxyTables _tables;
     private readonly WaitingRoom _waitingRoom;
+    private readonly AccessLog _accessLog;
     private readonly HttpGate _http;
     private readonly TcpGate _tcp;
     private readonly Inlet _inlet;
@@ -108,7 +109,9 @@ public sealed class ProxyHost : IAsyncDisposable
         });
         _app = builder.Build();
         _inlet = _app.Services.GetRequiredService<Inlet>();
-        _http = new HttpGate(_tables, _waitingRoom, _app.Services.GetRequiredService<IHttpForwarder>(), _app.Services.GetRequiredService<ILogger<HttpGate>>());
+        _accessLog = new AccessLog(directory);
+        var forwarder = _app.Services.GetRequiredService<IHttpForwarder>();
+        _http = new HttpGate(_tables, _waitingRoom, _accessLog, forwarder, _app.Services.GetRequiredService<ILogger<HttpGate>>());
         _app.Use(acme.HandleAsync).Run(_http.HandleAsync);
         _listeners = new Listeners(Open);
     }
@@ -143,6 +146,7 @@ public sealed class ProxyHost : IAsyncDisposable
         if (_control is { } control) await control.DisposeAsync().ConfigureAwait(false);
         await _listeners.DisposeAsync().ConfigureAwait(false);
         await _app.DisposeAsync().ConfigureAwait(false);
+        await _accessLog.DisposeAsync().ConfigureAwait(false);
         _changing.Dispose();
     }
 

@@ -61,14 +61,14 @@ internal sealed class IngressBenchmark : IBenchmark
         report.AtMost("memory of the proxy", proxy.ResidentBytes / 1e6, "MB");
     }
 
-    private static ServiceRegistration Instance(string name, int port, string key, string value) =>
+    internal static ServiceRegistration Instance(string name, int port, string key, string value) =>
         new(new JobId("default", name), AllocationId.From(Guid.NewGuid()), NodeId.From(Guid.NewGuid()), new ServiceInstance(name, "web", "http", "127.0.0.1", port)
         {
             Ready = true,
             Meta = new Dictionary<string, string> { [key] = value }.ToEquatableMap(),
         });
 
-    private static async Task<bool> TellAsync(string path, ProxySettings settings, ServiceRegistration[] instances)
+    internal static async Task<bool> TellAsync(string path, ProxySettings settings, ServiceRegistration[] instances)
     {
         using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await socket.ConnectAsync(new UnixDomainSocketEndPoint(path));

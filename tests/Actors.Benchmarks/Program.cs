@@ -25,7 +25,7 @@ IBenchmark[] benchmarks =
     new OverloadBenchmark(isSmall: true, scenarios), new OverloadBenchmark(isSmall: false, scenarios), new ForwardingBenchmark(),
     new SecurityBenchmark(), new NomadBenchmark(), new IdleBenchmark(), new LoadShapesBenchmark(), new WakeBenchmark(), new UsageCostBenchmark(),
     new SizingCostBenchmark(), new GrowthBenchmark(), new SmallMachinesBenchmark(), new WanBenchmark(regions: 3, serversPerRegion: 2),
-    new WanBenchmark(regions: 10, serversPerRegion: 5), new DatabasesBenchmark(), new MeshBenchmark(),
+    new WanBenchmark(regions: 10, serversPerRegion: 5), new DatabasesBenchmark(), new MeshBenchmark(), new AccessLogBenchmark(),
 ];
 
 using var cancel = new CancellationTokenSource();

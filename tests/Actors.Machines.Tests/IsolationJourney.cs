@@ -17,7 +17,7 @@ public sealed class IsolationJourney(MachinesFixture machines, ITestOutputHelper
         await RunAsync("staging", "");
         var web = $"{Machines.Web.Address}:{await Machines.FindPortAsync("web")}";
 
-        var script = $"for site in {Machines.Web.Address}:8080 {web}; do wget -q -T 20 -O /dev/null http://$site/ && echo open; done";
+        var script = $"for site in {Machines.Web.Address}:8080 {web}; do timeout 20 wget -q -O /dev/null http://$site/ && echo open; done";
         var (_, answers) = await Machines.Laptop.TryRunAsync("exec", "-i=false", "-namespace", "staging", "trial", "t", "sh", "-c", script);
 
         Assert.Matches("^open\n.*Connection refused\n$", answers);

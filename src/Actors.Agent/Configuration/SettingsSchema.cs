@@ -192,6 +192,7 @@ internal static class SettingsSchema
         ConfigKey.Duration("client.ingress.keep-alive", TimeSpan.FromSeconds(1), (s, value) => Proxy(s, o => o with { KeepAlive = value })),
         ConfigKey.Text("client.ingress.certificates", (s, value) => Proxy(s, o => o with { Certificates = value })),
         ConfigKey.List("client.ingress.trusted-proxies", "a list of IP addresses and blocks such as [10.0.0.0/8]", (s, value) => Proxy(s, o => o with { TrustedProxies = value }), text => IPAddress.TryParse(text, out _) || System.Net.IPNetwork.TryParse(text, out _)),
+        ConfigKey.Flag("client.ingress.access-log", (s, value) => Proxy(s, o => o with { AccessLog = value })),
         ConfigKey.Flag("client.ingress.tags", (s, value) => Proxy(s, o => o with { Tags = value })),
         ConfigKey.Whole("client.min-dynamic-port", 1, MaxPort, (s, value) => Client(s, o => o with { MinDynamicPort = value })),
         ConfigKey.Whole("client.max-dynamic-port", 1, MaxPort, (s, value) => Client(s, o => o with { MaxDynamicPort = value })),

@@ -246,6 +246,8 @@ internal static class RouteNeeds
         ("PUT /v1/follow/{id}/webhook", Need.Nothing),
         ("* /v1/alerts", Need.Management),
         ("PUT /v1/alerts/test", Need.Management),
+        ("* /v1/alerts/heartbeat", Need.Management),
+        ("* /v1/operator/recovery-key", Need.Management),
 
         ("GET /v1/operator/scheduler/configuration", Need.OperatorRead),
         ("PUT /v1/operator/scheduler/configuration", Need.OperatorWrite),

@@ -55,8 +55,7 @@ internal sealed class AlertEndpoints(RegionRecords records)
     private static AlertSettings Changed(AlertSettings known, AlertsRequest body)
     {
         var text = body.Url?.Trim() ?? known.Url;
-        if (text.Any(char.IsWhiteSpace) || !Uri.TryCreate(text, UriKind.Absolute, out var url) || url.Scheme is not ("http" or "https") || url.UserInfo.Length > 0)
-            throw ApiException.BadRequest("invalid URL: expected one line that starts with https:// or http://, without a user name. Pass it with -url-file");
+        var url = ParseUrl(text);
         if (body.Format is { } format && !AlertPayloads.Formats.Contains(format))
             throw ApiException.BadRequest($"invalid format \"{format}\": expected {string.Join(", ", AlertPayloads.Formats)}");
         return known with
@@ -68,7 +67,12 @@ internal sealed class AlertEndpoints(RegionRecords records)
         };
     }
 
-    private static TimeSpan? Duration(string name, string? text, TimeSpan most) => text is null ? null
+    internal static Uri ParseUrl(string text) =>
+        !text.Any(char.IsWhiteSpace) && Uri.TryCreate(text, UriKind.Absolute, out var url) && url is { Scheme: "http" or "https", UserInfo.Length: 0 }
+            ? url
+            : throw ApiException.BadRequest("invalid URL: expected one line that starts with https:// or http://, without a user name. Pass it with -url-file");
+
+    internal static TimeSpan? Duration(string name, string? text, TimeSpan most) => text is null ? null
         : GoDuration.TryParse(text, out var duration) && duration >= TimeSpan.FromSeconds(1) && duration <= most ? duration
         : throw ApiException.BadRequest($"invalid {name} \"{text}\": expected a duration from 1s to {most.TotalHours:0}h");
 

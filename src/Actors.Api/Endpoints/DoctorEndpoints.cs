@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Actors.Api.Access;
 using Actors.Api.Http;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -6,6 +7,8 @@ using Actors.Machine;
 using Actors.Operations.Health;
 using Actors.Operations.Volumes;
 using Actors.Server;
+using Actors.Server.Alerts;
+using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Access;
 
@@ -21,12 +24,12 @@ internal sealed record MeshModel(IReadOnlyList<string> Problems, IReadOnlyList<O
 
 internal sealed record OutsideMeshModel([property: JsonPropertyName("ID")] string Id, string Namespace, string Job, string Group);
 
-/// <summary><c>/v1/nodes/doctor</c>: what is wrong with the machines, and with the network between them.</summary>
-internal static class DoctorEndpoints
+/// <summary><c>/v1/nodes/doctor</c>: what is wrong with the machines and the network between them, and the open alerts.</summary>
+internal sealed class DoctorEndpoints(RequestAccess access, RegionRecords records, AlertSurvey alerts)
 {
     private const int MaxFindings = 200;
 
-    public static void Map(ApiRoutes routes)
+    public void Map(ApiRoutes routes)
     {
         routes.Group = "Nodes";
         routes.Get("/v1/nodes/doctor", "Lists the problems of nodes and of the connections between them", ExamineAsync).Answers<DoctorModel>();
@@ -44,13 +47,51 @@ internal static class DoctorEndpoints
         await request.WriteJsonAsync(new MeshModel(NetworkFindings.FindUnproven(state), [.. outside]), index);
     }
 
-    private static async Task ExamineAsync(ApiRequest request)
+    private async Task ExamineAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Nodes, WatchTarget.Services);
         var ofVolumes = VolumeFindings.Of(state, home => Requirement.InNamespace(home, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights));
-        List<NodeFinding> findings = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. NodeFindings.Of(state, home => SeesJobs(request, home))];
+        var ofNodes = NodeFindings.Of(state, home => SeesJobs(request, home));
+        List<NodeFinding> all = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. ofNodes];
+        all.AddRange(OfRecords(request, state, all));
+        var findings = all.OrderByDescending(finding => finding.IsProblem).ToList();
         await request.WriteJsonAsync(new DoctorModel(state.Nodes.Count, [.. findings.Take(MaxFindings)], Math.Max(0, findings.Count - MaxFindings)), index);
     }
+
+    /// <param name="known">Alerts about lost machines are left out where these name them already.</param>
+    private List<NodeFinding> OfRecords(ApiRequest request, RegionState state, List<NodeFinding> known)
+    {
+        try
+        {
+            var open = alerts.ListOpen(state).Where(alert => Sees(request, alert) && !IsKnown(alert));
+            return [.. open.Select(alert => new NodeFinding("", IsProblem: true, $"{alert.Title}.", alert.Reason)), .. OfRegion(request.Region, state)];
+        }
+        catch (KeyringException e)
+        {
+            return [new NodeFinding(request.Region.ServerName, IsProblem: true, $"Server {request.Region.ServerName} cannot read the alerts.", e.Message)];
+        }
+
+        bool IsKnown(Alert alert) => (alert.Kind == AlertKind.NodeLost || alert.Kind == AlertKind.ServerLost)
+            && known.Exists(finding => finding.IsProblem && finding.Node == alert.Subject);
+    }
+
+    private IEnumerable<NodeFinding> OfRegion(IRegion region, RegionState state)
+    {
+        if (records.Find(state, HeartbeatSettings.Key) is { Problem.Length: > 0 } heartbeat)
+            yield return new("", IsProblem: true, $"The heartbeat does not arrive: {heartbeat.Problem}.", "Check its URL: pbm alert heartbeat");
+        if (access.IsEnabled && region.HasBackupTarget && records.Find(state, RecoveryKeyCopy.Key) is null)
+        {
+            const string Advice = "Get it with \"pbm operator recovery-key\", store it, and run: pbm operator recovery-key -confirm <copy>";
+            yield return new("", IsProblem: false, "Nobody has confirmed a copy of the recovery key. Backups cannot be read without it.", Advice);
+        }
+    }
+
+    private static bool Sees(ApiRequest request, Alert alert) => alert switch
+    {
+        { Namespace.Length: 0 } => true,
+        _ when alert.Kind == AlertKind.BackupFailed => Requirement.InNamespace(alert.Namespace, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights),
+        _ => SeesJobs(request, alert.Namespace),
+    };
 
     private static bool SeesJobs(ApiRequest request, string home) => Requirement.InNamespace(home, Capabilities.ReadJob).IsMetBy(request.Caller.Rights);
 

@@ -27,11 +27,15 @@ internal static class LogSearchEndpoints
     {
         var (search, state) = (ReadSearch(request), request.Region.State);
         var known = state.Allocations.Where(allocation => search.Includes(allocation.JobId)).Select(allocation => allocation.NodeId).ToHashSet();
-        var nodes = state.Nodes.Count <= SmallRegion ? known.Union(state.Nodes.Select(node => node.Id)) : known;
+
+        // Every node has an ingress.
+        var isAccess = search.Type == LogSearch.Access;
+        var nodes = state.Nodes.Count <= SmallRegion || isAccess ? known.Union(state.Nodes.Select(node => node.Id)) : known;
+        var seesNodes = SearchEndpoints.SeesNodes(request);
         var (lines, missing) = (new LatestLines(search.Limit), new List<string>());
         foreach (var some in nodes.Chunk(NodesAtOnce))
         {
-            foreach (var found in await Task.WhenAll(some.Select(node => AskAsync(request, search, node, known.Contains(node)))))
+            foreach (var found in await Task.WhenAll(some.Select(node => AskAsync(request, search, node, known.Contains(node) || (isAccess && seesNodes)))))
             {
                 lines.Add(found);
                 missing.AddRange(found.Missing);
@@ -71,8 +75,8 @@ internal static class LogSearchEndpoints
         var limit = DefaultLines;
         if (Text("limit") is { } text && !(int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out limit) && limit <= LogSearch.MaxLines))
             throw ApiException.BadRequest($"limit must be 0 to {LogSearch.MaxLines}, found \"{text}\"");
-        if (Text("type") is not (null or "stdout" or "stderr"))
-            throw ApiException.BadRequest($"type must be stdout or stderr, found \"{Text("type")}\"");
+        if (Text("type") is not (null or "stdout" or "stderr" or LogSearch.Access))
+            throw ApiException.BadRequest($"type must be stdout, stderr or access, found \"{Text("type")}\"");
         return new LogSearch(request.SingleNamespace, Text("job") ?? throw ApiException.BadRequest("must provide job"), limit)
         {
             Task = Text("task"),

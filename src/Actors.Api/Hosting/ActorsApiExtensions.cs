@@ -81,7 +81,7 @@ public static class ActorsApiExtensions
         ScalingEndpoints.Map(routes);
         NodePoolEndpoints.Map(routes);
         NodeEndpoints.Map(routes);
-        DoctorEndpoints.Map(routes);
+        ActivatorUtilities.CreateInstance<DoctorEndpoints>(endpoints.ServiceProvider).Map(routes);
         new Sizing.MachineEndpoints(endpoints.ServiceProvider.GetRequiredService<MachineAdvisor>()).Map(routes);
         Sizing.RecommendationEndpoints.Map(routes);
         AllocationEndpoints.Map(routes);
@@ -113,6 +113,8 @@ public static class ActorsApiExtensions
         IdentityEndpoints.Map(routes, endpoints.ServiceProvider.GetRequiredService<KeyringOptions>());
         new Following.FollowEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         new Alerts.AlertEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
+        ActivatorUtilities.CreateInstance<Alerts.HeartbeatEndpoints>(endpoints.ServiceProvider).Map(routes);
+        ActivatorUtilities.CreateInstance<RecoveryKeyEndpoints>(endpoints.ServiceProvider).Map(routes);
         AbsentFeatures.Map(routes);
         SearchEndpoints.Map(routes);
         ClientEndpoints.Map(routes);

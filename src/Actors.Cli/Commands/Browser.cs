@@ -6,11 +6,15 @@ namespace Actors.Cli.Commands;
 
 internal static class Browser
 {
+    public static bool HasDesktop(Invocation invocation) => !OperatingSystem.IsLinux()
+        || !string.IsNullOrEmpty(invocation.Cli.Variable("DISPLAY"))
+        || !string.IsNullOrEmpty(invocation.Cli.Variable("WAYLAND_DISPLAY"));
+
     /// <summary>Opens an address that was printed already. Where there is no desktop, nothing happens.</summary>
     /// <exception cref="CommandFailedException">There is a desktop, but no browser.</exception>
     public static void Open(Invocation invocation, string address)
     {
-        if (OperatingSystem.IsLinux() && string.IsNullOrEmpty(invocation.Cli.Variable("DISPLAY")) && string.IsNullOrEmpty(invocation.Cli.Variable("WAYLAND_DISPLAY"))) return;
+        if (!HasDesktop(invocation)) return;
         try
         {
             using var browser = Process.Start(new ProcessStartInfo(address) { UseShellExecute = true });

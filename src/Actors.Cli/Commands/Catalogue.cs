@@ -31,7 +31,10 @@ internal static class Catalogue
     /// <param name="Name">Its words.</param>
     /// <param name="Summary">What it does, in a few words.</param>
     /// <param name="IsAlias">It is another name for a command that is listed.</param>
-    internal sealed record Entry(string Name, string Summary, Func<Command> Make, bool IsAlias = false);
+    internal sealed record Entry(string Name, string Summary, Func<Command> Factory, bool IsAlias = false)
+    {
+        public Command Make() => ProjectCommands.Extend(Name, Factory());
+    }
 
     private static readonly Entry[] Entries =
     [
@@ -49,7 +52,7 @@ internal static class Catalogue
         new("status", "List jobs, or show any object by its ID", StatusCommand.Make),
         new("top", "Show what nodes and jobs use", TopCommand.Make),
         new("why", "Explain placements, failures and updates", WhyCommand.Make),
-        new("doctor", "Find problems of machines and their network", DoctorCommand.Make),
+        new("doctor", "Find what is wrong with the region", DoctorCommand.Make),
         new("ui", "Open the web UI", UiCommand.Make),
         new("stop", "Stop a job", JobStopCommand.Make),
         new("validate", "Validate a job file", JobValidateCommand.Make),
@@ -102,6 +105,7 @@ internal static class Catalogue
         new("alert set", "Set the webhook for alerts", Alerts.AlertCommands.MakeSet),
         new("alert status", "Show whether alerts arrive", Alerts.AlertCommands.MakeStatus),
         new("alert test", "Send a test alert", Alerts.AlertCommands.MakeTest),
+        new("alert heartbeat", "Let a monitor notice when the region is gone", Alerts.HeartbeatCommand.Make),
         new("alert remove", "Disable alerts", Alerts.AlertCommands.MakeRemove),
         new("node status", "List nodes, or show one", NodeStatusCommand.Make),
         new("node eligibility", "Set node eligibility", NodeEligibilityCommand.Make),
@@ -164,6 +168,7 @@ internal static class Catalogue
         new("operator snapshot restore", "Restore a snapshot", SnapshotCommands.MakeRestore),
         new("operator snapshot list", "List scheduled backups", SnapshotCommands.MakeList),
         new("operator upgrade check", "Show the jobs and settings that an upgrade treats differently", UpgradeCheckCommand.Make),
+        new("operator recovery-key", "Save or confirm the key of the backups", RecoveryKeyCommand.Make),
         new("operator recover", "Bring back a whole region from its backups", RecoverCommand.Make),
         new("operator decrypt-archive", "Decrypt the archived log of a database", DecryptArchiveCommand.Make),
         new("operator reset-backups", "Forget the backups that the target lacks", VolumeRestoreCommands.MakeReset),
@@ -286,7 +291,7 @@ internal static class Catalogue
 
     /// <summary>The other names of a command.</summary>
     public static IEnumerable<string> AliasesOf(string name) => Find(name.Split(' ')).Entry is { } entry
-        ? Entries.Where(other => other.Make == entry.Make && other.Name != name).Select(other => other.Name)
+        ? Entries.Where(other => other.Factory == entry.Factory && other.Name != name).Select(other => other.Name)
         : [];
 
     /// <summary>The commands of a group, without the group's name.</summary>

@@ -39,11 +39,13 @@ internal static class Lookup
         var matches = await MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false);
         return matches.Count switch
         {
-            0 => throw new CommandFailedException($"No {kind.Word()}(s) with prefix or ID \"{prefix}\" found"),
+            0 => throw new CommandFailedException($"No {kind.Word()}(s) with prefix or ID \"{prefix}\" found{await SuggestJobAsync().ConfigureAwait(false)}"),
             1 => matches[0].Id,
             _ => throw new CommandFailedException($"Prefix \"{prefix}\" matched multiple {kind.Word()}s\n\n"
                 + Columns.Table([["ID", "About"], .. matches.Select(match => Output.Row(match.Id, About(kind, match)))])),
         };
+
+        Task<string> SuggestJobAsync() => kind == ThingKind.Allocation ? OtherNamespaces.SuggestAsync(api, prefix, cancellation) : Task.FromResult("");
     }
 
     /// <summary>The first of several kinds in which an id begins so, for commands that take any id and have found no job.</summary>

@@ -10,8 +10,9 @@ internal static class WhyCommand
 {
     public static Command Make() => new(
         "why",
-        "<id>",
-        "Explain the state of a job, allocation, evaluation or deployment: why a node was chosen, why an allocation could not be placed and how to fix it, what an update replaced, and what a deployment is waiting for. An ID prefix is enough.",
+        "[id]",
+        "Explain the state of a job, allocation, evaluation or deployment: why a node was chosen, why an allocation could not be placed and how to fix it, what an update replaced, and what a deployment is waiting for. An ID prefix is enough. "
+            + "In the folder of an application, the default is its job.",
         [
             Flag.Switch("nodes", "Also show all nodes with their current score, or the first check that they fail."),
             Flag.Switch("if-lost", "The ID is that of a node: show what would stop and which data would be lost without it."),
@@ -60,7 +61,8 @@ internal static class WhyCommand
             return await explanation.ConfigureAwait(false);
         }
 
-        throw new CommandFailedException($"no job, allocation, evaluation or deployment has the ID or prefix \"{prefix}\"");
+        var elsewhere = await OtherNamespaces.SuggestAsync(api, prefix, cancellation).ConfigureAwait(false);
+        throw new CommandFailedException($"no job, allocation, evaluation or deployment has the ID or prefix \"{prefix}\"{elsewhere}");
     }
 
     private static async Task<int> NodesAsync(Invocation invocation, ApiExplanation explanation)

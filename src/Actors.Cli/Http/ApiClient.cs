@@ -41,6 +41,9 @@ internal sealed class ApiClient : RegionClient
     /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
     public void UseTokenOf(CliContext cli) => UseMachineToken(cli.TokenFile);
 
+    /// <inheritdoc cref="AgentConnection.OpenAsync"/>
+    public Task<Stream> OpenConnectionAsync(CancellationToken cancellation) => Connection.OpenAsync(cancellation);
+
     protected override void OnFirstRejection() => _notices?.WriteLine("The region is busy. Retrying until it accepts new work.");
 
     protected override void OnSending(HttpRequestMessage request)

@@ -87,7 +87,7 @@ internal sealed class ClientService(
         {
             var settings = ingress.Proxy with { NodeId = status.NodeId.Value.ToString(), Datacenter = options.Datacenter };
             var groups = new GroupNetworks(networks, registry, remembered, confinement, peers);
-            _proxy = new ProxySupervisor(ingress, settings, Path.Combine(data, "client", "ingress"), services, groups.Current, time, logger);
+            _proxy = new ProxySupervisor(ingress, settings, ProxySupervisor.DirectoryOf(options), services, groups.Current, time, logger);
             _proxy.Load();
             status.Ingress = () => _proxy?.Status;
         }

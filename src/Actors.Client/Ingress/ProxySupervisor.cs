@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.AkkaSupport;
+using Actors.Client.Hosting;
 using Actors.Client.Services;
 using Actors.Contracts.Link;
 using Actors.Ingress;
@@ -66,6 +67,8 @@ internal sealed partial class ProxySupervisor(
         _claims.Take(claims?.ClaimsDeflated.ToByteArray() ?? JobClaim.Pack([]));
         _wake.TrySetResult();
     }
+
+    public static string DirectoryOf(ClientOptions options) => Path.Combine(Path.GetFullPath(options.DataDir), "client", "ingress");
 
     /// <summary>Reads what an earlier agent knew. It must be called before the servers are.</summary>
     public void Load() => _claims.Load();

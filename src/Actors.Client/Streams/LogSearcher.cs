@@ -63,6 +63,7 @@ internal sealed class LogSearcher(LogSearch search, CancellationToken cancellati
         if (!Array.Exists(marks, IsInPeriod)) return;
 
         var (allocation, position, mark) = (place.Allocation.ToString(), 0L, 0);
+        var entries = new EntryFilter<FoundLine>(search.Text, _found.Add);
         while (position < length && RandomAccess.Read(file, _buffer, position) is > 0 and var read)
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -74,8 +75,7 @@ internal sealed class LogSearcher(LogSearch search, CancellationToken cancellati
                 while (mark + 1 < marks.Length && marks[mark + 1].Offset <= position + line.Start.Value) mark++;
                 if (!IsInPeriod(marks[mark])) continue;
                 var text = Encoding.UTF8.GetString(lines[line].TrimEnd((byte)'\r'));
-                if (text.Contains(search.Text ?? "", StringComparison.OrdinalIgnoreCase))
-                    _found.Add(new FoundLine(TimeOf(marks[mark]), allocation, place.Instance, task, type, text));
+                entries.Add(new FoundLine(TimeOf(marks[mark]), allocation, place.Instance, task, type, text), text);
             }
 
             position += lastBreak >= 0 ? lastBreak + 1 : read;

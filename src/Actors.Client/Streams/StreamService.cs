@@ -1,5 +1,3 @@
-using Actors.Client.Volumes;
-using Actors.Machine;
 using System.Buffers;
 using System.Net.Sockets;
 using System.Text;
@@ -8,13 +6,16 @@ using System.Text.Json.Serialization.Metadata;
 using Actors.Client.Allocations;
 using Actors.Client.Fingerprints;
 using Actors.Client.Images;
+using Actors.Client.Ingress;
 using Actors.Client.Reachability;
 using Actors.Client.Tasks;
+using Actors.Client.Volumes;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Drivers;
 using Actors.Ingress;
+using Actors.Machine;
 using Akka.Actor;
 
 namespace Actors.Client.Streams;
@@ -91,8 +92,12 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
     private async Task SearchLogsAsync(LogSearch search, AnswerWriter write, CancellationToken cancellationToken)
     {
         var places = context.Registry.All.Select(entry => LogPlace.Of(entry.Value.Allocation, entry.Value.Directory)).Concat(context.KeptLogs.ListPlaces());
-        var found = await Task.Run(() => new LogSearcher(search, cancellationToken).Search(places), cancellationToken).ConfigureAwait(false);
+        var found = await Task.Run(Search, cancellationToken).ConfigureAwait(false);
         await write(JsonSerializer.SerializeToUtf8Bytes(found, StreamJson.Default.FoundLines), cancellationToken).ConfigureAwait(false);
+
+        FoundLines Search() => search.Type == LogSearch.Access
+            ? new AccessLogFiles(ProxySupervisor.DirectoryOf(context.Options)).Search(search, cancellationToken)
+            : new LogSearcher(search, cancellationToken).Search(places);
     }
 
     private async Task ForwardAsync(ForwardArguments arguments, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)

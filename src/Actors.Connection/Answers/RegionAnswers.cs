@@ -84,6 +84,18 @@ public sealed class ApiAlerts : ApiObject
     public long? Waiting => OptionalNumber("Waiting");
 }
 
+public sealed class ApiHeartbeat : ApiObject
+{
+    public string Host => Json.Text("Host");
+    public string Interval => Json.Text("Interval");
+    public string Problem => Json.Text("Problem");
+}
+
+public sealed class ApiRecoveryKey : ApiObject
+{
+    public string Key => Json.Text("Key");
+}
+
 public sealed class ApiFollow : ApiObject
 {
     public long Answered => Json.Number("Answered");

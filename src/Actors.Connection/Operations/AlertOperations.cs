@@ -17,5 +17,13 @@ public sealed class AlertOperations(RegionClient client) : ApiArea(client)
 
     public Task<ApiAlerts> TestAsync(CancellationToken cancellation) => Put("/v1/alerts/test").ReadAsync<ApiAlerts>(cancellation);
 
+    public Task<ApiHeartbeat> GetHeartbeatAsync(CancellationToken cancellation) => Get("/v1/alerts/heartbeat").ReadAsync<ApiHeartbeat>(cancellation);
+
+    /// <summary>Settings that are null stay as they are.</summary>
+    public Task<ApiHeartbeat> SetHeartbeatAsync(string? url, string? interval, CancellationToken cancellation) =>
+        Put("/v1/alerts/heartbeat").Members(json => json.Add("URL", url).Add("Interval", interval)).ReadAsync<ApiHeartbeat>(cancellation);
+
+    public Task RemoveHeartbeatAsync(CancellationToken cancellation) => Delete("/v1/alerts/heartbeat").SendAsync(cancellation);
+
     public Task RemoveAsync(CancellationToken cancellation) => Delete("/v1/alerts").SendAsync(cancellation);
 }

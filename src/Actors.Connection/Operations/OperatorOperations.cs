@@ -87,4 +87,10 @@ public sealed class OperatorOperations(RegionClient client) : ApiArea(client)
     public Task CollectGarbageAsync(CancellationToken cancellation) => Put("/v1/system/gc").NoMembers().SendAsync(cancellation);
 
     public Task ReconcileSummariesAsync(CancellationToken cancellation) => Put("/v1/system/reconcile/summaries").NoMembers().SendAsync(cancellation);
+
+    public Task<ApiRecoveryKey> GetRecoveryKeyAsync(CancellationToken cancellation) =>
+        Get("/v1/operator/recovery-key").ReadAsync<ApiRecoveryKey>(cancellation);
+
+    public Task ConfirmRecoveryKeyAsync(string copy, CancellationToken cancellation) =>
+        Put("/v1/operator/recovery-key").Members(json => json.Add("Key", copy)).SendAsync(cancellation);
 }

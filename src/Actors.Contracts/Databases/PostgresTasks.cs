@@ -1,3 +1,4 @@
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 
@@ -14,6 +15,10 @@ internal static class PostgresTasks
     public const string PasswordSet = "Password Set";
     public const string PasswordFailed = "Password Not Set";
     public const string PasswordKept = "Password Kept";
+
+    /// <summary>Types of task events: the log of the server has logins with a wrong password, or no longer has them.</summary>
+    public const string LoginsRefused = "Logins Refused";
+    public const string RefusalsEnded = "Refusals Ended";
 
     private const int UsualPort = 5432;
 
@@ -38,6 +43,9 @@ internal static class PostgresTasks
     /// <summary>Whether a port of the node leads to a server, directly or through the port to which it is mapped.</summary>
     public static bool ListensOn(JobTask task, int value, int to) =>
         (to > 0 ? to : value) == (int.TryParse(task.Env.GetValueOrDefault("PGPORT"), out var port) ? port : UsualPort);
+
+    public static bool RefusesPassword(TaskState task) =>
+        task.Events.LastOrDefault(happened => happened.Type is LoginsRefused or RefusalsEnded or TaskEventTypes.Started)?.Type == LoginsRefused;
 
     private static bool IsPostgres(VolumeWrite write) => IsDataFolder(write.Folder)
         || write.Task.Env.ContainsKey("PGDATA")

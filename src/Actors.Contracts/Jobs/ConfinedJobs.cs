@@ -57,7 +57,7 @@ internal static class ConfinedJobs
 
     private static bool IsNumber(string label) => label.Contains('$') || (label.Length > 0 && label.All(char.IsAsciiDigit));
 
-    private static TaskGroup WithBridge(TaskGroup group)
+    public static TaskGroup WithBridge(TaskGroup group)
     {
         var network = group.Networks.FirstOrDefault() ?? new NetworkResource();
         return string.IsNullOrEmpty(network.Mode) ? group with { Networks = [network with { Mode = "bridge" }, .. group.Networks.Skip(1)] } : group;

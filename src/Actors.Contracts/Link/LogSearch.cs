@@ -9,13 +9,16 @@ public sealed record LogSearch(string Namespace, string Job, int Limit)
     /// <summary>The highest <see cref="Limit"/>.</summary>
     public const int MaxLines = 10_000;
 
+    /// <summary>The <see cref="Type"/> of the requests that the ingress has passed to the job.</summary>
+    public const string Access = "access";
+
     /// <summary>Only this task; null: all.</summary>
     public string? Task { get; init; }
 
-    /// <summary>Only "stdout" or "stderr"; null: both.</summary>
+    /// <summary>"stdout", "stderr" or <see cref="Access"/>; null: the first two.</summary>
     public string? Type { get; init; }
 
-    /// <summary>Only lines that contain this text, in any case.</summary>
+    /// <summary>Only entries that contain this text, in any case.</summary>
     public string? Text { get; init; }
 
     /// <summary>Only lines from this time on.</summary>
@@ -33,7 +36,7 @@ public sealed record LogSearch(string Namespace, string Job, int Limit)
 /// <param name="Allocation">The ID of the allocation.</param>
 /// <param name="Instance">The group and index of the allocation, such as <c>web[0]</c>.</param>
 /// <param name="Task">The name of the task.</param>
-/// <param name="Type">"stdout" or "stderr".</param>
+/// <param name="Type">"stdout", "stderr" or "access".</param>
 /// <param name="Text">The line without its line break.</param>
 public sealed record FoundLine(DateTimeOffset Time, string Allocation, string Instance, string Task, string Type, string Text);
 

@@ -6,6 +6,9 @@ namespace Actors.Contracts.Nodes;
 /// <summary>Reads and writes the attributes through which a client informs the servers.</summary>
 public static class NodeKeys
 {
+    /// <summary>The last step of <see cref="DiskFill"/>, in percent.</summary>
+    public const int FullDisk = 99;
+
     /// <summary>In the <c>meta</c> of a node: the address at which visitors reach it, if that is not its own.</summary>
     public const string PublicAddress = "public-address";
 

@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
 
@@ -32,6 +33,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
 
     /// <summary>Make the namespace confined, if it is not.</summary>
     public bool IsConfined { get; init; }
+
+    /// <summary>The settings that apply to the finished job, whatever it was made from: its telemetry, and who may use its addresses.</summary>
+    public DeploySettings Settings { get; init; } = new();
 
     /// <summary>Make no backup before the migrations.</summary>
     public bool SkipsMarks { get; init; }

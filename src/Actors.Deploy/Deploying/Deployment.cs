@@ -70,7 +70,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (uploaded.Count > 0)
             user.ShowUploads(uploaded);
         var release = await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
-        return release with { Document = release.Document with { Job = SchemaMeta.AddTo(release.Document.Job, uploaded) } };
+        release = await new AppTelemetry(_target, user).AddAsync(release, uploaded).ConfigureAwait(false);
+        var job = AddressAccess.Restrict(release.Document.Job, _target.Options.Settings);
+        return release with { Document = release.Document with { Job = SchemaMeta.AddTo(job, uploaded) } };
     }
 
     private async Task<DeploymentPlan> PlanAsync(Release release)

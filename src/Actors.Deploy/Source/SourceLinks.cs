@@ -63,9 +63,12 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
     private int? RunningLocalPort(AppService service) =>
         target.FindRunning(service.Name)?.Services.FirstOrDefault() is { } running ? IngressMeta.StablePort.Read(running.Meta) : null;
 
-    private int ChooseLocalPort(AppService service, HashSet<int> taken)
+    private int ChooseLocalPort(AppService service, HashSet<int> taken) => ChooseLocalPort($"{target.Namespace}/{target.JobId}/{service.Name}", taken);
+
+    /// <summary>A port that follows from a name. It is added to those that are taken.</summary>
+    internal static int ChooseLocalPort(string name, HashSet<int> taken)
     {
-        var hash = BinaryPrimitives.ReadUInt16BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes($"{target.Namespace}/{target.JobId}/{service.Name}")));
+        var hash = BinaryPrimitives.ReadUInt16BigEndian(SHA256.HashData(Encoding.UTF8.GetBytes(name)));
         return Enumerable.Range(hash, LocalPorts).Select(number => FirstLocalPort + (number % LocalPorts)).First(taken.Add);
     }
 

@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
+using Actors.Ingress;
 
 namespace Actors.JobSpec.Decoding;
 
@@ -18,6 +19,10 @@ internal static class DeployDecoder
         Confined = b.Flag("confined"),
         Context = b.Text("context"),
         Rollback = b.Flag("rollback"),
+        Login = Checked(b, "login", user => RuleReader.Users(user)),
+        Allow = Checked(b, "allow", block => RuleReader.Network(block)),
+        Dashboard = Dashboard(b),
+        Otlp = Otlp(b),
         Variables = b.TextMap("variables"),
         Build = b.One("build", "Build", BuildSettings.Decode),
         Services = b.ByLabel("service", "Services", Service),
@@ -51,6 +56,40 @@ internal static class DeployDecoder
         Image = b.Text("image"),
         Connection = VariableName(b, "connection", b.Text("connection")),
     };
+
+    /// <param name="read">Throws a <see cref="FormatException"/> for an invalid item.</param>
+    private static EquatableList<string> Checked(BlockReader b, string key, Action<string> read)
+    {
+        var items = b.Texts(key);
+        try
+        {
+            foreach (var item in items) read(item);
+        }
+        catch (FormatException e)
+        {
+            b.Context.Diagnostics.Error(DiagnosticCodes.OutOfRange, b.RangeOf(key), $"{key}: {e.Message}");
+        }
+
+        return items;
+    }
+
+    private static string Dashboard(BlockReader b)
+    {
+        var address = b.Text("dashboard");
+        if (address.Length > 0 && address.Split("://") is not ["http" or "https", not ""])
+            Expected(b, "dashboard", "a URL such as https://traces.example.com", address);
+        return address;
+    }
+
+    private static string Otlp(BlockReader b)
+    {
+        var text = b.Text("otlp");
+        if (text.Length > 0 && !(Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https"))
+            Expected(b, "otlp", "a URL such as http://collector.example.com:4318", text);
+        else if (text.Length > 0 && b.Text("dashboard").Length > 0)
+            b.Context.Diagnostics.Error(DiagnosticCodes.Conflict, b.RangeOf("otlp"), "otlp: programs send to one place. Remove otlp or dashboard");
+        return text;
+    }
 
     private static BackupSettings Backup(BlockReader b)
     {

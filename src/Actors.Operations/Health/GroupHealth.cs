@@ -20,6 +20,8 @@ public enum ServiceStatus
 public enum CauseKind
 {
     Node,
+    Disk,
+    Password,
     Driver,
     Network,
     Task,
@@ -33,7 +35,15 @@ public sealed record HealthCause(CauseKind Kind, string Text)
 {
     /// <summary>An allocation whose logs may tell more, or null.</summary>
     public Allocation? Allocation { get; init; }
+
+    /// <summary>Null: it explains only the group that has it.</summary>
+    public CauseOrigin? Origin { get; init; }
 }
+
+/// <summary>A cause that explains the failures of the job's other groups too.</summary>
+/// <param name="Summary">A clause such as <c>Node c is down</c>.</param>
+/// <param name="Node">The name of the machine that fails, or null.</param>
+public sealed record CauseOrigin(string Summary, string? Node);
 
 /// <summary>Whether a group of a service or system job works.</summary>
 /// <param name="Healthy">The instances that work, of all versions.</param>

@@ -60,8 +60,12 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     public static HealthCause NodeIsAway(Node node, string? volume)
     {
         var data = volume is null ? "" : $", and the data of volume {volume} is on that node. A volume on another node would be empty";
-        return new HealthCause(CauseKind.Node, $"Node {node.Name} {VolumeTexts.Absence(node)}{data}");
+        return new HealthCause(CauseKind.Node, $"Node {node.Name} {VolumeTexts.Absence(node)}{data}") { Origin = OriginOf(node) };
     }
+
+    /// <summary>Null: the node is there, or was removed.</summary>
+    public static CauseOrigin? OriginOf(Node? node) =>
+        node is null or { Status: NodeStatus.Ready } ? null : new CauseOrigin($"Node {node.Name} {VolumeTexts.Absence(node)}", node.Name);
 
     private static TaskGroup GroupOf(RegionState state, Allocation allocation) =>
         state.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(group => group.Name == allocation.TaskGroup) ?? new TaskGroup();
@@ -77,7 +81,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
         var volumes = group.Volumes.Values.Where(volume => volume.IsHost() && !volume.ReadOnly).Select(volume => volume.SourceFor(allocation.NameIndex));
         var needed = volumes.FirstOrDefault(name => HasVolume(state, node, allocation.JobId.Namespace, name));
         return needed is not null && state.VolumesOn(node.Id).FirstOrDefault(volume => volume.Name == needed) is { } recorded
-            ? new HealthCause(CauseKind.Node, VolumeTexts.WhyUnusable(state, recorded, now)!)
+            ? new HealthCause(CauseKind.Node, VolumeTexts.WhyUnusable(state, recorded, now)!) { Origin = OriginOf(node) }
             : NodeIsAway(node, needed);
     }
 

@@ -12,7 +12,10 @@ public static class ServiceHealth
 {
     private const int MaxCauses = 3;
 
-    /// <summary>The health of each group that must keep running. Stopped jobs, batch jobs and groups with a count of 0 have none.</summary>
+    /// <summary>
+    /// The health of each group that must keep running, beginning with the one whose failure explains the others. Stopped jobs, batch jobs and groups
+    /// with a count of 0 have none.
+    /// </summary>
     /// <param name="now">Null: only the instances as they are count, not their recent crashes or what the ingress sees.</param>
     public static IReadOnlyList<GroupHealth> Of(RegionState state, Job job, DateTimeOffset? now)
     {
@@ -20,7 +23,24 @@ public static class ServiceHealth
         var allocations = state.AllocationsOfJob(IdOf(job))
             .Where(allocation => allocation.NextAllocation is null || !allocation.Terminal)
             .ToLookup(allocation => allocation.TaskGroup, StringComparer.Ordinal);
-        return [.. job.TaskGroups.Select(group => Judge(state, job, group, [.. allocations[group.Name]], now)).Where(health => health.Wanted > 0)];
+        var groups = job.TaskGroups.Select(group => Judge(state, job, group, [.. allocations[group.Name]], now)).Where(health => health.Wanted > 0).ToList();
+        if (now is null || !groups.Exists(health => health is { IsFailing: true, OnlyLacksRoom: false })) return groups;
+        var explained = groups.Select(health => WithCause(health, HiddenCauses.Find(state, job, health, allocations[health.Group])));
+        return [.. explained.OrderBy(health => RankOf(job, health))];
+    }
+
+    private static GroupHealth WithCause(GroupHealth health, HealthCause? cause) => cause is null ? health : health with
+    {
+        Status = health.IsFailing ? health.Status : ServiceStatus.Degraded,
+        Causes = [.. health.Causes.Append(cause).OrderBy(known => known.Kind)],
+    };
+
+    // Other groups fail when the one with the data does.
+    private static (bool, bool, bool, CauseKind) RankOf(Job job, GroupHealth health)
+    {
+        if (!health.IsFailing) return (true, true, true, default);
+        var hasData = job.TaskGroups.First(group => group.Name == health.Group).Volumes.Count > 0;
+        return (false, health.Causes[0].Origin is null, !hasData, health.Causes[0].Kind);
     }
 
     private static GroupHealth Judge(RegionState state, Job job, TaskGroup group, List<Allocation> allocations, DateTimeOffset? now)

@@ -36,7 +36,9 @@ public static class VolumeHealth
             .. configured.Select(node => WhyUnusable(node, name)),
         ];
         if (reasons.Count == 0 && home is not null) reasons.Add(WhyElsewhere(state, ns, name, NodeId.Parse(home), now));
-        return reasons is [{ } first, ..] && !reasons.Contains(null) ? new HealthCause(CauseKind.Node, first) : null;
+        if (reasons is not [{ } first, ..] || reasons.Contains(null)) return null;
+        var holder = recorded.Count > 0 ? state.NodeOf(recorded[0]) : configured.FirstOrDefault();
+        return new HealthCause(CauseKind.Node, first) { Origin = InstanceHealth.OriginOf(holder) };
     }
 
     // A restore of a dead node's volumes leaves behind those without a backup.

@@ -87,7 +87,7 @@ public static partial class AlertPayloads
                 ["id"] = message.Id,
                 ["region"] = region,
                 ["text"] = WithoutMentions(string.Join("\n\n", sections.Select(section => $"{section.Title}\n{section.Text}"))),
-                ["alerts"] = new JsonArray([.. message.Groups.SelectMany(group => group.Listed).Select(ToJson)]),
+                ["alerts"] = new JsonArray([.. message.Groups.SelectMany(group => group.Listed).SelectMany(EntriesOf)]),
                 ["omitted"] = message.Groups.Sum(group => group.Count - group.Listed.Count),
             },
         };
@@ -95,7 +95,7 @@ public static partial class AlertPayloads
 
     private static AlertMessage Shorten(AlertMessage message) => message with
     {
-        Groups = [.. message.Groups.Select(group => group with { Listed = [.. group.Listed.Take(Explained).Select(alert => alert with { Reason = "The receiver refused the details." })] })],
+        Groups = [.. message.Groups.Select(group => group with { Listed = [.. group.Listed.Take(Explained).Select(alert => alert with { Reason = "The receiver refused the details.", Parts = [] })] })],
     };
 
     /// <summary>Gives each section the same share of a length, so that the last titles are not cut off.</summary>
@@ -120,17 +120,24 @@ public static partial class AlertPayloads
 
     private static IEnumerable<(string Title, string Text)> SectionsOf(AlertGroup group)
     {
-        if (group.Count <= Explained) return group.Listed.Select(alert => (alert.Title, alert.Reason));
+        if (group.Count <= Explained) return group.Listed.Select(alert => (alert.Title, TextOf(alert)));
         var named = group.Listed.Take(Named).CountBy(alert => alert.Subject).Select(subject => subject.Value > 1 ? $"{subject.Key} ({subject.Value} times)" : subject.Key);
         var (first, unnamed) = (group.Listed[0], group.Count - Math.Min(Named, group.Listed.Count));
         return [($"{group.Count} {group.Kind.Several}", $"{ForeignText.Line(string.Join(", ", named))}{(unnamed > 0 ? $" and {unnamed} more" : "")}\nThe first: {first.Title}.\n{first.Reason}")];
     }
 
+    // The reason of an outage names its services itself.
+    private static string TextOf(Alert alert) =>
+        alert.Kind == AlertKind.NodeLost ? string.Join('\n', alert.Parts.Select(part => $"{part.Title}.").Prepend(alert.Reason)) : alert.Reason;
+
     // Unlike a TextBlock, a TextRun is not read as Markdown.
     private static JsonNode PlainBlock(string text, string weight) =>
         new JsonObject { ["type"] = "RichTextBlock", ["inlines"] = new JsonArray(new JsonObject { ["type"] = "TextRun", ["text"] = text, ["weight"] = weight }) };
 
-    private static JsonNode ToJson(Alert alert) => new JsonObject
+    private static IEnumerable<JsonNode> EntriesOf(Alert alert) =>
+        alert.Parts.Select(part => ToJson(part, partOf: alert.Incident!)).Prepend(ToJson(alert, partOf: ""));
+
+    private static JsonNode ToJson(Alert alert, string partOf) => new JsonObject
     {
         ["kind"] = alert.Kind.Name,
         ["subject"] = alert.Subject,
@@ -139,6 +146,7 @@ public static partial class AlertPayloads
         ["reason"] = alert.Reason,
         ["time"] = alert.Time,
         ["incident"] = alert.Incident ?? "",
+        ["partOf"] = partOf,
     };
 
     private static string EscapeSlack(string text) =>

@@ -20,6 +20,11 @@ public static class AlertQueue
     /// <summary>How many reported causes of one incident are remembered.</summary>
     private const int MaxKeys = 20;
 
+    /// <summary>How many parts of an outage are listed, and how many are remembered.</summary>
+    private const int MaxParts = 20;
+
+    private const int MaxCovers = 500;
+
     private const int RefusalsBeforeShort = 3;
 
     /// <summary>The limit of the pause, which doubles while alerts have no new topic.</summary>
@@ -31,6 +36,9 @@ public static class AlertQueue
     /// <summary>A new outage of a service follows the last message after this time instead of the interval.</summary>
     private static readonly TimeSpan OutageInterval = TimeSpan.FromSeconds(10);
 
+    /// <summary>A service that still fails so long after the cause of its outage has ended has another cause.</summary>
+    private static readonly TimeSpan LongestRecovery = TimeSpan.FromMinutes(5);
+
     private static readonly TimeSpan KeepLocal = TimeSpan.FromDays(90);
 
     /// <summary>Queues what was not reported yet, and what is over.</summary>
@@ -38,7 +46,9 @@ public static class AlertQueue
     /// <param name="lasted">How long this leader has seen a finding.</param>
     public static AlertLedger Record(AlertLedger ledger, IEnumerable<Finding> findings, IEnumerable<string> ended, Func<Finding, TimeSpan> lasted, DateTimeOffset now)
     {
-        var (found, over) = (findings.DistinctBy(finding => finding.Key).ToList(), ended.Select(Hash).ToHashSet());
+        var found = findings.SelectMany(finding => finding.Parts.Prepend(finding)).DistinctBy(finding => finding.Key).ToList();
+        var over = ended.Select(Hash).ToHashSet();
+        var covered = ledger.Open.Values.SelectMany(known => known.Covers).Concat(found.SelectMany(CoversOf)).ToHashSet();
         var kept = ledger.Reported.Where(known => known.Value > now.ToUnixTimeSeconds() && !over.Contains(known.Key));
         var reported = new SortedDictionary<string, long>(kept.ToDictionary(), StringComparer.Ordinal);
         var open = new SortedDictionary<string, OpenIncident>(ledger.Open.ToDictionary(), StringComparer.Ordinal);
@@ -51,29 +61,36 @@ public static class AlertQueue
             {
                 reported[key] = until;
             }
-            else if (known?.Keys.Contains(key) != true && lasted(finding) >= finding.Delay)
+            else if (known?.Keys.Contains(key) != true && lasted(finding) >= finding.Delay && !covered.Contains(incident ?? ""))
             {
                 reported[key] = finding.IsLocal ? (now + KeepLocal).ToUnixTimeSeconds() : 0;
-                var alert = finding.Describe();
-                alert = alert with { Reason = ForeignText.Cut(alert.Reason, MaxReason), Time = now, Incident = incident, Topic = IsOutage(alert.Kind) ? key : null };
+                var alert = AlertOf(finding, now);
                 Add(waiting, alert);
                 if (incident is null) continue;
                 WithdrawResolution(waiting, incident);
                 if (known is not null || open.Count < MaxOpen)
-                    open[incident] = new OpenIncident(alert with { Reason = "" }, known?.Since ?? now, [.. (known?.Keys ?? []).TakeLast(MaxKeys - 1), key], finding.Settle);
+                    open[incident] = new OpenIncident(WithoutReason(alert), known?.Since ?? now, [.. (known?.Keys ?? []).TakeLast(MaxKeys - 1), key], finding.Settle);
             }
+
+            if (finding.Parts.Count > 0 && open.TryGetValue(incident!, out var outage))
+                open[incident!] = outage with { Covers = [.. outage.Covers.Union(CoversOf(finding)).Take(MaxCovers)], Settle = finding.Settle };
         }
 
         var lasting = found.Select(finding => finding.Incident).OfType<string>().Select(Hash).ToHashSet();
+        var failing = found.Where(finding => finding.IsService).Select(finding => Hash(finding.Incident!)).ToHashSet();
         foreach (var (incident, known) in open.ToList())
         {
             // A local finding may be missing only because this leader does not know it.
             var lasts = lasting.Contains(incident) || (!over.Contains(incident) && known.Keys.Any(reported.ContainsKey));
             var goneSince = lasts ? (DateTimeOffset?)null : known.GoneSince ?? now;
             open[incident] = known with { GoneSince = goneSince };
-            if (goneSince is not { } gone || (now - gone).Duration() < known.Settle) continue;
+            var settle = known.Covers.Any(failing.Contains) ? LongestRecovery : known.Settle;
+            if (goneSince is not { } gone || (now - gone).Duration() < settle) continue;
             open.Remove(incident);
-            Add(waiting, ResolutionOf(known, gone, now));
+            var parts = known.Latest.Parts.Where(part => !lasting.Contains(part.Incident!));
+            Add(waiting, ResolutionOf(known.Latest) with { Parts = [.. parts.Select(ResolutionOf)] });
+
+            Alert ResolutionOf(Alert alert) => Resolve(alert, (gone - known.Since).Duration(), now);
         }
 
         return ledger with { Reported = reported, Open = open, Waiting = waiting };
@@ -127,11 +144,28 @@ public static class AlertQueue
 
     private static string TopicOf(Alert alert) => alert.Topic ?? (alert.Kind == AlertKind.NodeLost ? "nodes" : Hash($"{alert.Kind.Name} {alert.Namespace} {alert.Subject}"));
 
-    private static Alert ResolutionOf(OpenIncident known, DateTimeOffset gone, DateTimeOffset now) => known.Latest with
+    private static IEnumerable<string> CoversOf(Finding finding) => finding.Parts.Select(part => Hash(part.Incident!));
+
+    private static Alert AlertOf(Finding finding, DateTimeOffset now)
+    {
+        var alert = finding.Describe();
+        return alert with
+        {
+            Reason = ForeignText.Cut(alert.Reason, MaxReason),
+            Time = now,
+            Incident = finding.Incident is null ? null : Hash(finding.Incident),
+            Topic = IsOutage(alert.Kind) ? Hash(finding.Key) : null,
+            Parts = [.. finding.Parts.Where(part => part.Delay != TimeSpan.MaxValue).Take(MaxParts).Select(part => AlertOf(part, now))],
+        };
+    }
+
+    private static Alert WithoutReason(Alert alert) => alert with { Reason = "", Parts = [.. alert.Parts.Select(WithoutReason)] };
+
+    private static Alert Resolve(Alert alert, TimeSpan duration, DateTimeOffset now) => alert with
     {
         Kind = AlertKind.Resolved,
-        Title = $"Resolved: {known.Latest.Title}",
-        Reason = $"It ended {GoDuration.Format(TimeSpan.FromSeconds(Math.Round((gone - known.Since).Duration().TotalSeconds)))} after the first alert.",
+        Title = $"Resolved: {alert.Title}",
+        Reason = $"It ended {GoDuration.Format(TimeSpan.FromSeconds(Math.Round(duration.TotalSeconds)))} after the first alert.",
         Time = now,
         Topic = null,
     };

@@ -75,6 +75,9 @@ public sealed record Alert(AlertKind Kind, string Subject, string Namespace, str
 
     /// <summary>What makes it the same again, if not its kind and subject.</summary>
     public string? Topic { get; init; }
+
+    /// <summary>What fails because of it. Earlier releases stored none.</summary>
+    public IReadOnlyList<Alert> Parts { get; init => field = value ?? []; } = [];
 }
 
 /// <summary>A reported problem that is not over yet.</summary>
@@ -85,6 +88,9 @@ public sealed record OpenIncident(Alert Latest, DateTimeOffset Since, IReadOnlyL
 {
     /// <summary>Since when it is no longer found.</summary>
     public DateTimeOffset? GoneSince { get; init; }
+
+    /// <summary>The hashed incidents that it has explained. They get no alerts while it is open.</summary>
+    public IReadOnlyList<string> Covers { get; init => field = value ?? []; } = [];
 }
 
 /// <summary>Alerts of one kind that are sent together.</summary>
@@ -139,4 +145,5 @@ public sealed record AlertLedger(string SettingsId)
 
 [JsonSerializable(typeof(AlertSettings))]
 [JsonSerializable(typeof(AlertLedger))]
+[JsonSerializable(typeof(HeartbeatSettings))]
 internal sealed partial class AlertJson : JsonSerializerContext;

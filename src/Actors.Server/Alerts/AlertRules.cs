@@ -59,24 +59,35 @@ public sealed record Finding(string Key, Func<Alert> Describe)
 
     /// <summary>How long the incident must be gone before it is over.</summary>
     public TimeSpan Settle { get; init; }
+
+    /// <summary>The name of the machine whose failure would explain it, or null.</summary>
+    public string? Machine { get; init; }
+
+    /// <summary>It is about a service. An outage ends only when these have recovered.</summary>
+    public bool IsService { get; init; }
+
+    /// <summary>It says only what its parts say, which may belong to several namespaces.</summary>
+    public bool IsSummary { get; init; }
+
+    /// <summary>The findings that it explains. They get no alert of their own.</summary>
+    public IReadOnlyList<Finding> Parts { get; init; } = [];
 }
 
 public static class AlertRules
 {
+    internal const string NodePrefix = "node ";
+
     /// <summary>Servers seem failed for a moment while they restart.</summary>
     private static readonly TimeSpan FailedServerDelay = TimeSpan.FromSeconds(15);
 
     /// <summary>Long enough for an upgrade or a reboot.</summary>
     private static readonly TimeSpan AbsenceDelay = TimeSpan.FromMinutes(10);
 
-    /// <summary>Shorter than the 15 s that a crashed task waits by default, and short enough to report a lost node's services within a minute.</summary>
-    private static readonly TimeSpan DownDelay = TimeSpan.FromSeconds(10);
+    /// <summary>Long enough for the node of the same machine to be marked as down.</summary>
+    private static readonly TimeSpan MachineDelay = TimeSpan.FromSeconds(45);
 
-    /// <summary>Long enough for one instance of several to restart.</summary>
-    private static readonly TimeSpan DegradedDelay = TimeSpan.FromSeconds(25);
-
-    /// <summary>A program that crashes often works for some seconds in between.</summary>
-    private static readonly TimeSpan ServiceSettle = TimeSpan.FromSeconds(15);
+    /// <summary>Long enough for the services on a full disk to fail.</summary>
+    private static readonly TimeSpan FullDiskDelay = TimeSpan.FromSeconds(30);
 
     /// <summary>Long enough for the source of a scaling check to restart.</summary>
     private static readonly TimeSpan SourceDelay = TimeSpan.FromMinutes(2);
@@ -86,9 +97,7 @@ public static class AlertRules
 
     public static IEnumerable<Finding> Find(AlertFacts facts, AlertSettings settings) =>
     [
-        .. LostServers(facts.Servers),
-        .. LostNodes(facts),
-        .. FailingServices(facts),
+        .. OutageAlerts.Combine(facts, [.. LostNodes(facts), .. LostServers(facts), .. FullDisks(facts), .. BackupAlerts.Find(facts)]),
         .. FailedDeployments(facts, settings),
         .. ReleaseAlerts.Find(facts),
         .. FailedRuns(facts, settings),
@@ -97,9 +106,7 @@ public static class AlertRules
         .. PeriodicAlerts.FindSkippedCommands(facts),
         .. BrokenSources(facts),
         .. StuckFolders(facts.Followed),
-        .. FullDisks(facts),
         .. StoppedPools(facts),
-        .. BackupAlerts.Find(facts),
         .. Certificates(facts, settings),
     ];
 
@@ -112,15 +119,18 @@ public static class AlertRules
 
     private static string KeyOf(ServerMember server) => $"server {server.Log?.Address ?? server.Name}";
 
-    private static IEnumerable<Finding> LostServers(IReadOnlyList<ServerMember> servers)
+    private static IEnumerable<Finding> LostServers(AlertFacts facts)
     {
+        var servers = facts.Servers;
         var voters = servers.FirstOrDefault(server => server.IsLeader)?.Log?.Voters ?? [];
         var absent = voters.Where(address => servers.All(server => server.Log?.Address != address)).ToList();
         Finding Lost(string key, string name, string reason, TimeSpan delay) => new(key, () => new Alert(
             AlertKind.ServerLost, name, "", $"Server {name} is lost", $"{reason} {servers.Count(server => server.Status == "alive")} of {servers.Count + absent.Count} servers are alive. Details: pbm server members"))
-        { Delay = delay, IsLocal = true, Incident = key };
+        { Delay = delay, IsLocal = true, Incident = key, Machine = name };
+        TimeSpan DelayOf(ServerMember server) => facts.State.Nodes.Any(node => node.Name == server.Name) ? MachineDelay : FailedServerDelay;
 
-        return servers.Where(server => server.Status == "failed").Select(server => Lost(KeyOf(server), server.Name, $"It does not answer at {server.RpcAddress}.", FailedServerDelay))
+        return servers.Where(server => server.Status == "failed")
+            .Select(server => Lost(KeyOf(server), server.Name, $"It does not answer at {server.RpcAddress}.", DelayOf(server)))
             .Concat(absent.Select(address => Lost($"server {address}", address, "It belongs to the region's log, but does not run.", AbsenceDelay)));
     }
 
@@ -128,36 +138,10 @@ public static class AlertRules
     private static IEnumerable<Finding> LostNodes(AlertFacts facts) =>
         from node in facts.State.Nodes
         where node is { Status: NodeStatus.Down or NodeStatus.Disconnected } and not { Eligibility: NodeEligibility.Ineligible, LastDrain.Status: DrainStatus.Complete }
-        select new Finding($"node {node.Id}", () => new Alert(
+        select new Finding($"{NodePrefix}{node.Id}", () => new Alert(
             AlertKind.NodeLost, node.Name, "", $"Node {node.Name} is lost",
             $"Its heartbeats stopped, and it is {node.Status.ToString().ToLowerInvariant()} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()))
-        { Incident = $"node {node.Id}" };
-
-    // A new cause is news. A service that is starting is not reported, but its outage is not over either.
-    private static IEnumerable<Finding> FailingServices(AlertFacts facts) =>
-        from job in facts.State.Jobs
-        where !IsFirstDeployment(facts.State, job)
-        from health in ServiceHealth.Of(facts.State, job.Job, facts.Now)
-        where health.Status != ServiceStatus.Healthy
-        let incident = $"service {job.Id} {health.Group}"
-        select new Finding($"{incident} {health.Status} {(health.IsFailing ? health.Causes[0].Kind : null)}", () => Describe(job.Id, health))
-        {
-            Incident = incident,
-            Settle = ServiceSettle,
-            Delay = health.Status switch { ServiceStatus.Down => DownDelay, ServiceStatus.Degraded => DegradedDelay, _ => TimeSpan.MaxValue },
-        };
-
-    // What never worked is reported as a failed deployment.
-    private static bool IsFirstDeployment(RegionState state, JobState job) =>
-        state.LatestDeployment(job.Id) is { Status: not DeploymentStatus.Successful } && !job.Versions.Any(version => version.Stable == true)
-        && !state.AllocationsOfJob(job.Id).Any(allocation => allocation.Health is { Healthy: true });
-
-    private static Alert Describe(Contracts.JobId job, GroupHealth health) => new(
-        health.Status == ServiceStatus.Down ? AlertKind.ServiceDown : AlertKind.ServiceDegraded,
-        job.Id,
-        job.Namespace,
-        $"Service {health.Group} of job {job.Id}{In(job.Namespace)} is {health.StatusWord}",
-        $"{health.Count}. {health.Reason}\nDetails: pbm why {ShellWord.InNamespace(job.Namespace, job.Id)}");
+        { Incident = $"{NodePrefix}{node.Id}", Machine = node.Name };
 
     private static IEnumerable<Finding> FailedDeployments(AlertFacts facts, AlertSettings settings) =>
         from deployment in facts.State.Deployments
@@ -219,7 +203,12 @@ public static class AlertRules
         const string Advice = "It is the disk of the agent's data directory. When it is full, tasks and servers cannot write. Free some space, or enlarge it.";
         return ofServers.Concat(ofNodes).Select(disk => new Finding(
             $"disk {disk.Name} {disk.Percent}", () => new Alert(AlertKind.DiskFull, disk.Name, "", $"The disk of {disk.Name} is {disk.Percent} % full", Advice))
-        { Incident = $"disk {disk.Name}", Settle = DiskSettle });
+        {
+            Incident = $"disk {disk.Name}",
+            Machine = disk.Name,
+            Delay = disk.Percent >= NodeKeys.FullDisk ? FullDiskDelay : TimeSpan.Zero,
+            Settle = DiskSettle,
+        });
     }
 
     private static IEnumerable<Finding> Certificates(AlertFacts facts, AlertSettings settings)

@@ -1,9 +1,4 @@
-using Actors.Server.Backups;
-using Actors.Server.Certificates;
-using Actors.Server.Following;
-using Actors.Server.Hosting;
 using Actors.Server.Leader;
-using Actors.Server.Releases;
 using Actors.Server.Variables;
 using Actors.State;
 using Microsoft.Extensions.Logging;
@@ -11,10 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Actors.Server.Alerts;
 
 /// <summary>Sends the alerts of a region from its leader.</summary>
-/// <param name="explainer">Null in a host without the HTTP API, where alerts cannot be set up.</param>
-internal sealed class AlertService(
-    ServerOptions options, IRegion region, RegionRecords records, IRegionCertificates ingress, Machines.MachineAdvisor machines,
-    TimeProvider time, ILogger<AlertService> log, IExplainer? explainer = null) : ILeaderDuty
+internal sealed class AlertService(IRegion region, RegionRecords records, AlertSurvey survey, TimeProvider time, ILogger<AlertService> log) : ILeaderDuty
 {
     /// <summary>Certificates and servers change without an event in the log.</summary>
     private static readonly TimeSpan SearchAtLeastEvery = TimeSpan.FromSeconds(5);
@@ -31,7 +23,7 @@ internal sealed class AlertService(
 
     public string Purpose => "send alerts";
 
-    public bool IsConfigured => explainer is not null;
+    public bool IsConfigured => survey.IsPossible;
 
     public string RecordPrefix => AlertSettings.Key.Name;
 
@@ -74,26 +66,11 @@ internal sealed class AlertService(
     private AlertLedger Search(RegionState state, AlertSettings settings, AlertLedger ledger, DateTimeOffset now)
     {
         if (_certificates is not { } read || time.GetElapsedTime(read.At) >= (settings.Interval < ReadCertificatesEvery ? settings.Interval : ReadCertificatesEvery))
-        {
-            var authorities = options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [];
-            _certificates = read = ([.. authorities, .. WatchedCertificate.OfIngress(ingress.List(state), settings.CertificateWarning)], time.GetTimestamp());
-        }
-
-        var facts = new AlertFacts(state, now, explainer!)
-        {
-            Servers = region.Members,
-            Warning = region.Warning,
-            Certificates = read.All,
-            Followed = Followed.All(records, state),
-            Releases = [.. ReleaseRecords.All(records, state)],
-            Pools = [.. machines.LedgersIn(state)],
-            ScalingProblems = region.Usage?.ScalingProblems ?? [],
-            ScheduleProblems = region.Usage?.ScheduleProblems ?? [],
-            HasBackupTarget = region.HasBackupTarget,
-            RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,
-        };
+            _certificates = read = (survey.ReadCertificates(state, settings), time.GetTimestamp());
+        var facts = survey.ReadFacts(state, read.All);
         var findings = AlertRules.Find(facts, settings).ToList();
-        _firstSeen = findings.Select(finding => finding.Key).Distinct().ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, time.GetTimestamp()));
+        var keys = findings.SelectMany(finding => finding.Parts.Prepend(finding)).Select(finding => finding.Key).Distinct();
+        _firstSeen = keys.ToDictionary(key => key, key => _firstSeen.GetValueOrDefault(key, time.GetTimestamp()));
         return AlertQueue.Record(ledger, findings, AlertRules.Ended(facts), finding => time.GetElapsedTime(_firstSeen[finding.Key]), now);
     }
 }

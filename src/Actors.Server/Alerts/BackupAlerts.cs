@@ -33,7 +33,8 @@ internal static class BackupAlerts
             if (BackupRules.Problem(volume, hasTarget: true, facts.Now) is not { } problem) continue;
             var title = $"The backups of volume {volume.Name}{AlertRules.In(volume.Namespace)} need attention";
             var reason = $"{problem}.\nIt is on node {facts.State.NodeNameOf(volume)}. Details: pbm volume status {VolumeTexts.Argument(volume)}";
-            yield return Of($"backup {volume.Id}", new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, reason));
+            var alert = new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, reason);
+            yield return Of($"backup {volume.Id}", alert) with { Machine = facts.State.NodeNameOf(volume) };
         }
     }
 

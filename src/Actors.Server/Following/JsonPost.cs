@@ -14,12 +14,15 @@ public static class JsonPost
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(15);
 
+    /// <param name="body">Null: the request is a GET.</param>
     /// <param name="trust">Null: the CAs that the machine trusts.</param>
     /// <returns>Why it failed, or null.</returns>
-    public static async Task<PostFailure?> SendAsync(Uri url, JsonNode body, Action<HttpRequestHeaders> addHeaders, X509ChainPolicy? trust, CancellationToken cancellationToken)
+    public static async Task<PostFailure?> SendAsync(
+        Uri url, JsonNode? body, Action<HttpRequestHeaders> addHeaders, X509ChainPolicy? trust, CancellationToken cancellationToken)
     {
         using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = !url.IsLoopback, SslOptions = { CertificateChainPolicy = trust } }) { Timeout = Deadline };
-        using var request = new HttpRequestMessage(HttpMethod.Post, url) { Content = new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json") };
+        using var request = new HttpRequestMessage(body is null ? HttpMethod.Get : HttpMethod.Post, url);
+        request.Content = body is null ? null : new StringContent(body.ToJsonString(), Encoding.UTF8, "application/json");
         request.Headers.UserAgent.ParseAdd("Actors");
         addHeaders(request.Headers);
         try

@@ -103,6 +103,10 @@ public sealed partial class Keyring(KeyringOptions options, TimeProvider time, I
     /// <exception cref="KeyringException">The master key cannot be read.</exception>
     public byte[] Derive(string purpose) => HMACSHA256.HashData(Master(mayCreate: false), Encoding.UTF8.GetBytes(purpose));
 
+    /// <summary>The content of the master key's file.</summary>
+    /// <exception cref="KeyringException">This server has no master key.</exception>
+    public string ExportMaster() => Convert.ToBase64String(Master(mayCreate: false));
+
     /// <summary>Makes sure that this server has the region's master key, so that the others derive the same values.</summary>
     /// <inheritdoc cref="GetCurrentAsync" path="/exception"/>
     public async Task CheckMasterAsync(IRegion region, CancellationToken cancellationToken) =>

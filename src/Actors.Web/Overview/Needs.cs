@@ -44,14 +44,14 @@ public static class Needs
     private static Need? OfService(RegionState state, JobState job, DateTimeOffset now)
     {
         var failing = ServiceHealth.Of(state, job.Job, now).Where(group => group is { IsFailing: true, OnlyLacksRoom: false });
-        List<GroupHealth> groups = [.. failing.OrderByDescending(group => group.Status).ThenBy(group => group.Causes[0].Kind)];
-        if (groups is not [var worst, ..]) return null;
+        var groups = failing.ToList();
+        if (groups.MaxBy(group => group.Status) is not { } worst) return null;
 
         var link = Links.Job(job.Id);
         var counts = groups.Select(group => job.Job.TaskGroups.Count == 1 ? group.Count : $"{group.Group} has {group.Count}");
         var reason = string.Join(' ', groups.Select(group => group.Reason).Distinct());
         List<ActionButton> buttons = [new ActionButton("Why?", link)];
-        if (worst.Causes[0].Allocation is { } allocation) buttons.Insert(0, new ActionButton("Logs", Links.Allocation(allocation.Id, "logs")));
+        if (groups[0].Causes[0].Allocation is { } allocation) buttons.Insert(0, new ActionButton("Logs", Links.Allocation(allocation.Id, "logs")));
         var (kind, word) = worst.Status == ServiceStatus.Down ? (NeedKind.Failed, "Failing") : (NeedKind.Unstable, "Unstable");
         return new Need(kind, word, Tone.Bad, job.Id.Id, link, $"is {worst.StatusWord}: {string.Join(", ", counts)}", reason, buttons);
     }

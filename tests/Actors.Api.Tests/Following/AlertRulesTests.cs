@@ -121,12 +121,48 @@ public sealed class AlertRulesTests
 
         shop.Break(how);
         Run(20);
-        Assert.Contains(cause, Assert.Single(Alerts, alert => alert.Title == "Service app of job shop is down").Reason, StringComparison.Ordinal);
+        var title = how == "node" ? "Node node-1 is down, so job shop is down" : "Service app of job shop is down";
+        Assert.Contains(cause, Assert.Single(Alerts, alert => alert.Title == title).Reason, StringComparison.Ordinal);
 
         Run(600);
         shop.Repair();
         Run(120);
-        Assert.Equal(["Service app of job shop is down", "Resolved: Service app of job shop is down"], Titles.Where(title => title.Contains("shop", StringComparison.Ordinal)));
+        Assert.Equal([title, $"Resolved: {title}"], Titles);
+    }
+
+    [Fact]
+    public void A_lost_machine_is_one_alert_that_lasts_while_its_services_recover_and_programs_still_get_each_part()
+    {
+        var shop = new RunningShop(_region);
+        Run(20, null, Server("node-1", "failed"));
+        shop.Break("node");
+        Run(100, null, Server("node-1", "failed"));
+        shop.Repair();
+        shop.Break("check");
+        Run(100, null, Server("node-1"));
+        var entries = AlertPayloads.Of("generic", "global", Assert.Single(_sent))["alerts"]!.AsArray();
+        Assert.Equal(["service-down", "node-lost", "server-lost", "service-down"], entries.Select(entry => (string?)entry!["kind"]));
+        Assert.All(entries.Skip(1), part => Assert.Equal((string?)entries[0]!["incident"], (string?)part!["partOf"]));
+
+        shop.Repair();
+        Run(100, null, Server("node-1"));
+        Assert.Equal(["Node node-1 is down, so job shop is down", "Resolved: Node node-1 is down, so job shop is down"], Titles);
+        Assert.Equal(3, Alerts.Last().Parts.Count);
+    }
+
+    [Fact]
+    public void A_full_disk_explains_a_failing_check_and_a_service_that_stays_down_afterwards_gets_its_own_alert()
+    {
+        var shop = new RunningShop(_region);
+        shop.Put(RunningShop.Node with { Attributes = new Dictionary<string, string> { ["unique.storage.full"] = "99" } });
+        Run(10);
+        shop.Break("check");
+        Run(100);
+        shop.Put(RunningShop.Node);
+        Run(400);
+
+        const string Outage = "The disk of node node-1 is full, so job shop is down";
+        Assert.Equal([Outage, $"Resolved: {Outage}", "Service app of job shop is down"], Titles);
     }
 
     [Fact]

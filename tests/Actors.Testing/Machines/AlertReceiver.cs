@@ -9,6 +9,7 @@ public sealed class AlertReceiver : IDisposable
 {
     private readonly HttpListener _listener = new();
     private readonly ConcurrentQueue<string> _texts = new();
+    private int _heartbeats;
 
     public AlertReceiver(string address)
     {
@@ -23,6 +24,11 @@ public sealed class AlertReceiver : IDisposable
     /// <summary>All texts since the last <see cref="Clear"/>.</summary>
     public string Text => string.Join('\n', _texts);
 
+    public IReadOnlyList<string> Messages => [.. _texts];
+
+    /// <summary>The number of requests without a body.</summary>
+    public int Heartbeats => Volatile.Read(ref _heartbeats);
+
     public void Clear() => _texts.Clear();
 
     public void Dispose() => _listener.Close();
@@ -32,7 +38,8 @@ public sealed class AlertReceiver : IDisposable
         while (_listener.IsListening)
         {
             var context = await _listener.GetContextAsync();
-            _texts.Enqueue((string)(await JsonNode.ParseAsync(context.Request.InputStream))!["text"]!);
+            if (context.Request.HttpMethod == HttpMethod.Get.Method) Interlocked.Increment(ref _heartbeats);
+            else _texts.Enqueue((string)(await JsonNode.ParseAsync(context.Request.InputStream))!["text"]!);
             context.Response.Close();
         }
     }

@@ -15,6 +15,9 @@ public sealed class Laptop
     /// <summary>A configuration that keeps agents from asking anybody outside the test.</summary>
     public string SiteFile => PathOf("site.hocon");
 
+    /// <summary>Where commands run; null: where the test does.</summary>
+    public string? WorkingFolder { get; set; }
+
     public string KnownHostsFile => PathOf("known_hosts");
 
     public string PublicKey => File.ReadAllText(PathOf("key.pub"));
@@ -36,9 +39,15 @@ public sealed class Laptop
     /// <summary>Images are built by the engine of a machine, because the test has none.</summary>
     public void BuildOn(TestMachine machine) => _environment["DOCKER_HOST"] = $"ssh://{machine.Destination}";
 
-    public PbmProcess Start(params string[] arguments) => PbmProcess.Start(arguments, _environment);
+    public PbmProcess Start(params string[] arguments) => WorkingFolder is null
+        ? PbmProcess.Start(arguments, _environment)
+        : PbmProcess.StartProgram("env", ["-C", WorkingFolder, "dotnet", "exec", PbmProcess.Program, .. arguments], _environment);
 
-    public Task<(int ExitCode, string Output)> TryRunAsync(params string[] arguments) => PbmProcess.RunAsync(arguments, _environment, TimeSpan.FromMinutes(15));
+    public async Task<(int ExitCode, string Output)> TryRunAsync(params string[] arguments)
+    {
+        await using var pbm = Start(arguments);
+        return (await pbm.EndAsync(TimeSpan.FromMinutes(15)), pbm.Output);
+    }
 
     /// <exception cref="ProgramFailedException">It failed.</exception>
     public async Task<string> RunAsync(params string[] arguments)

@@ -14,6 +14,9 @@ public sealed class TestMachine(string name, string address, string root, string
 
     public bool IsOn => _container is not null;
 
+    /// <summary>The address at which the test reaches its Docker.</summary>
+    public string EngineSocket => $"unix:///proc/{_init}/root/run/docker.sock";
+
     public string Destination => $"root@{address}";
 
     /// <summary>The machines a, b, c and so on, one on each host.</summary>

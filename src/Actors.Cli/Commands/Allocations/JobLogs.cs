@@ -3,6 +3,7 @@ using System.Text;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
+using Actors.Contracts.Link;
 
 namespace Actors.Cli.Commands.Allocations;
 
@@ -88,8 +89,9 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
             if (withTail)
                 await ShowTailAsync(source).ConfigureAwait(false);
             using var reader = new StreamReader(await OpenAsync(source, new TextRange(0, Follows: true)).ConfigureAwait(false));
+            var entries = FilterOf(source);
             while (await reader.ReadLineAsync(invocation.Cancellation).ConfigureAwait(false) is { } line)
-                Write(source, line);
+                entries.Add(line, line);
         }
         catch (Exception e) when (e is ApiException or CommandFailedException or IOException)
         {
@@ -106,8 +108,9 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
             await using var tail = await OpenAsync(source, range).ConfigureAwait(false);
             var read = await tail.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
             var text = Encoding.UTF8.GetString(read.AsSpan(TextStream.LastLines(read, lines)));
+            var entries = FilterOf(source);
             foreach (var line in text.Split('\n').SkipLast(text.EndsWith('\n') || text.Length == 0 ? 1 : 0))
-                Write(source, line.TrimEnd('\r'));
+                entries.Add(line.TrimEnd('\r'), line);
         }
         catch (ApiException e) when (e.IsNotFound)
         {
@@ -152,10 +155,10 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     private static string Instance(ApiAllocation allocation) =>
         allocation.Name is var name && name.LastIndexOf('.') is > 0 and var dot ? name[(dot + 1)..] : name;
 
+    private EntryFilter<string> FilterOf(Source source) => new(invocation.Flags.Text("search"), line => Write(source, line));
+
     private void Write(Source source, string line)
     {
-        if (!line.Contains(invocation.Flags.Text("search") ?? "", StringComparison.OrdinalIgnoreCase))
-            return;
         var stamp = LogHistory.Stamp(invocation, invocation.Cli.Time.GetUtcNow());
         lock (_output)
         {

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Http;
 using Actors.Cli.Terminal;
@@ -8,22 +9,23 @@ using Actors.Contracts.Link;
 namespace Actors.Cli.Commands.Allocations;
 
 /// <summary>The logs of all instances that a job has had, in the order of time.</summary>
-internal static class LogHistory
+internal static partial class LogHistory
 {
     private static readonly string[] TimeFormats = ["yyyy-MM-ddK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
 
     public static IReadOnlyList<Flag> Flags { get; } =
     [
-        Flag.Text("since", "time", "Show lines from this time on: an age such as 90m, 14:30 of today, or 2026-03-01T14:30."),
+        Flag.Text("since", "time", "Show lines from this time on: an age such as 90m or 2d, 9:00 of today, or 2026-03-01T14:30."),
         Flag.Text("until", "time", "Show lines up to this time."),
-        Flag.Text("search", "text", "Show only lines that contain the text, in any case."),
+        Flag.Text("search", "text", "Show only entries that contain the text, in any case. Indented lines belong to the line before them."),
+        Flag.Switch(LogSearch.Access, "Show the HTTP requests of the job: time, service, instance, caller, method, address, status and duration."),
         Flag.Switch("timestamps", "Show when each line was written."),
     ];
 
     public static bool IsAskedFor(ParsedFlags flags) => Flags.Any(flag => flags.Has(flag.Name));
 
     /// <summary>The start of a line: its time if the flags ask for it.</summary>
-    public static string Stamp(Invocation invocation, DateTimeOffset time) => invocation.Flags.IsOn("timestamps")
+    public static string Stamp(Invocation invocation, DateTimeOffset time) => invocation.Flags.IsOn("timestamps") || invocation.Flags.IsOn(LogSearch.Access)
         ? TimeZoneInfo.ConvertTime(time, invocation.Cli.Time.LocalTimeZone).ToString("yyyy-MM-dd'T'HH:mm:ss.fffzzz ", CultureInfo.InvariantCulture)
         : "";
 
@@ -32,11 +34,13 @@ internal static class LogHistory
         var (flags, cli) = (invocation.Flags, invocation.Cli);
         if (flags.Has("until") && flags.IsOn("f"))
             throw new UsageException("-until and -f cannot be combined");
+        if (flags.IsOn(LogSearch.Access) && flags.IsOn("f"))
+            throw new UsageException("-access and -f cannot be combined");
         if (flags.Has("c"))
             throw new UsageException("-c cannot be combined with -since, -until, -search and -timestamps. Use -n");
         var limit = flags.Number("n", otherwise: flags.IsOn("tail") ? 10 : LogSearch.MaxLines, least: 0, most: LogSearch.MaxLines);
         var task = invocation.Arguments.ElementAtOrDefault(1) ?? flags.Text("task");
-        var type = Array.Find(["stderr", "stdout"], flags.IsOn);
+        var type = Array.Find([LogSearch.Access, "stderr", "stdout"], flags.IsOn);
         var query = new LogQuery(task, type, ReadTime(invocation, "since"), ReadTime(invocation, "until"), flags.Text("search"), limit);
         var found = await api.Jobs.SearchLogsAsync(job, query, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         var lines = found.Lines.ToList();
@@ -53,18 +57,26 @@ internal static class LogHistory
     }
 
     private static string NameOf(string instance, string allocation, string task) =>
-        $"{instance} {Output.Id(allocation, whole: false)}{(instance.StartsWith(task + "[", StringComparison.Ordinal) ? "" : "/" + task)}";
+        $"{instance} {Output.Id(allocation, whole: false)}{(task.Length == 0 || instance.StartsWith(task + "[", StringComparison.Ordinal) ? "" : "/" + task)}";
 
     private static DateTimeOffset? ReadTime(Invocation invocation, string flag)
     {
         if (invocation.Flags.Text(flag) is not { } text)
             return null;
         var clock = invocation.Cli.Time;
-        if (GoDuration.TryParse(text, out var age))
+        var inHours = Days().Replace(text, days => $"{24 * int.Parse(days.Groups[1].ValueSpan, CultureInfo.InvariantCulture)}h");
+        if (GoDuration.TryParse(inHours, out var age))
             return clock.GetUtcNow() - age;
-        var full = text.IndexOf(':') == 2 ? $"{clock.GetLocalNow():yyyy-MM-dd}T{text}" : text.Replace(' ', 'T');
+        var padded = SingleHour().Replace(text.Replace(' ', 'T'), "0$0");
+        var full = padded.IndexOf(':') == 2 ? $"{clock.GetLocalNow():yyyy-MM-dd}T{padded}" : padded;
         if (!DateTime.TryParseExact(full, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time) || time.Year < 1970)
-            throw new UsageException($"-{flag}: found \"{text}\", expected an age such as 90m, or a time such as 14:30 or 2026-03-01T14:30");
+            throw new UsageException($"-{flag}: found \"{text}\", expected an age such as 90m or 2d, or a time such as 14:30 or 2026-03-01T14:30");
         return new DateTimeOffset(time, time.Kind == DateTimeKind.Utc ? TimeSpan.Zero : clock.LocalTimeZone.GetUtcOffset(time));
     }
+
+    [GeneratedRegex("^([0-9]{1,4})d")]
+    private static partial Regex Days();
+
+    [GeneratedRegex("(?<=^|T)[0-9]:")]
+    private static partial Regex SingleHour();
 }

@@ -78,6 +78,7 @@ internal static partial class UpSettings
         Driver = invocation.Flags.Text("driver"),
         Forces = invocation.Flags.IsOn("force"),
         IsConfined = settings.Values.Confined == true,
+        Settings = settings.Values,
         RollsBack = settings.Values.Rollback,
         SkipsMarks = invocation.Flags.IsOn("skip-backup"),
         Pulls = invocation.Flags.IsOn("pull"),

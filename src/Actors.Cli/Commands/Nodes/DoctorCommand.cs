@@ -7,9 +7,8 @@ namespace Actors.Cli.Commands.Nodes;
 /// <summary><c>pbm doctor</c>.</summary>
 internal static class DoctorCommand
 {
-    private const string Description = "Show what is wrong with the region's machines: nodes that cannot reach each other's services, the mesh, firewalls, "
-        + "confinement, drivers and clocks. "
-        + "The exit code is 1 if there is a problem.";
+    private const string Description = "Show what is wrong with the region: open alerts, services that fail, nodes that cannot reach each other's services, "
+        + "the mesh, firewalls, confinement, drivers and clocks. The exit code is 1 if there is a problem.";
 
     public static Command Make() => new("doctor", "", Description, [Output.Json, Output.Template], 0, 0, RunAsync);
 
@@ -28,7 +27,7 @@ internal static class DoctorCommand
         foreach (var finding in findings)
         {
             var mark = IsProblem(finding) ? cli.Paint(Paint.Red, "✗") : cli.Paint(Paint.Yellow, "!");
-            lines.Add($"{mark} {finding.Text}\n  {finding.Advice}");
+            lines.Add($"{mark} {finding.Text}\n  {finding.Advice.ReplaceLineEndings("\n  ")}");
         }
 
         if (answer.Omitted != 0)

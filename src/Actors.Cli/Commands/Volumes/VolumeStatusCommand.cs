@@ -53,6 +53,7 @@ internal static class VolumeStatusCommand
         var listed = data.IntersectBy(volumes.Select(volume => volume.Id), volume => volume.Id).ToList();
         VolumeDataView.ShowStandbys(invocation, listed);
         VolumeDataView.Warn(invocation.Cli, listed);
+        await OtherNamespaces.MentionAsync(invocation, api, (all, cancellation) => api.Volumes.ListAsync(all, cancellation), "volumes").ConfigureAwait(false);
         return 0;
     }
 }

@@ -24,6 +24,7 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new TemplateHook(),
         new HostsHook(),
         new PasswordHook(),
+        new LoginHook(),
         new ArchiveHook(),
         new PrimaryHook(),
         new ScheduleHook(),
