@@ -103,7 +103,7 @@ public sealed class ConfinementTests(ITestOutputHelper output) : MeshCase(3, out
     private async Task AssertConfinedAsync(List<string> foreign)
     {
         // A static BusyBox cannot look names up.
-        const string Own = "store=$(grep -w store /etc/hosts | grep -o '^[0-9.]*'); timeout 10 wget -q -O - http://$store/ http://$store:81/";
+        const string Own = "store=$(grep -m 1 -w store /etc/hosts | grep -o '^[0-9.]*'); timeout 10 wget -q -O - http://$store/ http://$store:81/";
         await Eventually.BecomesAsync(() => InAppAsync(Own), found => found.Output == "own rows\nown rows\n", "it reaches its own service", Patience);
         await Eventually.BecomesAsync(() => FindOpenAsync(foreign), open => open.Count == 0, "it reaches no other namespace");
         List<string> open = [$"{A.Address} 8080", $"{B.Address} 8080"];

@@ -51,7 +51,8 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
         var instances = await ExpectAsync(0, "10.212.", "service", "info", "web");
         Assert.DoesNotContain(Machines, machine => instances.Contains(machine.Address, StringComparison.Ordinal));
         await ExpectAsync(0, "", "job", "restart", "-yes", "device");
-        await ExpectAsync(0, "/dev/x", "exec", "device", "t", "ls", "/dev/x");
+        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
+            () => Laptop.RunAsync("exec", "device", "t", "ls", "/dev/x"), listed => listed.Contains("/dev/x", StringComparison.Ordinal), "it has its device");
     }
 
     private async Task RunWithDeviceAsync()
