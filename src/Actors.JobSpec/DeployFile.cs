@@ -19,7 +19,7 @@ public sealed record DeploySettings
     /// <summary>The job's namespace. Default: the caller's.</summary>
     public string Namespace { get; init; } = "";
 
-    /// <summary>Make the namespace <see href="network.md#confined-namespaces">confined</see>, so that its tasks reach no other one. Default: as it is.</summary>
+    /// <summary>Make the namespace <see href="network.md#confined-namespaces">confined</see>, so that it reaches no other one. Default: as it is.</summary>
     public bool? Confined { get; init; }
 
     /// <summary>The <see href="machines.md#contexts">context</see> of the region. Default: the current one.</summary>

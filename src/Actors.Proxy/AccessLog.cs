@@ -49,7 +49,7 @@ internal sealed class AccessLog : IAsyncDisposable
             if (!_jobs.TryGetValue((service.Namespace, service.Job), out var log)) _jobs[(service.Namespace, service.Job)] = log = new JobLog();
             if (log.Pending.WrittenCount > MaxPendingBytes) return;
             var isWritten = Utf8.TryWrite(
-                log.Pending.GetSpan(MaxLineBytes),
+                log.Pending.GetSpan(MaxLineBytes + host.Length + context.Request.Method.Length),
                 CultureInfo.InvariantCulture,
                 $"{now}\t{target?.Allocation}\t{service.Name}\t{caller} {context.Request.Method} {host}{path} {context.Response.StatusCode} {duration}ms\n",
                 out var length);

@@ -65,5 +65,6 @@ internal sealed class MeshChange(SetupSession session, RegionClient region)
             await region.Jobs.ProbeAsync(instance.Job, instance.Namespace, session.Cancellation).ConfigureAwait(false);
     }
 
-    private async Task<IReadOnlyList<ApiOutsideMesh>> ListOutsideAsync() => (await region.Nodes.GetMeshAsync(session.Cancellation).ConfigureAwait(false)).Outside;
+    private async Task<IReadOnlyList<ApiOutsideMesh>> ListOutsideAsync() =>
+        (await region.Nodes.GetMeshAsync(session.Cancellation).ConfigureAwait(false)).Outside;
 }

@@ -14,5 +14,6 @@ internal static class MeshSettings
     /// <summary>A change takes effect at the next step <c>start</c>.</summary>
     public static string[] StepsFor(string? text) => text is null ? [] : ["install_mesh", Step("configure", File, Encode(text), "restart")];
 
-    private static string Write(string mode) => $"# \"pbm machine\" replaces this file. Put your own settings into site.hocon.\nactors.client.mesh.mode = {mode}\n";
+    private static string Write(string mode) =>
+        $"# \"pbm machine\" replaces this file. Put your own settings into site.hocon.\nactors.client.mesh.mode = {mode}\n";
 }

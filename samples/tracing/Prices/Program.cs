@@ -4,7 +4,7 @@ using OpenTelemetry.Trace;
 var builder = WebApplication.CreateBuilder(args);
 builder.Services.AddOpenTelemetry()
     .WithTracing(tracing => tracing.AddAspNetCoreInstrumentation())
-    .WithLogging()
+    .WithLogging(null, logging => logging.IncludeFormattedMessage = true)
     .UseOtlpExporter();
 
 var app = builder.Build();

@@ -6,7 +6,7 @@ var builder = WebApplication.CreateBuilder(args);
 // The exporter reads its address, and the name of the service, from the OTEL_* variables.
 builder.Services.AddOpenTelemetry()
     .WithTracing(tracing => tracing.AddAspNetCoreInstrumentation().AddSource("System.Net.Http"))
-    .WithLogging()
+    .WithLogging(null, logging => logging.IncludeFormattedMessage = true)
     .UseOtlpExporter();
 builder.Services.AddHttpClient("prices", client => client.BaseAddress = new Uri(builder.Configuration["services:prices:http:0"]!));
 

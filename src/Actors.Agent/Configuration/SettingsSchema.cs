@@ -167,7 +167,9 @@ internal static class SettingsSchema
         ConfigKey.Whole("client.mesh.port", 1, 65535, (s, value) => Mesh(s, o => o with { Port = value })),
         ConfigKey.Whole("client.mesh.mtu", 576, 9000, (s, value) => Mesh(s, o => o with { Mtu = value })),
         new("client.mesh.interface", "a name of up to 15 letters and digits", (s, node, _) =>
-            node is HoconScalar { Text: { Length: > 0 and <= 15 } name } && name.All(char.IsAsciiLetterOrDigit) ? Mesh(s, o => o with { Interface = name }) : null),
+            node is HoconScalar { Text: { Length: > 0 and <= 15 } name } && name.All(char.IsAsciiLetterOrDigit)
+                ? Mesh(s, o => o with { Interface = name })
+                : null),
         ConfigKey.Text("client.cni.path", (s, value) => Networks(s, o => o with { CniPath = value })),
         ConfigKey.Text("client.cni.config-dir", (s, value) => Networks(s, o => o with { CniConfigDir = value })),
         ConfigKey.Text("client.bridge.name", (s, value) => Networks(s, o => o with { BridgeName = value })),

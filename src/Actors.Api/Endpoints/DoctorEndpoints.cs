@@ -58,7 +58,7 @@ internal sealed class DoctorEndpoints(RequestAccess access, RegionRecords record
         await request.WriteJsonAsync(new DoctorModel(state.Nodes.Count, [.. findings.Take(MaxFindings)], Math.Max(0, findings.Count - MaxFindings)), index);
     }
 
-    /// <param name="known">Alerts about lost machines are left out where these name them already.</param>
+    /// <param name="known">Alerts that repeat one of these are left out.</param>
     private List<NodeFinding> OfRecords(ApiRequest request, RegionState state, List<NodeFinding> known)
     {
         try
@@ -71,8 +71,9 @@ internal sealed class DoctorEndpoints(RequestAccess access, RegionRecords record
             return [new NodeFinding(request.Region.ServerName, IsProblem: true, $"Server {request.Region.ServerName} cannot read the alerts.", e.Message)];
         }
 
-        bool IsKnown(Alert alert) => (alert.Kind == AlertKind.NodeLost || alert.Kind == AlertKind.ServerLost)
-            && known.Exists(finding => finding.IsProblem && finding.Node == alert.Subject);
+        bool IsKnown(Alert alert) => alert.Kind == AlertKind.NodeLost || alert.Kind == AlertKind.ServerLost
+            ? known.Exists(finding => finding.IsProblem && finding.Node == alert.Subject)
+            : known.Exists(finding => finding.IsProblem && alert.Reason.StartsWith(finding.Advice, StringComparison.Ordinal));
     }
 
     private IEnumerable<NodeFinding> OfRegion(IRegion region, RegionState state)

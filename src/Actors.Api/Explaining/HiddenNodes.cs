@@ -43,7 +43,8 @@ internal static class HiddenNodes
                 for (var i = list.Count - 1; i >= 0; i--)
                 {
                     // Lists of nodes say nothing without them. The caller's own allocations and volumes stay.
-                    if (list[i] is JsonObject item && item.ContainsKey("NodeID") && !item.ContainsKey("AllocID") && !item.ContainsKey("Namespace")) list.RemoveAt(i);
+                    if (list[i] is JsonObject item && item.ContainsKey("NodeID") && !item.ContainsKey("AllocID") && !item.ContainsKey("Namespace"))
+                        list.RemoveAt(i);
                     else if (list[i] is JsonValue text && text.TryGetValue(out string? written)) list[i] = Without(written, names);
                     else Hide(list[i], names);
                 }

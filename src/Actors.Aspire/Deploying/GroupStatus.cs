@@ -23,7 +23,8 @@ internal sealed record GroupStatus(string Name, bool IsHealthy, string Text, str
         var problem = isHealthy ? null : current.Where(IsFailing).OrderByDescending(allocation => allocation.CreateIndex).Select(RootCause.Of).FirstOrDefault(cause => cause is not null);
         var nodes = healthy.Count == 0 ? "" : " on " + string.Join(", ", healthy.Select(allocation => allocation.NodeName).Distinct().Order(StringComparer.Ordinal));
         var unchanged = isHealthy && healthy.TrueForAll(allocation => allocation.CreateIndex <= firstIndex) ? ", not replaced" : "";
-        return new GroupStatus(group.Name, isHealthy, $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}", problem, AddressesOf(group, healthy, known ?? []));
+        var text = $"{healthy.Count} of {wanted} healthy{nodes}{unchanged}{(problem is null ? "" : ". " + problem)}";
+        return new GroupStatus(group.Name, isHealthy, text, problem, AddressesOf(group, healthy, known ?? []));
     }
 
     /// <summary>Instances that were healthy in their deployment may not work any more.</summary>

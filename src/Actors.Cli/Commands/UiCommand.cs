@@ -11,7 +11,8 @@ internal static class UiCommand
     public static Command Make() => new(
         "ui",
         "[id]",
-        "Open the web UI, or the page of the job, allocation, deployment or node with the given ID or ID prefix. Without a desktop, only the address is printed.\n\n"
+        "Open the web UI, or the page of the job, allocation, deployment or node with the given ID or ID prefix. "
+            + "Without a desktop, only the address is printed.\n\n"
             + "A browser does not trust the CA of a context. The page is then reached through a local port, until Ctrl-C.",
         [
             Flag.Switch("show-url", "Print the address without opening a browser."),

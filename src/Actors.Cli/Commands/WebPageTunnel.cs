@@ -32,7 +32,8 @@ internal sealed class WebPageTunnel : IDisposable
         {
             while (true)
             {
-                connections.Add(ForwardAsync(await _listener.AcceptSocketAsync(invocation.Cancellation).ConfigureAwait(false), errors, invocation.Cancellation));
+                var accepted = await _listener.AcceptSocketAsync(invocation.Cancellation).ConfigureAwait(false);
+                connections.Add(ForwardAsync(accepted, errors, invocation.Cancellation));
                 connections.RemoveAll(connection => connection.IsCompleted);
             }
         }

@@ -11,7 +11,8 @@ internal static class WhyCommand
     public static Command Make() => new(
         "why",
         "[id]",
-        "Explain the state of a job, allocation, evaluation or deployment: why a node was chosen, why an allocation could not be placed and how to fix it, what an update replaced, and what a deployment is waiting for. An ID prefix is enough. "
+        "Explain the state of a job, allocation, evaluation or deployment: why a node was chosen, why an allocation could not be placed "
+            + "and how to fix it, what an update replaced, and what a deployment is waiting for. An ID prefix is enough. "
             + "In the folder of an application, the default is its job.",
         [
             Flag.Switch("nodes", "Also show all nodes with their current score, or the first check that they fail."),

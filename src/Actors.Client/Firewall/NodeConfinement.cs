@@ -123,7 +123,8 @@ internal sealed class NodeConfinement(NetworkOptions options, ClientStore store)
 
     private static async Task<string> RunAsync(Group group, string script, CancellationToken cancellationToken)
     {
-        var outcome = await new HostCommand("nsenter", $"--net={group.Network?.Namespace}", "nft", "-f", "-").RunAsync(script, cancellationToken).ConfigureAwait(false);
+        var command = new HostCommand("nsenter", $"--net={group.Network?.Namespace}", "nft", "-f", "-");
+        var outcome = await command.RunAsync(script, cancellationToken).ConfigureAwait(false);
         return outcome.ExitCode == 0 ? outcome.Output : throw new IOException($"Confinement needs the package nftables ({outcome.Error.Split('\n')[0]}).");
     }
 

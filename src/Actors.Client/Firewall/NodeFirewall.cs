@@ -29,7 +29,8 @@ internal sealed partial class NodeFirewall
     private volatile string? _inputFilter;
 
     /// <param name="remembered">Their ports stay closed while a restarted agent finds one allocation after the other.</param>
-    public NodeFirewall(NetworkOptions options, NodeId node, NetworkManager networks, Protection mode, PeerAddresses peers, IEnumerable<AllocationRecord> remembered)
+    public NodeFirewall(
+        NetworkOptions options, NodeId node, NetworkManager networks, Protection mode, PeerAddresses peers, IEnumerable<AllocationRecord> remembered)
     {
         (_options, _networks, _tableName, Mode, Peers) = (options, networks, $"actors_{node.Short}", mode, peers);
         foreach (var record in remembered)

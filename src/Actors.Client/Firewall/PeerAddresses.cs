@@ -7,7 +7,7 @@ using Google.Protobuf;
 
 namespace Actors.Client.Firewall;
 
-/// <summary>The addresses and keys of the region's nodes. They are kept on disk, so that a machine that restarts has its peers before a server answers.</summary>
+/// <summary>The addresses and keys of the region's nodes. They are kept on disk, so that a restarted machine has its peers before a server answers.</summary>
 internal sealed class PeerAddresses
 {
     private const string AddressesFact = "peer_addresses";

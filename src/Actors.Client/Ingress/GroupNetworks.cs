@@ -20,7 +20,8 @@ internal sealed record ProxyNetworks(IReadOnlyList<string> Paths, IReadOnlyList<
     public RelayAccess? Relays { get; init; }
 
     public bool IsSame(ProxyNetworks other) =>
-        ReferenceEquals(Relays, other.Relays) && Paths.SequenceEqual(other.Paths) && Upstreams.SequenceEqual(other.Upstreams) && Groups.SequenceEqual(other.Groups);
+        ReferenceEquals(Relays, other.Relays) && Paths.SequenceEqual(other.Paths)
+        && Upstreams.SequenceEqual(other.Upstreams) && Groups.SequenceEqual(other.Groups);
 }
 
 /// <summary>Finds the networks of this node's groups and what they want from the proxy.</summary>

@@ -80,7 +80,8 @@ internal sealed record PathProbe(ProbeHistory Silent, ProbeHistory Lossy, Immuta
         try
         {
             var whole = new PingOptions { DontFragment = true };
-            return (await ping.SendPingAsync(address, PortProbe.DefaultTimeout, new byte[size - HeaderBytes], whole, cancellationToken).ConfigureAwait(false)).Status;
+            var payload = new byte[size - HeaderBytes];
+            return (await ping.SendPingAsync(address, PortProbe.DefaultTimeout, payload, whole, cancellationToken).ConfigureAwait(false)).Status;
         }
         catch (Exception e) when (e is PingException or PlatformNotSupportedException)
         {

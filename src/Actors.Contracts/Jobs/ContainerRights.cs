@@ -64,5 +64,6 @@ internal static class ContainerRights
     private static IEnumerable<string> Texts(EquatableMap<ConfigValue> config, string key) =>
         Items(config, key).Select(item => item.ToText() ?? "").Where(text => text.Length > 0);
 
-    private static IEnumerable<EquatableMap<ConfigValue>> Blocks(EquatableMap<ConfigValue> config, string key) => Items(config, key).Select(item => item.AsMap());
+    private static IEnumerable<EquatableMap<ConfigValue>> Blocks(EquatableMap<ConfigValue> config, string key) =>
+        Items(config, key).Select(item => item.AsMap());
 }

@@ -28,7 +28,7 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
     public async Task<(TaskGroup Group, Uri Endpoint)> CreateAsync(Job job)
     {
         if (job.Type is not (null or "" or JobTypes.Service) || job.TaskGroups.Any(group => group.Name == Name))
-            throw new DeployException($"{DeployFile.Name}: a dashboard needs a job of the type service without a group \"{Name}\". Use otlp instead.");
+            throw new DeployException($"{DeployFile.Name}: a dashboard needs a job of the type service without a group \"{Name}\". Remove the setting.");
         var nodes = (await target.ReadNodesAsync().ConfigureAwait(false)).Summary;
         if (nodes is not { Kernel: NodeSummary.Linux, ProcessDriver: { } driver })
             throw new DeployException($"{DeployFile.Name}: a dashboard needs a Linux node with the driver exec or raw_exec. Use otlp instead.");

@@ -25,7 +25,7 @@ public sealed class NamespaceConfinement(DeployTarget target, Action<string> not
     {
         if (!target.Options.IsConfined) return;
         if (target.Namespace == JobId.DefaultNamespace)
-            throw new DeployException($"{DeployFile.Name}: confined = true applies to a whole namespace. Give the environment one, such as: namespace = \"staging\"");
+            throw new DeployException($"{DeployFile.Name}: confined = true applies to a whole namespace. Name one, such as: namespace = \"staging\"");
         var found = await target.Region.Namespaces.FindAsync(target.Namespace, target.Cancellation).ConfigureAwait(false)
             ?? throw new DeployException($"Namespace {target.Namespace} does not exist. Create it: {Command}");
         _open = found.IsConfined ? null : found;

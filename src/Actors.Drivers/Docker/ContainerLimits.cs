@@ -15,7 +15,10 @@ internal sealed record ContainerLimits(IReadOnlyList<string> Privileges, bool Is
         // The operator's own lists decide about modes and paths.
         var refused = Privileges.FirstOrDefault(key => key != "volumes" && !options.AllowedModes.ContainsKey(key.Split('_')[0]));
         if (refused is not null)
-            throw new DriverException($"config.{refused}: this leaves the container, which this node does not allow ({driver}.allow_privileged)", recoverable: false);
+        {
+            var problem = $"config.{refused}: this leaves the container, which this node does not allow ({driver}.allow_privileged)";
+            throw new DriverException(problem, recoverable: false);
+        }
         return options.HasVolumesByDefault ? options with { VolumesEnabled = false } : options;
     }
 }

@@ -256,7 +256,8 @@ public sealed partial class DockerDriver : ITaskDriver
                 ($"driver.{Name}.allowed_caps", string.Join(',', capabilities)),
                 ($"driver.{Name}.engine_socket.enabled", _options.EngineSocket is null ? "false" : "true"),
                 ($"driver.{Name}.compose", "1"),
-                ($"driver.{Name}.system_mounts.enabled", _options is { AllowPrivileged: true } or { VolumesEnabled: true, HasVolumesByDefault: false } ? "true" : "false"),
+                ($"driver.{Name}.system_mounts.enabled",
+                    _options is { AllowPrivileged: true } or { VolumesEnabled: true, HasVolumesByDefault: false } ? "true" : "false"),
                 ($"driver.{Name}.tmpfs_exec", "1"),
                 ($"driver.{Name}.privileged.enabled", _options.AllowPrivileged ? "true" : "false"),
                 ($"driver.{Name}.volumes.enabled", _options.VolumesEnabled ? "true" : "false")));

@@ -46,7 +46,8 @@ public static class IsolationFindings
 
     private static IEnumerable<NodeFinding> OfPrivileges(RegionState state, Node node, Func<string, bool> sees)
     {
-        var engines = ((string[])["docker", "podman"]).Where(name => node.Attributes.GetValueOrDefault($"driver.{name}.privileged.enabled") == "false").ToList();
+        var engines = ((string[])["docker", "podman"])
+            .Where(name => node.Attributes.GetValueOrDefault($"driver.{name}.privileged.enabled") == "false").ToList();
         if (engines.Count == 0 || NodeKeys.StrictContainers.Read(node.Attributes) != NetworkAttributes.FirewallUnset) yield break;
 
         var uses =
@@ -64,5 +65,6 @@ public static class IsolationFindings
         yield return new(node.Name, IsProblem: false, text, $"Set client.strict-containers = true. {advice}");
     }
 
-    private static IEnumerable<Allocation> LiveOn(RegionState state, Node node) => state.AllocationsOfNode(node.Id).Where(allocation => !allocation.ClientTerminal);
+    private static IEnumerable<Allocation> LiveOn(RegionState state, Node node) =>
+        state.AllocationsOfNode(node.Id).Where(allocation => !allocation.ClientTerminal);
 }

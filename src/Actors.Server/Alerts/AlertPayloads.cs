@@ -95,8 +95,10 @@ public static partial class AlertPayloads
 
     private static AlertMessage Shorten(AlertMessage message) => message with
     {
-        Groups = [.. message.Groups.Select(group => group with { Listed = [.. group.Listed.Take(Explained).Select(alert => alert with { Reason = "The receiver refused the details.", Parts = [] })] })],
+        Groups = [.. message.Groups.Select(group => group with { Listed = [.. group.Listed.Take(Explained).Select(Shorten)] })],
     };
+
+    private static Alert Shorten(Alert alert) => alert with { Reason = "The receiver refused the details.", Parts = [] };
 
     /// <summary>Gives each section the same share of a length, so that the last titles are not cut off.</summary>
     private static List<(string Title, string Text)> Fit(List<(string Title, string Text)> sections, int length)

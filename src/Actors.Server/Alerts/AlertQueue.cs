@@ -68,12 +68,14 @@ public static class AlertQueue
                 Add(waiting, alert);
                 if (incident is null) continue;
                 WithdrawResolution(waiting, incident);
+                string[] keys = [.. (known?.Keys ?? []).TakeLast(MaxKeys - 1), key];
                 if (known is not null || open.Count < MaxOpen)
-                    open[incident] = new OpenIncident(WithoutReason(alert), known?.Since ?? now, [.. (known?.Keys ?? []).TakeLast(MaxKeys - 1), key], finding.Settle);
+                    open[incident] = new OpenIncident(WithoutReason(alert), known?.Since ?? now, keys, finding.Settle);
             }
 
-            if (finding.Parts.Count > 0 && open.TryGetValue(incident!, out var outage))
-                open[incident!] = outage with { Covers = [.. outage.Covers.Union(CoversOf(finding)).Take(MaxCovers)], Settle = finding.Settle };
+            // A node can stay lost for long. A service that it no longer explains must get its alerts again.
+            if (incident is not null && open.TryGetValue(incident, out var outage))
+                open[incident] = outage with { Covers = [.. CoversOf(finding).Take(MaxCovers)], Settle = finding.Settle };
         }
 
         var lasting = found.Select(finding => finding.Incident).OfType<string>().Select(Hash).ToHashSet();

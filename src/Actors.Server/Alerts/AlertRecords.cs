@@ -89,7 +89,7 @@ public sealed record OpenIncident(Alert Latest, DateTimeOffset Since, IReadOnlyL
     /// <summary>Since when it is no longer found.</summary>
     public DateTimeOffset? GoneSince { get; init; }
 
-    /// <summary>The hashed incidents that it has explained. They get no alerts while it is open.</summary>
+    /// <summary>The hashed incidents that it explained when it was last found. They get no alerts while it is open.</summary>
     public IReadOnlyList<string> Covers { get; init => field = value ?? []; } = [];
 }
 

@@ -22,7 +22,8 @@ internal static class ConfinementFrames
     public static Confinement Of(RegionState state, NodeId node)
     {
         if (!Confinements.HasAny(state)) return new Confinement();
-        var present = state.AllocationsOfNode(node).Where(allocation => !allocation.ClientTerminal).Select(allocation => allocation.JobId.Namespace).ToHashSet();
+        var present = state.AllocationsOfNode(node).Where(allocation => !allocation.ClientTerminal)
+            .Select(allocation => allocation.JobId.Namespace).ToHashSet();
         if (!present.Any(state.IsConfined)) return new Confinement();
         var all = Of(state);
         return new Confinement

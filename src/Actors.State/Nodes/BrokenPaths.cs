@@ -24,7 +24,8 @@ public sealed record BrokenPath(Node From, Node To, bool LosesOnlyLargePackets)
     {
         var mtu = NodeKeys.Mtu.Read(From.Attributes);
         if (MeshKeys.IsMember.Read(From.Attributes))
-            return $"The path does not carry a tunnel with an MTU of {mtu}. Set client.mesh.mtu = {Math.Min(SafeMtu, (mtu ?? SafeMtu) - TunnelOverhead)} on all nodes.";
+            return $"The path does not carry a tunnel with an MTU of {mtu}. "
+                + $"Set client.mesh.mtu = {Math.Min(SafeMtu, (mtu ?? SafeMtu) - TunnelOverhead)} on all nodes.";
         var device = From.Resources.Networks.FirstOrDefault()?.Device;
         return $"The path carries less than the MTU of {mtu}. Lower the MTU on both nodes, to {SafeMtu} if in doubt: ip link set {device} mtu {SafeMtu}";
     }

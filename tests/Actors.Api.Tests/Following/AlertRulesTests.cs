@@ -151,6 +151,22 @@ public sealed class AlertRulesTests
     }
 
     [Fact]
+    public void An_open_incident_silences_only_what_it_still_explains()
+    {
+        var service = Of("service");
+        var node = Of("node") with { Parts = [service] };
+
+        _ledger = Record(node);
+        _ledger = Record(node with { Parts = [] });
+        _ledger = Record(node with { Parts = [] }, service);
+
+        Assert.Equal(["node", "service"], _ledger.Waiting.SelectMany(group => group.Listed).Select(alert => alert.Title));
+
+        static Finding Of(string name) => new(name, () => new Alert(AlertKind.NodeLost, name, "", name, "")) { Incident = name };
+        AlertLedger Record(params Finding[] findings) => AlertQueue.Record(_ledger, findings, [], _ => TimeSpan.Zero, _now);
+    }
+
+    [Fact]
     public void A_full_disk_explains_a_failing_check_and_a_service_that_stays_down_afterwards_gets_its_own_alert()
     {
         var shop = new RunningShop(_region);

@@ -89,7 +89,7 @@ public sealed class ConfinementTests(ITestOutputHelper output) : MeshCase(3, out
     {
         var sample = Path.Combine(Builds.FindCheckout(), "samples", "akka-cluster");
         await ExpectAsync(0, "✓ counters", "up", "-yes", "-namespace", "staging", "-driver", "exec", sample);
-        Assert.DoesNotContain("refused", await Laptop.RunAsync("why", "-namespace", "staging", "counters"), StringComparison.Ordinal);
+        Assert.DoesNotContain("confinement", await Laptop.RunAsync("why", "-namespace", "staging", "counters"), StringComparison.Ordinal);
     }
 
     private async Task<string> DeployAsync(string setting)

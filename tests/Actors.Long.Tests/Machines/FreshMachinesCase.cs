@@ -72,6 +72,9 @@ public abstract class FreshMachinesCase(int count, ITestOutputHelper output, boo
         return text;
     }
 
+    protected Task CreateRegionAsync() =>
+        Laptop.RunAsync(["machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile, .. Machines.Select(each => each.Destination)]);
+
     /// <summary>Runs a web server behind port 8080 of the ingress.</summary>
     protected async Task RunWebAsync(int instances = 3)
     {

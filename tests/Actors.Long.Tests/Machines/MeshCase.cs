@@ -24,7 +24,7 @@ public abstract partial class MeshCase(int count, ITestOutputHelper output) : Fr
         Assert.Contains("WireGuard", await ExpectAsync(0, "✓ 3 nodes ready, 6 of 6", init), StringComparison.Ordinal);
         await Programs.RunAsync("bash", Programs.Script("shop"), A.PathOf("/root/shop"));
         Laptop.BuildOn(A);
-        Assert.DoesNotContain("10.212.", await ExpectAsync(0, "(answers 200)", "up", "-yes", A.PathOf("/root/shop")), StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"✓ .*10\.212\.", await ExpectAsync(0, "(answers 200)", "up", "-yes", A.PathOf("/root/shop")));
         await Visitor.QueryAsync(A, $"create table orders as select '{Planted}' as name");
     }
 

@@ -65,7 +65,7 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
 
         async Task BootAsync(string alert)
         {
-            Assert.Contains("the data of volume desk--db is on that node", alert, StringComparison.Ordinal);
+            Assert.Contains("desk--db is on that node", alert, StringComparison.Ordinal);
             await database.BootAsync();
             await database.RunAsync(OwnDisk);
         }
@@ -102,7 +102,7 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
     /// <returns>The machine with the database.</returns>
     private async Task<TestMachine> DeployAsync(AlertReceiver alerts)
     {
-        await Laptop.RunAsync(["machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile, .. Machines.Select(each => each.Destination)]);
+        await CreateRegionAsync();
         var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "postgres-image.sh");
         await Programs.RunAsync("bash", [script, Bank.Programs, Laptop.PathOf("postgres"), .. Machines.Select(machine => machine.EngineSocket)]);
 

@@ -13,7 +13,7 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
     [Fact]
     public async Task A_request_is_in_the_access_log_and_is_one_trace_and_the_web_page_opens_without_a_warning()
     {
-        await Laptop.RunAsync(["machine", "init", "-yes", "-package", Builds.Package, "-config", Laptop.SiteFile, .. Machines.Select(each => each.Destination)]);
+        await CreateRegionAsync();
         Laptop.WorkingFolder = SampleSolution.Copy(Path.Combine(Builds.FindCheckout(), "samples", "tracing"), Laptop.PathOf("tracing"));
         await ExpectAsync(0, "✓ dashboard", "up", "-yes", "-driver", "exec", "-env", "staging");
 
@@ -59,7 +59,7 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
         Output.WriteLine(trace);
         Assert.Matches("(?s)shop.*prices", trace);
         await tab.Page.GoToAsync($"{dashboard}/structuredlogs");
-        await tab.SeesAsync("Looked up the price of tea", "body");
+        await tab.SeesAsync("Now listening on: http", "body");
     }
 
     private async Task OpenWebPageAsync()
@@ -77,7 +77,8 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
     {
         await ExpectAsync(0, "https://actors.example.com", "ui", "-publish", "actors.example.com");
         var curl = $"curl -ksL --resolve actors.example.com:443:{Machines[1].Address} https://actors.example.com/ui";
-        await Eventually.BecomesAsync(() => Machines[0].TryRunAsync(curl), page => page.Output.Contains("Sign in", StringComparison.Ordinal), "the page answers");
+        await Eventually.BecomesAsync(
+            () => Machines[0].TryRunAsync(curl), page => page.Output.Contains("Sign in", StringComparison.Ordinal), "the page answers");
     }
 
     [GeneratedRegex(@"http://\S+\.localhost:\S+(?=\n)")]

@@ -25,6 +25,9 @@ internal static class ProjectCommands
 
     private static async Task<Invocation> InFolderAsync(Invocation invocation, bool takesJob)
     {
+        // An assistant stays with the region that its server was started for.
+        if (!invocation.Cli.TrustsJobFiles)
+            return invocation;
         var lacksJob = takesJob && invocation.Arguments.Count == 0;
         var isAsked = lacksJob || invocation.Flags.Has(ProjectJob.Environment.Name);
         if (!isAsked && !File.Exists(invocation.Cli.FullPath(DeployFile.Name)))
