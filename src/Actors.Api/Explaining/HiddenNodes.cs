@@ -42,8 +42,8 @@ internal static class HiddenNodes
             case JsonArray list:
                 for (var i = list.Count - 1; i >= 0; i--)
                 {
-                    // Lists of nodes say nothing without them. The caller's own allocations and volumes stay.
-                    if (list[i] is JsonObject item && item.ContainsKey("NodeID") && !item.ContainsKey("AllocID") && !item.ContainsKey("Namespace"))
+                    // Lists of nodes say nothing without them. The caller's own allocations, volumes and their operations stay.
+                    if (list[i] is JsonObject item && item.ContainsKey("NodeID") && !item.ContainsKey("AllocID") && !item.ContainsKey("ID"))
                         list.RemoveAt(i);
                     else if (list[i] is JsonValue text && text.TryGetValue(out string? written)) list[i] = Without(written, names);
                     else Hide(list[i], names);

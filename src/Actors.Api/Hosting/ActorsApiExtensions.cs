@@ -51,6 +51,7 @@ public static class ActorsApiExtensions
         services.TryAddSingleton<Server.Releases.ReleaseRecords>();
         services.TryAddSingleton(new MachineOptions());
         services.TryAddSingleton<MachineAdvisor>();
+        services.TryAddSingleton<Server.Alerts.AlertSurvey>();
         services.AddSingleton<Server.Alerts.IExplainer, Explaining.Explainer>();
         services.AddSingleton<RequestAccess>().AddSingleton<TrustedKeys>().AddSingleton<ForeignTokens>().AddSingleton<OidcSignIn>().AddSingleton<SignInEndpoints>();
         services.AddSingleton<RegistryEndpoints>();

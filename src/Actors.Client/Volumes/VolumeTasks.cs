@@ -92,7 +92,7 @@ internal sealed class VolumeTasks(ClientContext context)
         var folder = context.Directories.PathsOf(allocation.Id, task.Task.Name).Logs;
         using var log = new RotatedLog(folder, $"{name}.stdout", LogSize, Path.Combine(control, "backup.position"));
         log.Write(Encoding.UTF8.GetBytes($"{output.TrimEnd()}\n"));
-        return $"For its output: pbm alloc logs {ShellWord.InNamespace(allocation.JobId.Namespace, allocation.Id.Short)} {ShellWord.Quote(name)}";
+        return $"For its output: pbm logs -timestamps {ShellWord.InNamespace(allocation.JobId.Namespace, allocation.JobId.Id)} {ShellWord.Quote(name)}";
     }
 
     private async Task<IReadOnlyList<string>> AddSecretsAsync(VolumeTask task, IReadOnlyList<string> command, CancellationToken cancellationToken)

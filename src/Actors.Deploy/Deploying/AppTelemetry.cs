@@ -4,7 +4,6 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
-using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
 

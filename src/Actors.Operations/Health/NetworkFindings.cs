@@ -1,5 +1,4 @@
 using Actors.Contracts.Allocations;
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.State;
 using Actors.State.Nodes;

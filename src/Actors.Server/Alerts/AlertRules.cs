@@ -10,7 +10,6 @@ using Actors.Server.Following;
 using Actors.Server.Releases;
 using Actors.Server.Usage;
 using Actors.State;
-using Actors.State.Jobs;
 using Actors.Tls;
 
 namespace Actors.Server.Alerts;

@@ -10,10 +10,11 @@ using Actors.State;
 namespace Actors.Server.Alerts;
 
 /// <summary>Gathers the facts from which alerts follow, for the webhook and for <c>pbm doctor</c>.</summary>
+/// <param name="options">Null in a host with only the HTTP API, like <paramref name="ingress"/>.</param>
 /// <param name="explainer">Null in a host without the HTTP API, where alerts cannot be set up.</param>
 public sealed class AlertSurvey(
-    ServerOptions options, IRegion region, RegionRecords records, IRegionCertificates ingress, MachineAdvisor machines, TimeProvider time,
-    IExplainer? explainer = null)
+    IRegion region, RegionRecords records, MachineAdvisor machines, TimeProvider time,
+    ServerOptions? options = null, IRegionCertificates? ingress = null, IExplainer? explainer = null)
 {
     /// <summary>A finding with a longer delay is expected during ordinary work.</summary>
     private static readonly TimeSpan LongestDelay = TimeSpan.FromMinutes(1);
@@ -38,8 +39,8 @@ public sealed class AlertSurvey(
 
     internal IReadOnlyList<WatchedCertificate> ReadCertificates(RegionState state, AlertSettings settings) =>
     [
-        .. options.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [],
-        .. WatchedCertificate.OfIngress(ingress.List(state), settings.CertificateWarning),
+        .. options?.Tls is { } tls ? WatchedCertificate.AuthoritiesOf(tls) : [],
+        .. WatchedCertificate.OfIngress(ingress?.List(state) ?? [], settings.CertificateWarning),
     ];
 
     internal AlertFacts ReadFacts(RegionState state, IReadOnlyList<WatchedCertificate> certificates) => new(state, time.GetUtcNow(), explainer!)

@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using Actors.Contracts;
 using Actors.Contracts.Nodes;
 
 namespace Actors.State.Nodes;

@@ -1,4 +1,3 @@
-using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Nodes;
 

@@ -5,9 +5,9 @@ namespace Actors.Cli.Tests.Commands;
 public sealed class ProjectFolderSpecs
 {
     [Theory]
-    [InlineData("why -env production", "GET /v1/jobs?namespace=prod&prefix=desk")]
-    [InlineData("why", "GET /v1/jobs?namespace=team&prefix=desk")]
-    [InlineData("logs -env staging", "GET /v1/jobs?namespace=team&prefix=desk-staging")]
+    [InlineData("why -env production", "GET /v1/jobs?prefix=desk&namespace=prod")]
+    [InlineData("why", "GET /v1/jobs?prefix=desk&namespace=team")]
+    [InlineData("logs -env staging", "GET /v1/jobs?prefix=desk-staging&namespace=team")]
     [InlineData("status -env production", "GET /v1/jobs?namespace=prod")]
     [InlineData("status -namespace other", "GET /v1/jobs?namespace=other")]
     [InlineData("job status", "GET /v1/jobs")]

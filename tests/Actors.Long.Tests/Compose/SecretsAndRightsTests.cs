@@ -35,7 +35,7 @@ public sealed class SecretsAndRightsTests(ComposeRegion region, ITestOutputHelpe
         await PbmAsync("exec", "vault", "db", "touch", "/tmp/fail");
         var (_, failure) = await PbmProcess.RunAsync(["volume", "backup", "vault--data"], Region.User, Patience);
 
-        var hint = failure[failure.IndexOf("pbm alloc logs", StringComparison.Ordinal)..].Split('\n')[0].TrimEnd('.').Split(' ')[1..];
+        var hint = failure[failure.IndexOf("pbm logs", StringComparison.Ordinal)..].Split('\n')[0].TrimEnd('.').Split(' ')[1..];
         Assert.Contains(Password, await PbmAsync(hint), StringComparison.Ordinal);
         foreach (var route in (string[])["/v1/volumes/data", "/v1/job/vault/versions", "/v1/job/vault/explain", "/v1/nodes/doctor"])
             Assert.DoesNotContain(Password, await Region.GetTextAsync(route), StringComparison.Ordinal);

@@ -67,6 +67,7 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
         await using var ui = Laptop.Start("ui", "-forward", "-authenticate");
         var said = await Eventually.BecomesAsync(() => Task.FromResult(ui.Output), text => LocalAddress().IsMatch(text), "pbm ui prints its address");
         await using var tab = await browser.OpenAsync(new Uri(LocalAddress().Match(said).Value));
+        await tab.ClickAsync("Sign in");
         await tab.SeesAsync("Jobs", "body");
         await tab.Page.GoToAsync(new Uri(tab.Address, "/ui/jobs").AbsoluteUri);
         await tab.SeesAsync("tracing-staging");

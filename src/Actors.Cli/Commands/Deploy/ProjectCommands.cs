@@ -12,12 +12,12 @@ internal static class ProjectCommands
     public static Command Extend(string name, Command command)
     {
         var takesJob = name is "why" or "logs";
-        var isDaily = takesJob || name is "status" or "doctor" or "ui" or "top" or "exec" or "forward" || name.StartsWith("volume ", StringComparison.Ordinal);
+        var isDaily = takesJob || name.Split(' ')[0] is "status" or "doctor" or "ui" or "top" or "exec" or "forward" or "volume" or "db";
         if (!isDaily || !command.TalksToAgent)
             return command;
         return command with
         {
-            Flags = [.. command.Flags, ProjectJob.Environment],
+            Flags = [.. command.Flags.Union([ProjectJob.Environment])],
             MinArguments = takesJob ? 0 : command.MinArguments,
             RunAsync = async invocation => await command.RunAsync(await InFolderAsync(invocation, takesJob).ConfigureAwait(false)).ConfigureAwait(false),
         };

@@ -7,15 +7,15 @@ namespace Actors.Client.Tasks.Hooks;
 /// <summary>Reports when PostgreSQL refuses passwords. Its checks need none, so only its log shows that.</summary>
 internal sealed class LoginHook : DatabaseHook
 {
-    /// <summary>Fewer can be a typing mistake.</summary>
-    private const int LeastRefusals = 3;
-
     private const int MaxReadBytes = 16 * 1024;
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(3);
 
-    /// <summary>A user that crashes tries again only after a pause.</summary>
-    private static readonly TimeSpan Quiet = TimeSpan.FromMinutes(5);
+    /// <summary>Longer than the pause of a user that crashes, and short enough not to be blamed for the next outage.</summary>
+    private static readonly TimeSpan Quiet = TimeSpan.FromSeconds(25);
+
+    /// <summary>A refusal without another one in this time before it can be a typing mistake.</summary>
+    private static readonly TimeSpan Repetition = TimeSpan.FromMinutes(5);
 
     private (int Index, long Length)? _read;
 
@@ -24,23 +24,18 @@ internal sealed class LoginHook : DatabaseHook
     protected override async Task WorkAsync(TaskStart start, IDriverTask task, string volume, CancellationToken stop)
     {
         var time = start.Client.Time;
-        var wasReported = start.Origin.Allocation.TaskStates.TryGetValue(start.Origin.Task.Name, out var state) && PostgresTasks.RefusesPassword(state);
-        var (refusals, latest) = (0, time.GetTimestamp());
+        var isReported = start.Origin.Allocation.TaskStates.TryGetValue(start.Origin.Task.Name, out var state) && PostgresTasks.RefusesPassword(state);
+        long? latest = isReported ? time.GetTimestamp() : null;
         for (_read = null; ; await Task.Delay(Pause, time, stop).ConfigureAwait(false))
         {
             var found = CountNewRefusals(start);
-            if (found > 0)
-            {
-                if (refusals < LeastRefusals && refusals + found >= LeastRefusals)
-                    start.Control.Tell(PostgresTasks.LoginsRefused, "The database refuses logins with a wrong password");
-                refusals = Math.Min(refusals + found, LeastRefusals);
-                latest = time.GetTimestamp();
-            }
-            else if (time.GetElapsedTime(latest) > Quiet)
-            {
-                if (wasReported || refusals == LeastRefusals) start.Control.Tell(PostgresTasks.RefusalsEnded, "The database no longer refuses logins");
-                (wasReported, refusals) = (false, 0);
-            }
+            var age = latest is { } at ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
+            var refuses = found == 0 ? isReported && age < Quiet : found > 1 || age < Repetition;
+            if (found > 0) latest = time.GetTimestamp();
+            if (refuses == isReported) continue;
+            isReported = refuses;
+            if (refuses) start.Control.Tell(PostgresTasks.LoginsRefused, "The database refuses logins with a wrong password");
+            else start.Control.Tell(PostgresTasks.RefusalsEnded, "The database no longer refuses logins");
         }
     }
 
