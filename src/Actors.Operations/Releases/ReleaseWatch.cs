@@ -80,7 +80,10 @@ public static class ReleaseWatch
             return $"node {name} did not answer";
         var before = job.Versions.FirstOrDefault(version => version.Version < release.Version);
         bool IsUnchanged(string group) => before?.GroupNamed(group)?.Tasks == job.Job.GroupNamed(group)?.Tasks;
-        var down = ServiceHealth.Of(state, job.Job, now).FirstOrDefault(health => health.Healthy.Count == 0 && IsUnchanged(health.Group));
+        var groups = ServiceHealth.Of(state, job.Job, now);
+        if (groups.SelectMany(health => health.Causes).FirstOrDefault(cause => cause.Kind == CauseKind.Disk)?.Origin is { } disk)
+            return $"the disk of node {disk.Node} was full";
+        var down = groups.FirstOrDefault(health => health.Healthy.Count == 0 && IsUnchanged(health.Group));
         return down is null ? null : $"group {down.Group} was down";
     }
 

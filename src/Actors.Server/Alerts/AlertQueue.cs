@@ -61,6 +61,10 @@ public static class AlertQueue
             {
                 reported[key] = until;
             }
+            else if (finding.ExplainedBy.Select(Hash).Any(covered.Contains))
+            {
+                reported[key] = 0;
+            }
             else if (known?.Keys.Contains(key) != true && lasted(finding) >= finding.Delay && !covered.Contains(incident ?? ""))
             {
                 reported[key] = finding.IsLocal ? (now + KeepLocal).ToUnixTimeSeconds() : 0;

@@ -65,6 +65,9 @@ public sealed record Finding(string Key, Func<Alert> Describe)
     /// <summary>It is about a service. An outage ends only when these have recovered.</summary>
     public bool IsService { get; init; }
 
+    /// <summary>For a single event: it is not reported if one of these incidents is a part of an outage.</summary>
+    public IReadOnlyList<string> ExplainedBy { get; init; } = [];
+
     /// <summary>It says only what its parts say, which may belong to several namespaces.</summary>
     public bool IsSummary { get; init; }
 
@@ -83,7 +86,7 @@ public static class AlertRules
     private static readonly TimeSpan AbsenceDelay = TimeSpan.FromMinutes(10);
 
     /// <summary>Long enough for the node of the same machine to be marked as down.</summary>
-    private static readonly TimeSpan MachineDelay = TimeSpan.FromSeconds(45);
+    internal static readonly TimeSpan MachineDelay = TimeSpan.FromSeconds(45);
 
     /// <summary>Long enough for the services on a full disk to fail.</summary>
     private static readonly TimeSpan FullDiskDelay = TimeSpan.FromSeconds(30);

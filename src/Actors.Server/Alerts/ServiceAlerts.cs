@@ -35,12 +35,14 @@ internal static class ServiceAlerts
         where groups.Count > 0
         select new UnhealthyJob(job.Id, groups, groups.ConvertAll(health => ToFinding(job, health)));
 
+    public static string IncidentOf(JobId job, string group) => $"service {job} {group}";
+
     public static string DetailsOf(JobId job) => $"Details: pbm why {ShellWord.InNamespace(job.Namespace, job.Id)}";
 
     // A new cause is news. A service that is starting is not reported, but its outage is not over either.
     private static Finding ToFinding(JobState job, GroupHealth health)
     {
-        var incident = $"service {job.Id} {health.Group}";
+        var incident = IncidentOf(job.Id, health.Group);
         return new Finding($"{incident} {health.Status} {(health.IsFailing ? health.Causes[0].Kind : null)}", () => Describe(job.Id, health))
         {
             Incident = incident,

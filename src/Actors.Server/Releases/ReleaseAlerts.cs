@@ -21,7 +21,14 @@ internal static class ReleaseAlerts
             if (release.Verdict == ReleaseVerdict.RolledBack)
                 yield return Of("release", $"Version {release.Version} of {name} was rolled back", release.Finding);
             if (release is { Verdict: ReleaseVerdict.Failing, IsReplaced: false })
-                yield return Of("release", $"Version {release.Version} of {name} fails its users", $"{release.Finding}\n{undo}");
+            {
+                var failing = Of("release", $"Version {release.Version} of {name} fails its users", $"{release.Finding}\n{undo}");
+
+                // An undo does not help against a lost machine.
+                var services = job.Job.TaskGroups.Select(group => ServiceAlerts.IncidentOf(job.Id, group.Name));
+                yield return release.Disturbance is null ? failing : failing with { ExplainedBy = [.. services], Delay = AlertRules.MachineDelay };
+            }
+
             if (record.Undo is { Step: UndoStep.Failed } failed && failed.Release == release.Version)
                 yield return Of("undo", $"Version {release.Version} of {name} could not be undone", $"{failed.Problem}");
             var isUndecided = release is { IsReplaced: true, Data: DataChoice.None } && record.Undo is not { IsRunning: true };

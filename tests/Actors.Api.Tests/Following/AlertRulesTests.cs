@@ -155,10 +155,11 @@ public sealed class AlertRulesTests
     {
         var service = Of("service");
         var node = Of("node") with { Parts = [service] };
+        var release = Of("release") with { Incident = null, ExplainedBy = ["service"] };
 
-        _ledger = Record(node);
-        _ledger = Record(node with { Parts = [] });
-        _ledger = Record(node with { Parts = [] }, service);
+        _ledger = Record(node, release);
+        _ledger = Record(node with { Parts = [] }, release);
+        _ledger = Record(node with { Parts = [] }, release, service);
 
         Assert.Equal(["node", "service"], _ledger.Waiting.SelectMany(group => group.Listed).Select(alert => alert.Title));
 
