@@ -59,7 +59,7 @@ public sealed class SecretsAndRightsTests(ComposeRegion region, ITestOutputHelpe
         await AllowAsync(creator, "verify", "store--data");
         Assert.DoesNotContain(holder, await AllowAsync(creator, "status", "store--data"), StringComparison.Ordinal);
         await AllowAsync(writer, "restore", "-yes", "store--data");
-        await AllowAsync(writer, "move", "-yes", "-node", other, "store--data");
+        await AllowAsync(writer, "move", "-node", other, "store--data");
         await AllowAsync(mounter, "restore", "-as", "store--copy", "store--data");
         await AllowAsync(mounter, "export", "store--data", archive);
         await AllowAsync(mounter, "import", "-yes", "store--copy", archive);

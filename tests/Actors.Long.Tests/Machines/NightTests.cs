@@ -31,10 +31,10 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
         app.Run();
         """;
 
-    // A tmpfs that has the data, and room for 200 MB more.
+    // A tmpfs that has the data, and room for 3 GB more.
     private const string OwnDisk = """
         mv /var/lib/actors /var/lib/copy; mkdir /var/lib/actors
-        mount -t tmpfs -o size=$(($(du -sm /var/lib/copy | cut -f 1) + 200))m tmpfs /var/lib/actors
+        mount -t tmpfs -o size=$(($(du -sm /var/lib/copy | cut -f 1) + 3000))m tmpfs /var/lib/actors
         cp -a /var/lib/copy/. /var/lib/actors
         systemctl start actors
         """;

@@ -39,7 +39,14 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
 
     /// <summary>The ID of the node that <c>-node</c> names, or null.</summary>
     public async Task<string?> FindNodeAsync() =>
-        Invocation.Flags.Text("node") is { } node ? await Lookup.IdAsync(Api, ThingKind.Node, node, Invocation.Cancellation).ConfigureAwait(false) : null;
+        Invocation.Flags.Text("node") switch
+        {
+            null => null,
+
+            // A whole ID needs no right to read nodes.
+            var id when Guid.TryParseExact(id, "D", out _) => id,
+            var name => await Lookup.IdAsync(Api, ThingKind.Node, name, Invocation.Cancellation).ConfigureAwait(false),
+        };
 
     public async Task<ApiVolumePlan> RequestAsync(VolumeDataRequest request)
     {
