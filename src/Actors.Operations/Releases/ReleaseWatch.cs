@@ -80,9 +80,11 @@ public static class ReleaseWatch
             return $"node {name} did not answer";
         var before = job.Versions.FirstOrDefault(version => version.Version < release.Version);
         bool IsUnchanged(string group) => before?.GroupNamed(group)?.Tasks == job.Job.GroupNamed(group)?.Tasks;
+
+        // A new leader does not mark the machine of the previous one as down for minutes.
         var groups = ServiceHealth.Of(state, job.Job, now);
-        if (groups.SelectMany(health => health.Causes).FirstOrDefault(cause => cause.Kind == CauseKind.Disk)?.Origin is { } disk)
-            return $"the disk of node {disk.Node} was full";
+        if (groups.SelectMany(health => health.Causes).FirstOrDefault(cause => cause.Origin?.Node is not null) is { Origin.Node: var machine } fault)
+            return fault.Kind == CauseKind.Disk ? $"the disk of node {machine} was full" : $"node {machine} did not answer";
         var down = groups.FirstOrDefault(health => health.Healthy.Count == 0 && IsUnchanged(health.Group));
         return down is null ? null : $"group {down.Group} was down";
     }

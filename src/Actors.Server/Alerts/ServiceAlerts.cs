@@ -55,8 +55,10 @@ internal static class ServiceAlerts
     private static TimeSpan DelayOf(JobState job, GroupHealth health)
     {
         if (!health.IsFailing) return TimeSpan.MaxValue;
+
+        // A crash loop changes its status so often that it would never last long enough.
         var mayNeedData = job.Job.TaskGroups.Any(group => group.Name != health.Group && group.Volumes.Count > 0);
-        if (mayNeedData && health.Causes[0].Kind is CauseKind.Task or CauseKind.Check or CauseKind.Ingress or CauseKind.Network) return SymptomDelay;
+        if (mayNeedData && health.Causes[0].Kind is CauseKind.Check or CauseKind.Ingress) return SymptomDelay;
         return health.Status == ServiceStatus.Down ? DownDelay : DegradedDelay;
     }
 

@@ -80,7 +80,10 @@ public sealed class DesiredSetSpecs
         var forgotten = new AllocationId(Guid.NewGuid());
         var set = new DesiredSet(_node.Id, new DesiredJobs());
 
+        // A confinement may have ended while the client was away.
         set.Reset(known, resumes: true);
+        var first = set.Next(before)!;
+        Assert.Equal((0, 0, 0), (first.Allocations.Count, first.Removed.Count, first.Confinement.Namespaces.Count));
         Assert.Null(set.Next(before));
 
         set.Reset(new Dictionary<AllocationId, ulong>(known) { [forgotten] = 1 }, resumes: true);
