@@ -177,7 +177,11 @@ public sealed class NomadConfigSpecs : IDisposable
 
     private static IEnumerable<string> Drivers(AgentSettings settings) => settings.Client.DriverOptions.Select(driver => $"{driver.Key}: {driver.Value.ToJsonString()}").Order();
 
-    private static AgentSettings WithoutDrivers(AgentSettings settings) => settings with { Client = settings.Client with { DriverOptions = new Dictionary<string, JsonObject>() } };
+    // Nomad has no mesh, and reflection cannot read the addresses of its range.
+    private static AgentSettings WithoutDrivers(AgentSettings settings) => settings with
+    {
+        Client = settings.Client with { DriverOptions = new Dictionary<string, JsonObject>(), Networks = settings.Client.Networks with { Mesh = null! } },
+    };
 
     private AgentSettings Read(params (string Name, string Text)[] files)
     {
