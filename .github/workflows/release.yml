@@ -1,6 +1,6 @@
 name: Release
 
-# A tag such as v0.2.0 makes a release with all packages and their checksums.
+# This tag makes a release with all packages and their checksums: git tag "v$(src/packaging/build version)"
 on:
   push:
     tags: ["v*"]
@@ -19,7 +19,7 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - name: Compare the tag with the version
-        run: grep -F "<Version>${GITHUB_REF_NAME#v}</Version>" Directory.Build.props
+        run: test "$GITHUB_REF_NAME" = "v$(src/packaging/build version)"
       - name: Build the packages
         env:
           # From there, "pbm machine init" takes the Debian package of its own version.

@@ -42,6 +42,8 @@ jobs:
             echo "Attempt $attempt failed"
           done
           exit 1
+      - name: Look for packages with known vulnerabilities
+        run: dotnet restore Actors.sln -p:NuGetAudit=true
       - run: tests/run
 
   drivers:

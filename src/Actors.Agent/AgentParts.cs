@@ -30,6 +30,7 @@ internal static class AgentParts
         ClusterPort = settings.ClusterPort,
         RaftPort = settings.RaftPort ?? settings.ClusterPort + 1,
         Datacenter = settings.Datacenter,
+        Version = AgentVersion.Number,
         Regions = settings.Server.Regions with { Port = settings.RegionsPort ?? settings.ClusterPort + 2 },
         Backups = settings.Server.Backups with { S3 = settings.Server.Backups.S3 with { CloudMetadata = settings.Client.CloudMetadata } },
         Images = settings.Server.Images with { S3 = settings.Server.Images.S3 with { CloudMetadata = settings.Client.CloudMetadata } },

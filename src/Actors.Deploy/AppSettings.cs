@@ -29,7 +29,7 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
     {
         CheckServices([.. job.TaskGroups.Select(group => group.Name)]);
         foreach (var (name, _) in Values.Services.Where(service => HasOtherKeys(service.Value)))
-            note($"{DeployFile.Name}, service \"{name}\": only count, address, redirect, drain and env have an effect, because the job file sets the rest.");
+            note($"{DeployFile.Name}, service \"{name}\": only count, scale, address, redirect, drain and env have an effect, because the job file sets the rest.");
         return job with
         {
             Id = JobId(job.Id),
@@ -46,7 +46,7 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
     }
 
     private static bool HasOtherKeys(ServiceSettings settings) =>
-        settings with { Count = null, Address = "", Redirect = "", Drain = null, Env = EquatableMap<string>.Empty } != new ServiceSettings();
+        settings with { Count = null, Scale = null, Address = "", Redirect = "", Drain = null, Env = EquatableMap<string>.Empty } != new ServiceSettings();
 
     private static TaskGroup Apply(TaskGroup group, ServiceSettings settings)
     {

@@ -46,7 +46,7 @@ public sealed record DeploySettings
     /// <summary>A service, as <c>pbm up</c> calls it, or a group of a job file.</summary>
     public EquatableMap<ServiceSettings> Services { get; init; } = EquatableMap<ServiceSettings>.Empty;
 
-    /// <summary>How <see href="building.md#dockerfiles">Dockerfiles</see> are built.</summary>
+    /// <summary>How <see href="deploy.md#dockerfiles">Dockerfiles</see> are built.</summary>
     public BuildSettings? Build { get; init; }
 
     /// <summary>What differs with <c>pbm up -env</c>. Without a name or namespace, it gets a job such as <c>shop-staging</c>.</summary>

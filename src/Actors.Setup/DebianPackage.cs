@@ -41,19 +41,20 @@ internal sealed record DebianPackage(string Path, string Sha256)
             : throw new SetupException($"{file.FullName} does not match SHA256SUMS beside it. Download it again.");
     }
 
+    internal static string NameOf(string version, string architecture) => $"actors_{version}_{architecture}.deb";
+
     private static Task<string> FindOwnAsync(SetupSession session, string architecture)
     {
-        var assembly = typeof(DebianPackage).Assembly;
-        var version = assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+')[0];
-        var name = $"actors_{version}_{architecture}.deb";
-        var release = session.ReleaseUrl ?? assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(item => item.Key == "ReleaseUrl")?.Value;
+        var name = NameOf(session.Host.Version, architecture);
+        var metadata = typeof(DebianPackage).Assembly.GetCustomAttributes<AssemblyMetadataAttribute>();
+        var release = session.ReleaseUrl ?? metadata.FirstOrDefault(item => item.Key == "ReleaseUrl")?.Value;
         if (release is not null)
         {
             var path = System.IO.Path.Combine(session.Host.Contexts.PathOf("packages", ".cache"), name);
             return ReleaseDownload.ProvideAsync(release, path, url => session.Host.Report("Download", url), session.Cancellation);
         }
 
-        return CheckoutBuild.Find(session, version, architecture)?.ProvideAsync(name) ?? throw new SetupException(
+        return CheckoutBuild.Find(session, architecture)?.ProvideAsync() ?? throw new SetupException(
             $"This pbm is of no release and of no checkout, so it has no Debian package. Add -package {name}, or set {SetupSession.ReleaseVariable}.");
     }
 }

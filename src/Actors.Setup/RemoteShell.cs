@@ -31,7 +31,7 @@ internal sealed class RemoteShell(SetupSession session, string destination)
         await using var content = File.OpenRead(package.Path);
         await RunAsync("mkdir -p $work").ConfigureAwait(false);
         await CheckAsync(deadline => Connection.UploadAsync(content, "$work/actors.deb", deadline)).ConfigureAwait(false);
-        await RunAsync(Step("install_package", package.Sha256)).ConfigureAwait(false);
+        await RunAsync(Step("install_package", package.Sha256, session.AllowsDowngrade ? "any" : "later")).ConfigureAwait(false);
     }
 
     /// <summary>Returns when the machine has begun to shut down.</summary>

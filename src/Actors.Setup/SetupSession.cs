@@ -9,6 +9,9 @@ public interface ISetupHost
 
     ContextStore Contexts { get; }
 
+    /// <summary>The version of this program, whose package is installed unless the user names another.</summary>
+    string Version { get; }
+
     /// <summary>Whether ssh may ask the user about host keys and passphrases.</summary>
     bool CanPrompt { get; }
 
@@ -64,6 +67,9 @@ public sealed record SetupSession(ISetupHost Host, SiteFiles Site, SshConnection
 
     /// <summary>Whether the region must get the mesh; null: the networks of a new region's machines decide.</summary>
     public bool? WantsMesh { get; init; }
+
+    /// <summary>Whether a package may replace a later version.</summary>
+    public bool AllowsDowngrade { get; init; }
 
     /// <summary>The full paths of Debian packages. Without any, they are downloaded, or built from the checkout.</summary>
     public IReadOnlyList<string> Packages { get; init; } = [];

@@ -91,7 +91,14 @@ install_mesh() {
 
 has_icu() { ldconfig -p | grep -q 'libicuuc\.so'; }
 
-# install_package SHA256: installs the uploaded package, which restarts a running agent.
+refuse_downgrade() {
+  installed=$(dpkg-query -W -f '${Version}' actors 2>/dev/null) || return 0
+  offered=$(dpkg-deb --field $work/actors.deb Version)
+  dpkg --compare-versions "$offered" ge "$installed" ||
+    fail "The package has version $offered, and this machine has $installed. An earlier version may not open its data. To install it anyway, add -allow-downgrade."
+}
+
+# install_package SHA256 later|any: installs the uploaded package, which restarts a running agent.
 install_package() {
   echo "$1  $work/actors.deb" | sha256sum --check --status || fail "The package did not arrive whole."
   if has pbm; then
@@ -100,6 +107,7 @@ install_package() {
     $work/trial/usr/lib/actors/pbm version || fail "The program in the package does not start. The installed one stays."
     rm -r $work/trial
   fi
+  [ "$2" = any ] || refuse_downgrade
   rm -f $work/installed
   apt_install --reinstall --allow-downgrades $work/actors.deb
   echo "$1" >$work/installed
@@ -216,7 +224,7 @@ join_from() {
   mkdir -p $work
   has curl || apt_install curl
   curl -fsSL --retry 5 --max-time 1800 -o $work/actors.deb "$1"
-  install_package "$(sha256sum <$work/actors.deb | cut -d' ' -f1)"
+  install_package "$(sha256sum <$work/actors.deb | cut -d' ' -f1)" later
   route=$(ip -o -4 route get "$2")
   interface=$(echo "$route" | sed 's/.* dev \([^ ]*\).*/\1/')
   address=$(echo "$route" | sed 's/.* src \([^ ]*\).*/\1/')

@@ -113,7 +113,7 @@ public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, Pack
             "bash", "-euc", "docker -H $1 import -c 'ENV PATH=/bin' -c 'CMD [\"start-postgres\"]' $2 postgres:18.3; docker -H $1 tag postgres:18.3 redis:8.6", "bash", region.Socket(machine), _folder.At("services.tar"))));
     }
 
-    // Every node answers. More than the seed's 100 visits have passed through Redis, the worker and PostgreSQL.
+    // Every node answers. More than 100 visits have passed through Redis, the worker and PostgreSQL.
     private async Task PageSaysAsync(string greeting)
     {
         for (var machine = 0; machine < ContainerRegion.Machines; machine++)

@@ -42,7 +42,9 @@ internal sealed class ReleasedProgram(string path)
     private static IEnumerable<string> Command(object entry)
     {
         var name = Text(entry, "Name");
-        var command = ((Delegate)Member(entry, "Make")!).DynamicInvoke()!;
+
+        // Releases up to 7173723f have the delegate as a property.
+        var command = entry.GetType().GetMethod("Make", Any)?.Invoke(entry, null) ?? ((Delegate)Member(entry, "Make")!).DynamicInvoke()!;
         yield return $"command {name}: {Text(command, "MinArguments")} to {Text(command, "MaxArguments")} arguments";
         foreach (var flag in ((IEnumerable)Member(command, "AllFlags")!).Cast<object>())
             yield return $"flag {name} -{Text(flag, "Name")}: {Text(flag, "Kind")}{(Member(flag, "Variable") is string variable ? " or " + variable : "")}";

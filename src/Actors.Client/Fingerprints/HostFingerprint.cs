@@ -45,7 +45,7 @@ internal static class HostFingerprint
         attributes["unique.hostname"] = Environment.MachineName;
         attributes["nomad.version"] = NomadVersion;
         if (Revision is { Length: > 0 } revision) attributes["nomad.revision"] = revision;
-        NodeKeys.Version.Write(attributes, Assembly.GetExecutingAssembly().GetName().Version?.ToString(3) ?? "");
+        NodeKeys.Version.Write(attributes, Version[0]);
         attributes["nomad.service_discovery"] = "true";
         NodeKeys.CreatesVolumes.Write(attributes, true);
         NodeKeys.TransfersVolumes.Write(attributes, ThisMachine.HasNamespaces);
@@ -57,9 +57,11 @@ internal static class HostFingerprint
     /// <summary>The Nomad version whose API this client's servers speak: constraints of jobs written for it look at this.</summary>
     private const string NomadVersion = "2.0.5";
 
-    /// <summary>What this client was built from, after the "+" of its version; null when the build did not say.</summary>
-    private static string? Revision { get; } =
-        Assembly.GetExecutingAssembly().GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+', 2).ElementAtOrDefault(1);
+    /// <summary>The number of this client's version, and its commit if the build named it.</summary>
+    private static string[] Version { get; } =
+        Assembly.GetExecutingAssembly().GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion.Split('+', 2);
+
+    private static string? Revision => Version.ElementAtOrDefault(1);
 
     private static (int Mhz, int Cores) Cpu(SortedDictionary<string, string> attributes, ClientOptions options)
     {

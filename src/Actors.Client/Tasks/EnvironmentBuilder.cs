@@ -50,7 +50,7 @@ internal sealed record EnvironmentInput
     public IReadOnlyList<string> Inherited { get; init; } = [];
 }
 
-/// <summary>Makes the environment of a task: Nomad's <c>NOMAD_*</c> variables of today and of the seed's time, then the job's own.</summary>
+/// <summary>Makes the environment of a task: Nomad's <c>NOMAD_*</c> variables, with those of its early versions, then the job's own.</summary>
 internal static class EnvironmentBuilder
 {
     /// <summary>Variables of the agent that tasks inherit. All others may be secrets, such as the agent's join token.</summary>

@@ -16,6 +16,8 @@ public sealed class ApiAgentConfig : ApiObject
 
 public sealed class ApiAgentVersion : ApiObject
 {
+    public string Version => Json.Text("Version");
+
     public string Revision => Json.Text("Revision");
 }
 

@@ -18,7 +18,7 @@ public sealed class NamespaceConfinement(DeployTarget target, Action<string> not
     public static async Task ConfirmAsync(RegionClient region, string name, CancellationToken cancellation)
     {
         if (!(await region.Namespaces.GetAsync(name, cancellation).ConfigureAwait(false)).IsConfined)
-            throw new DeployException($"Namespace {name} is not confined, because that needs Actors 0.2.0 on the servers. To upgrade: pbm machine upgrade");
+            throw new DeployException($"Namespace {name} is not confined, because that needs Actors 0.2 on the servers. To upgrade: pbm machine upgrade");
     }
 
     internal async Task CheckAsync()

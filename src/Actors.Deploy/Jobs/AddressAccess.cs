@@ -1,3 +1,4 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
 using Actors.Ingress;
@@ -20,6 +21,13 @@ internal static class AddressAccess
 
     private static Service Restrict(Service service, DeploySettings settings)
     {
+        if (RuleReader.Asks(EquatableMap<string>.Empty, service.Tags, withTags: true))
+        {
+            throw new DeployException(
+                $"{DeployFile.Name} restricts who may call, but {service.Name} has its address from tags for Traefik or Fabio, and could be open to everybody. "
+                + "Replace the tags with: meta { ingress = \"shop.example.com\" }");
+        }
+
         if (IngressMeta.Address.Read(service.Meta) is not { } addresses) return service;
         var meta = settings.Allow.Count > 0 ? IngressMeta.Allowed.With(service.Meta, string.Join(',', settings.Allow)) : service.Meta;
         var isHttp = !DotnetRules.PassesBytes(addresses) && !addresses.Contains("udp://", StringComparison.Ordinal);

@@ -104,9 +104,9 @@ internal sealed class DeploymentContext
         return over && deployment?.TaskGroups.GetValueOrDefault(allocation.TaskGroup)?.Promoted != true;
     }
 
-    /// <summary>Whether a canary became healthy in a deployment that has ended only because a newer version came.</summary>
-    public bool IsSuperseded(Allocation canary) => WorkingVersion.HasWorked(canary) && canary.DeploymentId is { } id
-        && _input.FindDeployment(id) is { Active: true } or { Status: DeploymentStatus.Cancelled };
+    /// <summary>Whether a stale canary became healthy, and no person has rejected its version.</summary>
+    public bool MayStandIn(Allocation canary) => WorkingVersion.HasWorked(canary) && canary.DeploymentId is { } id
+        && _input.FindDeployment(id)?.StatusDescription.StartsWith(DeploymentDescriptions.MarkedAsFailed, StringComparison.Ordinal) == false;
 
     /// <summary>The version that works while the rollout of the job's own has not succeeded; null: nothing has to be kept running for it.</summary>
     public Job? WorkingVersionOf(TaskGroup group, IReadOnlyList<Allocation> allocations)

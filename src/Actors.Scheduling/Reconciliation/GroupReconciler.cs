@@ -87,9 +87,9 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     {
         var stale = sets.Take(deployments.IsStaleCanary);
 
-        // A newer version must not cost the last instance that serves.
+        // A newer version, or the failure of another canary, must not cost the last instance that serves.
         var isNeeded = _count > 0 && !sets.Keep.Exists(Serving.Serves);
-        if (isNeeded && stale.Keep.Find(canary => canary.Serves() && deployments.IsSuperseded(canary)) is { } last) stale.Keep.Remove(last);
+        if (isNeeded && stale.Keep.Find(canary => canary.Serves() && deployments.MayStandIn(canary)) is { } last) stale.Keep.Remove(last);
         foreach (var canary in stale.Keep.Concat(stale.Migrate).Concat(stale.RescheduleNow))
         {
             sets.RescheduleLater.RemoveAll(l => l.Allocation.Id == canary.Id);

@@ -24,6 +24,9 @@ public sealed record ServerOptions
     /// <summary>The datacenter it stands in, for the servers of other regions.</summary>
     public string Datacenter { get; init; } = "dc1";
 
+    /// <summary>The version of the agent, which other servers show.</summary>
+    public string Version { get; init; } = "";
+
     /// <summary>Where everything durable of this server lies.</summary>
     public required string DataDir { get; init; }
 

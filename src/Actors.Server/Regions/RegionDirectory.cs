@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Reflection;
 using System.Text.Json;
 using System.Threading.Channels;
 using Actors.AkkaSupport;
@@ -68,7 +67,7 @@ internal sealed class RegionDirectory(IDirectoryOwner node, TimeProvider time, I
         node.Options.Region,
         node.Options.Name,
         node.Options.Datacenter,
-        typeof(RegionDirectory).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion.Split('+')[0] ?? "",
+        node.Options.Version,
         $"{node.Options.AdvertisedHost}:{node.Options.HttpPort}",
         $"{node.Options.AdvertisedHost}:{node.Options.RpcPort}",
         AddressOf(node.ActorSystem!).ToString());

@@ -1,3 +1,6 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Actors.Deploy.Jobs;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Commands;
@@ -41,6 +44,17 @@ public sealed class ProjectFolderSpecs
     [InlineData("dashboard = \"http://:18888\"\notlp = \"http://collector:4318\"", "Remove otlp or dashboard")]
     public void Invalid_settings_for_access_and_telemetry_are_explained(string text, string expected) =>
         Assert.Contains(expected, Assert.Single(JobSpec.DeployFile.Parse(text, "deploy.hcl").Diagnostics).Render(text, false), StringComparison.Ordinal);
+
+    [Fact]
+    public void A_login_is_refused_for_an_address_from_the_tags_of_another_proxy()
+    {
+        var service = new Service { Name = "shop", Tags = ["urlprefix-shop.example.com/"] };
+        var job = new Job { Id = "shop", TaskGroups = [new TaskGroup { Name = "web", Services = [service] }] };
+
+        var refusal = Assert.Throws<DeployException>(() => AddressAccess.Restrict(job, new JobSpec.DeploySettings { Login = ["ann:hash"] }));
+
+        Assert.Contains("shop has its address from tags", refusal.Message, StringComparison.Ordinal);
+    }
 
     private static async Task RunAsync(RecordedAgent agent, string command)
     {

@@ -37,9 +37,53 @@ public sealed class UpgradeCheckSpecs
     public void Groups_that_are_treated_differently_are_named(string group, string? change) => AssertChange(change, Job("web", group));
 
     [Fact]
-    public void Instances_that_share_a_volume_are_named() => AssertChange(
-        "A database is refused",
-        Job("db", "count = 2\nvolume \"data\" {\ntype = \"host\"\nsource = \"data\"\n}", "volume_mount {\nvolume = \"data\"\ndestination = \"/data\"\n}"));
+    public void Instances_that_share_a_volume_are_named_and_so_is_its_backup()
+    {
+        const string Volume = "count = 2\nvolume \"data\" {\ntype = \"host\"\nsource = \"data\"\n}";
+        var jobs = new UpgradeSubject([Job("db", Volume, "volume_mount {\nvolume = \"data\"\ndestination = \"/data\"\n}")]);
+
+        Assert.Collection(
+            UpgradeRules.Check(jobs, Release.WithImages),
+            finding => Assert.StartsWith("With server.backups.target", finding.Change, StringComparison.Ordinal),
+            finding => Assert.StartsWith("A database is refused", finding.Change, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("staging", "", "pbm up -env staging")]
+    [InlineData("staging", "DOTNET_ENVIRONMENT = \"Production\"", null)]
+    [InlineData("production", "", null)]
+    [InlineData("production", "ASPNETCORE_HTTP_PORTS = \"8080\"", "After the next pbm up, instances of ASP.NET Core")]
+    public void Projects_that_the_next_deployment_changes_are_named(string tag, string variable, string? change) => AssertChange(
+        change, Job("web", task: $"meta {{ build = \"Web/Web.csproj\" }}\nenv {{ {variable} }}", image: $"localhost:4646/default/web:{tag}"));
+
+    [Fact]
+    public void A_compose_project_is_named_with_its_ports_that_are_not_public()
+    {
+        var job = Job("shop", """
+            network {
+              port "a" { to = 80 }
+              port "b" { to = 8080 }
+            }
+            service {
+              name     = "shop"
+              port     = "a"
+              provider = "nomad"
+              meta     = { hostnames = "web", ingress = "tcp://:80" }
+            }
+            """);
+
+        var places = UpgradeRules.Check(new UpgradeSubject([job]), Release.WithImages).SelectMany(finding => finding.Places);
+
+        Assert.Equal(["job shop, group \"g\", port 8080", "job shop, its compose project"], places);
+    }
+
+    [Theory]
+    [InlineData("0.1.2", "7e0c7016")]
+    [InlineData("7e0c7016", "7e0c7016")]
+    [InlineData("a76ec8be", "a76ec8be")]
+    [InlineData("0.2.1140", "7173723f")]
+    [InlineData("0.0.9", null)]
+    public void A_release_is_named_by_number_or_by_commit(string name, string? commit) => Assert.Equal(commit, Release.Find(name)?.Commit);
 
     [Fact]
     public void A_job_that_loses_the_address_of_a_namesake_is_named()
@@ -47,13 +91,13 @@ public sealed class UpgradeCheckSpecs
         const string Service = "network {\nport \"http\" {}\n}\nservice {\nname = \"shop\"\nport = \"http\"\nprovider = \"nomad\"\n";
         var jobs = new UpgradeSubject([Job("blue", Service + "meta { ingress = \"shop.example.com\" }\n}"), Job("green", Service + "}")]);
 
-        Assert.Equal(["job green, service \"shop\""], Assert.Single(UpgradeRules.Check(jobs, "7e0c7016")).Places);
+        Assert.Equal(["job green, service \"shop\""], Assert.Single(UpgradeRules.Check(jobs, Release.WithImages)).Places);
     }
 
     [Theory]
     [InlineData("fb573ba7f00d", 2, "job -namespace shop web, task \"t\"")]
     [InlineData("7e0c7016f00d", 0, "None of the checked jobs and settings has a known difference")]
-    [InlineData("7173723ff00d", 0, "changes since release 7173723f")]
+    [InlineData("7173723ff00d", 0, "changes since release 0.1.3")]
     [InlineData("", 2, "The agent names no known release")]
     public async Task Only_changes_since_the_release_of_the_agent_are_shown(string revision, int exitCode, string text)
     {
@@ -85,7 +129,7 @@ public sealed class UpgradeCheckSpecs
 
     private static void AssertChange(string? change, Job job)
     {
-        var findings = UpgradeRules.Check(new UpgradeSubject([job]), "fb573ba7");
+        var findings = UpgradeRules.Check(new UpgradeSubject([job]), Release.WithRaft);
         if (change is null) Assert.Empty(findings);
         else Assert.StartsWith(change, Assert.Single(findings).Change, StringComparison.Ordinal);
     }

@@ -31,6 +31,9 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
             Assert.Equal(before, await ReadStateAsync());
             await ExpectAsync(0, "✓ c runs", [.. upgrade, Builds.Package]);
             await ExpectAsync(0, "All nodes (3) are ready", "doctor");
+            before = await ReadStateAsync();
+            await ExpectAsync(1, "add -allow-downgrade", [.. upgrade, Builds.ReleasedPackage]);
+            Assert.Equal(before, await ReadStateAsync());
         });
     }
 

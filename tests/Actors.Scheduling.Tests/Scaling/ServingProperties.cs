@@ -23,7 +23,12 @@ public class ServingProperties
     private enum Happening { Load, Quiet, Sicken, Recover, Crash, ScaleByHand, Update, BrokenUpdate, DelayStarts, Hang }
 
     [Fact]
-    public void A_service_keeps_its_last_healthy_instance_and_a_due_command_runs_or_is_reported() =>
+    public void A_service_keeps_its_last_healthy_instance_and_a_due_command_runs_or_is_reported() => PlayHistories(seed: null, count: 300);
+
+    [Fact]
+    public void A_healthy_canary_of_a_failed_deployment_stays_while_nothing_else_serves() => PlayHistories(seed: "b1kqWy-Q7aY1", count: 1);
+
+    private static void PlayHistories(string? seed, int count) =>
         Gen.Select(ScenarioGen, Gen.Select(Gen.Enum<Happening>(), Gen.Int[0, 500]).Array[1, 25]).Sample(
             (scenario, steps) =>
             {
@@ -31,7 +36,8 @@ public class ServingProperties
                 foreach (var (kind, number) in steps) history.Play(kind, number);
                 history.Finish();
             },
-            iter: 300);
+            seed: seed,
+            iter: count);
 
     /// <param name="WaitsForCatalog">It starts after a service of another job, which scales to zero.</param>
     private sealed record Scenario(int Min, int Canaries, bool WaitsForCatalog);

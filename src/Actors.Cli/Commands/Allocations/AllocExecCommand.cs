@@ -90,7 +90,7 @@ internal static class AllocExecCommand
         var task = await AllocationArgument.TaskAsync(invocation, api, id, named).ConfigureAwait(false);
         var isNew = invocation.Flags.IsOn("new");
         if (isNew && !await api.Allocations.CanRunInNewContainerAsync(invocation.Cancellation).ConfigureAwait(false))
-            throw new CommandFailedException("The server would ignore -new, and use the live container. -new needs Actors 0.2.0 or release 7173723f.");
+            throw new CommandFailedException("The server would ignore -new, and use the live container. -new needs Actors 0.1.3 or later.");
         return await TalkAsync(invocation, OpenAsync).ConfigureAwait(false);
 
         Task<WebSocket> OpenAsync(bool tty) => api.Allocations.OpenExecAsync(id, new ExecRequest(task, words, isNew, tty), invocation.Cancellation);

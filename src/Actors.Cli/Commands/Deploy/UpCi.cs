@@ -138,7 +138,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
             variables,
             [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), .. paths])
         {
-            Download = home is { Length: > 0 } ? $"{home}/releases/download/v{AgentVersion.Current.Split('+')[0]}/pbm-linux-x64.tar.gz" : null,
+            Download = home is { Length: > 0 } ? $"{home}/releases/download/v{AgentVersion.Number}/pbm-linux-x64.tar.gz" : null,
             Authority = invocation.Setting("ca-cert") is { } file ? PemFiles.ReadCertificates(invocation.Cli.FullPath(file)) : "",
         };
     }

@@ -18,6 +18,7 @@ internal static class MachineCommands
     private static readonly Flag[] InstallFlags =
     [
         Flag.List("package", "path", "Debian package to install. Can be repeated, once for each architecture. Default: that of this version."),
+        Flag.Switch("allow-downgrade", "Install the package also on machines that have a later version."),
         Flag.Text("config", "path", $"HOCON file with further settings for all agents. It becomes /etc/actors/{SiteFiles.AllFile}."),
         Flag.Text("server-config", "path", $"HOCON file with settings for servers only, such as backups. It becomes /etc/actors/{SiteFiles.ServersFile}."),
         Confirmation.Yes,
@@ -175,6 +176,7 @@ internal static class MachineCommands
             Interface = invocation.Flags.Text("interface"),
             WantsMesh = invocation.Flags.Choice("mesh"),
             Packages = [.. invocation.Flags.List("package").Select(invocation.Cli.FullPath)],
+            AllowsDowngrade = invocation.Flags.IsOn("allow-downgrade"),
             ReleaseUrl = invocation.Cli.Variable(SetupSession.ReleaseVariable),
         };
         try

@@ -1,3 +1,4 @@
+using Actors.Agent;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Contexts;
 using Actors.Cli.Commands.Nodes;
@@ -17,6 +18,8 @@ internal sealed class TerminalSetupHost(Invocation invocation) : ISetupHost
     public TimeProvider Time => _cli.Time;
 
     public ContextStore Contexts => new(_cli.Variable);
+
+    public string Version => AgentVersion.Number;
 
     public bool CanPrompt => _cli.IsInteractive;
 

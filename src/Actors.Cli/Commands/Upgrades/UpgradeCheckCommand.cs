@@ -26,7 +26,7 @@ internal static class UpgradeCheckCommand
         "",
         Description,
         [
-            Flag.Text("from", "release", $"Earliest release in the region: {string.Join(", ", UpgradeRules.Releases)}. Default: that of the agent."),
+            Flag.Text("from", "release", $"Earliest release in the region: {Release.Numbers}, or its commit. Default: that of the agent."),
             Flag.List("config", "path", "Configuration file or directory of an agent to check as well. Can be repeated."),
             Flag.Switch("verbose", $"List all places of a change, not only the first {MaxPlacesShown}."),
             Flag.Switch("json", "Show the result as JSON."),
@@ -37,16 +37,15 @@ internal static class UpgradeCheckCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
-        var given = invocation.Flags.Text("from");
-        if (given is not null && !UpgradeRules.Releases.Contains(given))
-            throw new UsageException($"-from: found \"{given}\", expected one of {string.Join(", ", UpgradeRules.Releases)}");
+        var given = invocation.Flags.Text("from") is { } name
+            ? Release.Find(name) ?? throw new UsageException($"-from: found \"{name}\", expected one of {Release.Numbers}")
+            : null;
         var (settings, problems) = ReadConfiguration(invocation);
 
         using var api = new ApiClient(invocation);
         var agent = (await api.Agent.GetSelfAsync(invocation.Cancellation).ConfigureAwait(false)).Config ?? new();
-        var revision = agent.Version?.Revision ?? "";
-        var known = given ?? UpgradeRules.Releases.FirstOrDefault(release => revision.StartsWith(release, StringComparison.Ordinal));
-        var from = known ?? UpgradeRules.Releases[0];
+        var known = given ?? Release.FindReported(agent.Version?.Version ?? "", agent.Version?.Revision ?? "");
+        var from = known ?? Release.WithRaft;
         var jobs = await ReadJobsAsync(api, invocation.Cancellation).ConfigureAwait(false);
         var hasAccessControl = agent.Acl?.Enabled == true;
         var region = new UpgradeSubject(jobs) { HasAccessControl = hasAccessControl, Settings = settings, ConfigProblems = problems };
@@ -59,7 +58,7 @@ internal static class UpgradeCheckCommand
         else
         {
             var unknown = known is null ? " The agent names no known release; choose one with -from." : "";
-            await invocation.Cli.Out.WriteLineAsync($"Jobs checked for changes since release {from}: {jobs.Count}.{unknown}\n").ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync($"Jobs checked for changes since release {from.Number}: {jobs.Count}.{unknown}\n").ConfigureAwait(false);
             await invocation.Cli.Out.WriteLineAsync(Describe(invocation, findings)).ConfigureAwait(false);
         }
 
@@ -121,10 +120,11 @@ internal static class UpgradeCheckCommand
         return string.Join('\n', lines);
     }
 
-    private static void Write(Utf8JsonWriter json, string from, int jobs, IReadOnlyList<UpgradeFinding> findings)
+    private static void Write(Utf8JsonWriter json, Release from, int jobs, IReadOnlyList<UpgradeFinding> findings)
     {
         json.WriteStartObject();
-        json.WriteString("From", from);
+        json.WriteString("From", from.Commit);
+        json.WriteString("FromVersion", from.Number);
         json.WriteNumber("Jobs", jobs);
         json.WriteStartArray("Findings");
         foreach (var finding in findings)

@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Ingress;
 using Actors.JobSpec;
 using Actors.Templates;
+using static Actors.Cli.Commands.Upgrades.Release;
 
 namespace Actors.Cli.Commands.Upgrades;
 
@@ -26,10 +27,6 @@ internal sealed record UpgradeFinding(string Change, string Advice, IReadOnlyLis
 /// <summary>The rows of <c>docs/upgrades.md</c> that can be recognized in jobs and settings.</summary>
 internal static class UpgradeRules
 {
-    private const string First = "fb573ba7";
-    private const string Second = "7e0c7016";
-    private const string Third = "7173723f";
-
     private static readonly string[] JsonFunctions =
         ["toJSON", "toJSONPretty", "toUnescapedJSON", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_quote"];
 
@@ -37,58 +34,66 @@ internal static class UpgradeRules
 
     private static readonly Rule[] Rules =
     [
-        new(First, "Quotes inside the values of templates with env = true are removed when the task next starts.", Capitalize(VariableQuotes.Advice),
+        new(WithRaft, "Quotes inside the values of templates with env = true are removed when the task next starts.", Capitalize(VariableQuotes.Advice),
             InJobs(job => JobValidator.Validate(job).Where(found => found.Code == DiagnosticCodes.LostQuotes).Select(found => found.Message))),
-        new(First, "Values that templates with env = true insert lose their quotes too, if they have any.", "Pass them to toJSON.",
+        new(WithRaft, "Values that templates with env = true insert lose their quotes too, if they have any.", "Pass them to toJSON.",
             InTemplates(InsertsUnquotedData)),
-        new(First, "print puts no blank beside a text.", "Write the blanks out, or use printf.",
+        new(WithRaft, "print puts no blank beside a text.", "Write the blanks out, or use printf.",
             InTemplates(template => CallsOf(template).Any(call => call is { Function: "print", Arguments: > 1 }))),
-        new(First, "toJSON writes characters such as + and & without escapes.", "Nothing, if the task reads the file as JSON.",
+        new(WithRaft, "toJSON writes characters such as + and & without escapes.", "Nothing, if the task reads the file as JSON.",
             InTemplates(template => template.Env != true && CallsOf(template).Any(call => JsonFunctions.Contains(call.Function)))),
-        new(First, "meta.after is a start order: new versions wait for the groups and services that it names.", "Rename the key if you mean something else.",
+        new(WithRaft, "meta.after is a start order: new versions wait for the groups and services that it names.",
+            "Rename the key if you mean something else.",
             InGroups((job, group) => job.Type == JobTypes.Service && GroupOrder.NamesOf(job, group).Count > 0)),
-        new(First, "Optional metadata that a dispatch leaves out is empty instead of unset.", "Let scripts test for an empty value.",
+        new(WithRaft, "Optional metadata that a dispatch leaves out is empty instead of unset.", "Let scripts test for an empty value.",
             InJobs(job => job.ParameterizedJob?.MetaOptional.Where(key => !job.Meta.ContainsKey(key)).Select(key => $"key \"{key}\"") ?? [])),
-        new(First, "Tasks of raw_exec inherit only common variables of the agent, such as PATH.", "List others that they need in client.task-environment.",
+        new(WithRaft, "Tasks of raw_exec inherit only common variables of the agent, such as PATH.", "List others that they need in client.task-environment.",
             InTasks(task => task.Driver == "raw_exec")),
-        new(First, "Tasks of raw_exec get HOME, USER and LOGNAME of their user, not of the agent.", "Move their files, or set HOME in env.",
+        new(WithRaft, "Tasks of raw_exec get HOME, USER and LOGNAME of their user, not of the agent.", "Move their files, or set HOME in env.",
             InTasks(task => task is { Driver: "raw_exec", User.Length: > 0 })),
-        new(First, "Docker images with the tag latest are pulled again for each start.", "Use another tag to keep an image.",
+        new(WithRaft, "Docker images with the tag latest are pulled again for each start.", "Use another tag to keep an image.",
             InTasks(task => task.Driver == "docker" && HasLatestTag(ImageOf(task)))),
-        new(First, "/v1/metrics needs a token.", "Give one to Prometheus, or allow its address.",
+        new(WithRaft, "/v1/metrics needs a token.", "Give one to Prometheus, or allow its address.",
             region => region.HasAccessControl ? ["the region has access control"] : []),
-        new(Second, "Ports of groups with mode = \"bridge\" answer other machines, also where Docker, ufw or nftables drop forwarded packets.",
+        new(WithImages, "Ports of groups with mode = \"bridge\" answer other machines, also where Docker, ufw or nftables drop forwarded packets.",
             "Install nftables. To close a static port, add a rule to the chain NOMAD-ADMIN.",
             InGroups((_, group) => group.Networks.Any(network => network.Mode == "bridge" && network.ReservedPorts.Count + network.DynamicPorts.Count > 0))),
-        new(Second, "An address leads only to the jobs that ask for it, not to all services of that name.",
+        new(WithImages, "An address leads only to the jobs that ask for it, not to all services of that name.",
             "Give the address to every job that is to serve it.",
             FindServicesThatLoseAddresses),
-        new(Second, "A task fails if a reference leads to an image of another namespace.", "Write the namespace out, and register the job again.",
+        new(WithImages, "A task fails if a reference leads to an image of another namespace.", "Write the namespace out, and register the job again.",
             InTasks(task => HasReferenceBeforeName(ImageOf(task)))),
-        new(Second, "enabled = false turns a driver off.", "Remove the key where the driver is needed.",
+        new(WithImages, "enabled = false turns a driver off.", "Remove the key where the driver is needed.",
             region => ((string[])["docker", "podman", "exec", "java"])
                 .Where(driver => region.Settings.Client.DriverOptions.GetValueOrDefault(driver)?["enabled"]?.ToString() is "false" or "0")
                 .Select(driver => $"the configuration of the driver {driver}")),
-        new(Second, "volumes.selinuxlabel and gc.dangling_containers.dry_run have their effect.", "Remove the keys that you do not want.",
+        new(WithImages, "volumes.selinuxlabel and gc.dangling_containers.dry_run have their effect.", "Remove the keys that you do not want.",
             region => ((string[])["docker.volumes.selinuxlabel", "podman.volumes.selinuxlabel", "docker.gc.dangling_containers.dry_run"])
                 .Where(key => IneffectiveDriverOptions.IsSet(region.Settings.Client.DriverOptions, key))
                 .Select(key => $"client.drivers.{key}")),
-        new(Third, "A database is refused a second instance on its volume, and other groups get a warning.",
+        new(WithImages, "pbm up -env staging makes .NET programs read appsettings.Staging.json instead of appsettings.Production.json.",
+            "To keep the file, set DOTNET_ENVIRONMENT in env of deploy.hcl.", InTasks(DeployedJobs.MayReadOtherSettings)),
+        new(WithImages, "After the next pbm up, instances of ASP.NET Core get their keys from the region, and start only while their node reaches a server.",
+            "Expect users to be signed out once. To keep keys of your own, set key_ring = false.", InTasks(DeployedJobs.IsAspNet)),
+        new(WithImages, "The next pbm up publishes a port on every node if the compose file names it as in ports: [\"8080\"].",
+            "Write expose for those that must stay private.", InJobs(DeployedJobs.FindPrivatePorts)),
+        new(WithImages, "The next pbm up merges compose.override.yaml and the files of COMPOSE_FILE.", "To read one file only: pbm up -f compose.yaml",
+            InJobs(job => DeployedJobs.IsFromCompose(job) ? ["its compose project"] : [])),
+        new(WithImages, "With server.backups.target, created volumes are backed up each day, and their tasks are frozen for a moment.",
+            "Install restic, and make room in the target. Turn the backup off for volumes that need none.",
+            InGroups((_, group) => group.Volumes.Values.Any(volume => volume.Type == "host"))),
+        new(WithVolumes, "A database is refused a second instance on its volume, and other groups get a warning.",
             "Lower the count and the scaling maximum to 1. If the program can share its files, add meta { single_writer = false } to the group.",
             InGroups((job, group) => VolumeWriters.DescribeSharing(job, group) is not null)),
-        new(Third, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
+        new(WithVolumes, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
             InJobs(job => JobValidator.Validate(job).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message))),
-        new(Third, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
+        new(WithVolumes, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
             region => region.ConfigProblems),
     ];
 
-    /// <summary>The releases whose differences are known, the earliest first.</summary>
-    public static string[] Releases { get; } = [First, Second, Third];
-
-    /// <param name="from">One of <see cref="Releases"/>.</param>
-    public static IReadOnlyList<UpgradeFinding> Check(UpgradeSubject region, string from) =>
+    public static IReadOnlyList<UpgradeFinding> Check(UpgradeSubject region, Release from) =>
     [
-        .. Rules.Where(rule => Array.IndexOf(Releases, rule.Until) >= Array.IndexOf(Releases, from))
+        .. Rules.Where(rule => !rule.Until.IsBefore(from))
             .Select(rule => new UpgradeFinding(rule.Change, rule.Advice, [.. rule.Find(region).Distinct()]))
             .Where(finding => finding.Places.Count > 0),
     ];
@@ -156,5 +161,5 @@ internal static class UpgradeRules
     private static string Capitalize(string advice) => $"{char.ToUpperInvariant(advice[0])}{advice[1..]}.";
 
     /// <param name="Until">The last release with the earlier behaviour.</param>
-    private sealed record Rule(string Until, string Change, string Advice, Func<UpgradeSubject, IEnumerable<string>> Find);
+    private sealed record Rule(Release Until, string Change, string Advice, Func<UpgradeSubject, IEnumerable<string>> Find);
 }

@@ -9,7 +9,7 @@ namespace Actors.Docker.Tests;
 
 /// <summary>The redis task of the first examples of Nomad, as it was written then, and its container as it was shown then.</summary>
 [Collection(EngineCollection.Name)]
-public sealed class SeedRedisTests(EngineFixture engine)
+public sealed class EarlyRedisExampleTests(EngineFixture engine)
 {
     private const string JobFileText = """
         job "example" {

@@ -5,7 +5,7 @@ using Actors.Testing;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>The services of Nomad's first example files are reached from another node, by name and by a stable port.</summary>
-public sealed class SeedServicesJourney
+public sealed class EarlyExamplesJourney
 {
     private const int HttpPort = 4646;
     private const int LinkPort = 4647;
@@ -21,7 +21,7 @@ public sealed class SeedServicesJourney
     [Fact]
     public async Task Services_are_reached_from_another_node()
     {
-        using var folder = new TemporaryFolder("pbm-seeds-");
+        using var folder = new TemporaryFolder("pbm-examples-");
         await using var hosts = await TestHosts.CreateAsync(2);
         await using var first = Start(hosts, 0, folder.At("one"), "one", "-server", "-client", "-cluster-port", "4648");
         using var api = new AgentApi($"{hosts.Address(0)}:{HttpPort}");
