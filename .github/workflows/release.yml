@@ -10,7 +10,8 @@ permissions:
 
 jobs:
   release:
-    runs-on: ubuntu-latest
+    # The native pbm needs a C library that is as new as that of its build.
+    runs-on: ubuntu-22.04
     steps:
       - uses: actions/checkout@v5
         with:
@@ -25,11 +26,13 @@ jobs:
           # From there, "pbm machine init" takes the Debian package of its own version.
           ACTORS_RELEASE_URL: ${{ github.server_url }}/${{ github.repository }}/releases/download/${{ github.ref_name }}
         run: |
-          src/packaging/build deb artifacts amd64
+          src/packaging/build native
+          tar -C "$RUNNER_TEMP" -xf artifacts/pbm_*_linux-x64.tar.xz
+          NativeProgram=$RUNNER_TEMP/pbm src/packaging/build deb artifacts amd64
           src/packaging/build deb artifacts arm64
-          src/packaging/build image
+          NativeProgram=$RUNNER_TEMP/pbm src/packaging/build image
           src/packaging/build zip
-          src/packaging/build nuget
+          NativeProgram=$RUNNER_TEMP/pbm src/packaging/build nuget
           for runtime in win-x64 osx-arm64 linux-x64 linux-arm64; do
             dotnet publish src/Actors.Cli -c Release -r "$runtime" --self-contained true -o "artifacts/pbm-$runtime"
             tar -C artifacts -czf "artifacts/pbm-$runtime.tar.gz" "pbm-$runtime"

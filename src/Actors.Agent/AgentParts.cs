@@ -7,6 +7,7 @@ using Actors.Client.Ingress;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Text;
 using Actors.Drivers.Config;
+using Actors.JobSpec;
 using Actors.Server.Admission;
 using Actors.Server.Hosting;
 using Microsoft.Extensions.DependencyInjection;
@@ -46,7 +47,7 @@ internal static class AgentParts
 
     /// <summary>Checks the <c>config</c> of a task.</summary>
     /// <param name="schema">What a plugin takes; null: the driver is the agent's own.</param>
-    public static IReadOnlyList<DriverConfigFinding> CheckDriverConfig(string driver, string? schema, EquatableMap<ConfigValue> config) =>
+    private static IReadOnlyList<DriverConfigFinding> CheckDriverConfig(string driver, string? schema, EquatableMap<ConfigValue> config) =>
         [.. DriverConfigs.Check(driver, schema, config).Select(p => new DriverConfigFinding(p.Place, p.Message, p.IsWarning))];
 
     /// <summary>Whoever gets hold of the data directory alone, such as a backup of it, cannot read the variables.</summary>

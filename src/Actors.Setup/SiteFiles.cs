@@ -1,11 +1,20 @@
 using System.Net;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Setup;
 
 /// <summary>The settings of agents that the setup depends on, as the given files or the defaults say.</summary>
-public sealed record SiteSettings(string Region, string BridgeSubnet, string? BackupTarget, string? MasterKeyFile)
+public sealed record SiteSettings
 {
-    public required IPNetwork MeshRange { get; init; }
+    public string Region { get; init; } = "global";
+
+    public string BridgeSubnet { get; init; } = DefaultNetworks.Bridge;
+
+    public IPNetwork MeshRange { get; init; } = IPNetwork.Parse(DefaultNetworks.Mesh);
+
+    public string? BackupTarget { get; init; }
+
+    public string? MasterKeyFile { get; init; }
 }
 
 /// <summary>The operator's own configuration. Agents read files by name, so these win over <c>setup.hocon</c>.</summary>

@@ -1,8 +1,10 @@
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
 using YamlDotNet.Serialization;
 
@@ -15,7 +17,9 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
     private const string Timestamp = "timestamp";
 
     private static readonly TimeSpan RegexTimeout = TimeSpan.FromSeconds(1);
-    private static readonly JsonSerializerOptions Compact = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
+    private static readonly JsonSerializerOptions Compact =
+        new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping, TypeInfoResolver = GraphJson.Default };
+
     private static readonly JsonSerializerOptions Pretty = new(Compact) { WriteIndented = true };
 
     private static readonly Dictionary<string, Func<TemplateArguments, object?>> OfConsulTemplate = new(StringComparer.Ordinal)
@@ -63,7 +67,7 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
         ["toJSON"] = a => Json(a.Exactly(1).Value(0)),
         ["toUnescapedJSON"] = a => Json(a.Exactly(1).Value(0)),
         ["toJSONPretty"] = a => Json(a.Exactly(1).Value(0), indented: true),
-        ["toYAML"] = a => new SerializerBuilder().Build().Serialize(Graph(a.Exactly(1).Value(0))!).TrimEnd('\n'),
+        ["toYAML"] = a => WriteYaml(a.Exactly(1).Value(0)),
         ["toLower"] = a => a.Exactly(1).Text(0).ToLowerInvariant(),
         ["toUpper"] = a => a.Exactly(1).Text(0).ToUpperInvariant(),
         ["toTitle"] = a => CultureInfo.InvariantCulture.TextInfo.ToTitleCase(a.Exactly(1).Text(0)),
@@ -150,6 +154,12 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
         }
     }
 
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "It writes only lists, maps and scalars.")]
+    private static string WriteYaml(object? value) => new SerializerBuilder().Build().Serialize(Graph(value)!).TrimEnd('\n');
+
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "It creates only the two collections that are named here, and scalars.")]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor, typeof(Dictionary<object, object>))]
+    [DynamicDependency(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor, typeof(List<object>))]
     private static object? ParseYaml(TemplateArguments a, string text)
     {
         if (text.Length == 0) return new Dictionary<string, object?>();
@@ -174,7 +184,11 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
 
     // .NET escapes all that could mean something in HTML, and emoji too. Where the text is no JSON to its reader, such as a variable in single quotes, the escapes would stay in it.
     internal static string Json(object? value, bool indented = false) =>
-        Escapes().Replace(JsonSerializer.Serialize(Graph(value), indented ? Pretty : Compact), escape => escape.Groups["unit"] is { Success: true, ValueSpan: var unit } ? ((char)ushort.Parse(unit, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)).ToString() : escape.Value);
+        Escapes().Replace(JsonSerializer.Serialize(Graph(value), (indented ? Pretty : Compact).GetTypeInfo(typeof(object))), Unescape);
+
+    private static string Unescape(Match escape) => escape.Groups["unit"] is { Success: true, ValueSpan: var unit }
+        ? ((char)ushort.Parse(unit, NumberStyles.AllowHexSpecifier, CultureInfo.InvariantCulture)).ToString()
+        : escape.Value;
 
     // An escaped backslash is passed over, so that what follows it is no escape.
     [GeneratedRegex(@"\\\\|\\u(?<unit>(?!00[01]|007F|202[89])[0-9A-F]{4})")]
@@ -188,6 +202,16 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
         JsonElement other => TemplateValues.Plain(other),
         IReadOnlyDictionary<string, object?> map => map.ToDictionary(e => e.Key, e => Graph(e.Value), StringComparer.Ordinal),
         IReadOnlyList<object?> list => list.Select(Graph).ToList(),
-        _ => value,
+        null or string or bool or int or long or ulong or double => value,
+        _ => TemplateValues.Show(value),
     };
+
+    [JsonSerializable(typeof(Dictionary<string, object?>))]
+    [JsonSerializable(typeof(List<object?>))]
+    [JsonSerializable(typeof(bool))]
+    [JsonSerializable(typeof(int))]
+    [JsonSerializable(typeof(long))]
+    [JsonSerializable(typeof(ulong))]
+    [JsonSerializable(typeof(double))]
+    private sealed partial class GraphJson : JsonSerializerContext;
 }

@@ -2,6 +2,7 @@ using System.Globalization;
 using Actors.Api.Explaining;
 using Actors.Api.Http;
 using Actors.Api.Sizing;
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;

@@ -4,6 +4,7 @@ using Actors.Api.Tests.Hosting;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
+using Actors.JobSpec;
 using Actors.Server.Admission;
 
 namespace Actors.Api.Tests;

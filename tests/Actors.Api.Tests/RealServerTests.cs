@@ -7,6 +7,7 @@ using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.JobSpec;
 using Actors.Server;
 using Actors.Server.Admission;
 using Actors.Server.Hosting;

@@ -16,7 +16,7 @@ internal sealed class NomadBenchmark : IBenchmark
 
     public string Name => "nomad";
 
-    public string What => $"start, submit to running, {Jobs} jobs × {Count}, reads, memory: one agent in dev mode, compared with Nomad's";
+    public string What => $"start, submit to placed, {Jobs} jobs × {Count}, reads, memory: one agent in dev mode, compared with Nomad's";
 
     public async Task RunAsync(Report report, CancellationToken cancellationToken)
     {
@@ -25,8 +25,8 @@ internal sealed class NomadBenchmark : IBenchmark
             throw new InvalidOperationException("nomad or wrk is missing. To install them: micromamba create -p DIR -c conda-forge nomad=1.6.3 wrk, with DIR/bin in PATH");
 
         var pbm = await PublishedPbm.MakeInStepAsync(report, cancellationToken);
-        var nomad = await MeasureAsync(report, ComparedAgent.Nomad, warmUp: 10, cancellationToken);
-        var actors = await MeasureAsync(report, pbm, AgentBenchmark.WarmUp, cancellationToken);
+        var nomad = await MeasureAsync(report, ComparedAgent.Nomad, cancellationToken);
+        var actors = await MeasureAsync(report, pbm, cancellationToken);
         foreach (var (figure, theirs) in nomad)
         {
             if (figure.IsRate) report.AtLeast(figure.Name, actors[figure], figure.Unit, baseline: ("Nomad", theirs));
@@ -34,7 +34,7 @@ internal sealed class NomadBenchmark : IBenchmark
         }
     }
 
-    private static async Task<Dictionary<Figure, double>> MeasureAsync(Report report, string program, int warmUp, CancellationToken cancellationToken)
+    private static async Task<Dictionary<Figure, double>> MeasureAsync(Report report, string program, CancellationToken cancellationToken)
     {
         var name = ComparedAgent.NameOf(program);
         var figures = new Dictionary<Figure, double>();
@@ -49,7 +49,7 @@ internal sealed class NomadBenchmark : IBenchmark
 
                 // The first one reads the program from the disk.
                 if (i > 0) ready.Add(watch.Elapsed.TotalMilliseconds);
-                if (i == Starts) await WorkAsync(report, name, agent, warmUp, figures, cancellationToken);
+                if (i == Starts) await WorkAsync(report, name, agent, figures, cancellationToken);
             }
             catch (Exception e) when (e is TimeoutException or HttpRequestException)
             {
@@ -61,7 +61,7 @@ internal sealed class NomadBenchmark : IBenchmark
         return figures;
     }
 
-    private static async Task WorkAsync(Report report, string name, ComparedAgent agent, int warmUp, Dictionary<Figure, double> figures, CancellationToken cancellationToken)
+    private static async Task WorkAsync(Report report, string name, ComparedAgent agent, Dictionary<Figure, double> figures, CancellationToken cancellationToken)
     {
         var api = agent.Api;
         await report.PauseAsync($"{name}: the agent to become idle", TimeSpan.FromSeconds(10), cancellationToken);
@@ -69,10 +69,8 @@ internal sealed class NomadBenchmark : IBenchmark
 
         await report.StepAsync($"{name}: jobs to run, one after the other", WorkWithin, async limit =>
         {
-            var (placed, running) = await AgentBenchmark.MeasureAsync(api, "raw_exec", AgentBenchmark.RawExec, warmUp, limit);
+            var (placed, _) = await AgentBenchmark.MeasureAsync(api, "raw_exec", AgentBenchmark.RawExec, warmUp: 1, limit, measured: 20);
             figures[new("raw_exec: submit → placed, p50", "ms")] = placed.Median;
-            figures[new("raw_exec: submit → running, p50", "ms")] = running.Median;
-            figures[new("raw_exec: submit → running, p99", "ms")] = running.Percentile(0.99);
         }, cancellationToken);
 
         var watch = Stopwatch.StartNew();

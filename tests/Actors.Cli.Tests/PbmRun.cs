@@ -28,6 +28,7 @@ internal sealed record PbmRun(int ExitCode, string Output, string Error)
             OpenInput = () => new MemoryStream(inputBytes ?? Encoding.UTF8.GetBytes(input)),
             Variable = name => environment?.GetValueOrDefault(name),
             WorkingDirectory = workingDirectory ?? Environment.CurrentDirectory,
+            AgentCode = new AgentCode(),
             Time = time ?? new FixedTime(),
         };
         var code = await Pbm.RunAsync(args, cli, cancellation);

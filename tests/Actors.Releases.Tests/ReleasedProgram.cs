@@ -14,11 +14,14 @@ internal sealed class ReleasedProgram(string path)
     /// <summary>Everything that the command line and the configuration understand, one line for each command, flag and key.</summary>
     public IReadOnlyList<string> ReadSurface()
     {
-        var commands = (IEnumerable)_program.GetType("Actors.Cli.Commands.Catalogue", true)!.GetField("Entries", Any)!.GetValue(null)!;
+        // Releases up to 7173723f have the commands in pbm itself.
+        const string Catalogue = "Actors.Cli.Commands.Catalogue";
+        var catalogue = _program.GetType(Catalogue) ?? Load("Actors.Commands").GetType(Catalogue, true)!;
+        var commands = (IEnumerable)catalogue.GetField("Entries", Any)!.GetValue(null)!;
 
         // Releases up to fb573ba7 have the schema in pbm itself.
         var schema = _program.GetType("Actors.Cli.Agent.ConfigSchema")
-            ?? AssemblyLoadContext.GetLoadContext(_program)!.LoadFromAssemblyName(new AssemblyName("Actors.Agent")).GetType("Actors.Agent.Configuration.SettingsSchema", true)!;
+            ?? Load("Actors.Agent").GetType("Actors.Agent.Configuration.SettingsSchema", true)!;
         var keys = (IEnumerable)schema.GetProperty("Keys", Any)!.GetValue(null)!;
         return [.. commands.Cast<object>().SelectMany(Command), .. keys.Cast<object>().Select(key => $"key {Text(key, "Path")}: {Text(key, "Expected")}")];
     }
@@ -39,12 +42,15 @@ internal sealed class ReleasedProgram(string path)
         }
     }
 
-    private static IEnumerable<string> Command(object entry)
+    private Assembly Load(string name) => AssemblyLoadContext.GetLoadContext(_program)!.LoadFromAssemblyName(new AssemblyName(name));
+
+    private IEnumerable<string> Command(object entry)
     {
         var name = Text(entry, "Name");
 
         // Releases up to 7173723f have the delegate as a property.
-        var command = entry.GetType().GetMethod("Make", Any)?.Invoke(entry, null) ?? ((Delegate)Member(entry, "Make")!).DynamicInvoke()!;
+        var command = entry.GetType().GetMethod("Make", Any)?.Invoke(entry, [_program.CreateInstance("Actors.Cli.AgentCode")])
+            ?? ((Delegate)Member(entry, "Make")!).DynamicInvoke()!;
         yield return $"command {name}: {Text(command, "MinArguments")} to {Text(command, "MaxArguments")} arguments";
         foreach (var flag in ((IEnumerable)Member(command, "AllFlags")!).Cast<object>())
             yield return $"flag {name} -{Text(flag, "Name")}: {Text(flag, "Kind")}{(Member(flag, "Variable") is string variable ? " or " + variable : "")}";

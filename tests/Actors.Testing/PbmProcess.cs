@@ -58,8 +58,19 @@ public sealed class PbmProcess : IAsyncDisposable
     public static PbmProcess Start(params string[] arguments) => Start(arguments, null);
 
     /// <summary>Starts it with further environment variables.</summary>
-    public static PbmProcess Start(IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment) =>
-        StartProgram("dotnet", ["exec", Program, .. arguments], environment);
+    public static PbmProcess Start(IEnumerable<string> arguments, IReadOnlyDictionary<string, string>? environment)
+    {
+        var words = CommandLineOf([.. arguments]);
+        return StartProgram(words[0], words[1..], environment);
+    }
+
+    /// <summary>Commands use the native program if the build has one. Agents run in the shared runtime, which the tests know how to watch.</summary>
+    public static string[] CommandLineOf(string[] arguments)
+    {
+        var native = Path.Combine(Path.GetDirectoryName(Program)!, "pbm-native");
+        var isNative = File.Exists(native) && arguments is not ["agent" or "quickstart" or "proxy" or "bench", ..];
+        return isNative ? [native, .. arguments] : ["dotnet", "exec", Program, .. arguments];
+    }
 
     /// <summary>Starts a <c>pbm</c> that lies elsewhere.</summary>
     /// <param name="program">The program.</param>

@@ -1,6 +1,6 @@
 using System.Globalization;
-using Actors.Agent.Hocon;
 using Actors.Contracts.Jobs;
+using Actors.Hocon;
 
 namespace Actors.Agent.Configuration;
 

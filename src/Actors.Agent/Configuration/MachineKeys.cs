@@ -1,4 +1,4 @@
-using Actors.Agent.Hocon;
+using Actors.Hocon;
 using Actors.Operations.Capacity;
 using Actors.Server.Machines;
 

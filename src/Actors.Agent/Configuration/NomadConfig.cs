@@ -1,5 +1,5 @@
-using Actors.Agent.Hocon;
 using Actors.Contracts.Text;
+using Actors.Hocon;
 
 namespace Actors.Agent.Configuration;
 

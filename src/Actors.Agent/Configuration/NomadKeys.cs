@@ -1,5 +1,5 @@
 using System.Globalization;
-using Actors.Agent.Hocon;
+using Actors.Hocon;
 
 namespace Actors.Agent.Configuration;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using Actors.Agent.Hocon;
 using Actors.Contracts.Text;
+using Actors.Hocon;
 using Actors.Machine;
 
 namespace Actors.Agent.Configuration;

@@ -10,7 +10,6 @@ using Actors.Cli.Terminal;
 using Actors.Client.Services;
 using Actors.Connection;
 using Actors.Contracts;
-using Actors.Web.Parts;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Cli.Quickstart;

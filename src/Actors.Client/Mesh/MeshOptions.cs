@@ -1,4 +1,5 @@
 using System.Net;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Client.Mesh;
 
@@ -18,7 +19,7 @@ public sealed record MeshOptions
     public MeshMode Mode { get; init; }
 
     /// <summary>The addresses of all nodes. Tailscale and some providers use 100.64.0.0/10.</summary>
-    public IPNetwork Range { get; init; } = IPNetwork.Parse("10.212.0.0/16");
+    public IPNetwork Range { get; init; } = IPNetwork.Parse(DefaultNetworks.Mesh);
 
     /// <summary>Another VPN may have WireGuard's usual 51820.</summary>
     public int Port { get; init; } = 4651;

@@ -1,4 +1,5 @@
 using System.Net;
+using Actors.Contracts.Nodes;
 
 namespace Actors.Client.Networks;
 
@@ -15,7 +16,7 @@ public sealed record NetworkOptions
     public string BridgeName { get; init; } = "nomad";
 
     /// <summary>The addresses of that bridge and of what is connected to it.</summary>
-    public string BridgeSubnet { get; init; } = "172.26.64.0/20";
+    public string BridgeSubnet { get; init; } = DefaultNetworks.Bridge;
 
     /// <summary>Whether what is connected to the bridge can reach itself by a mapped port of the host.</summary>
     public bool BridgeHairpin { get; init; }

@@ -19,8 +19,13 @@ public sealed class EquatableCollectionConverterFactory : JsonConverterFactory
     /// <inheritdoc />
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor, typeof(EquatableListConverter<>))]
     [DynamicDependency(DynamicallyAccessedMemberTypes.PublicParameterlessConstructor, typeof(EquatableMapConverter<>))]
+    [UnconditionalSuppressMessage("AOT", "IL3050", Justification = "Classes share their code, and the structs have converters that are named here.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2055", Justification = "The converters do not reflect on their elements.")]
     public override JsonConverter CreateConverter(Type typeToConvert, JsonSerializerOptions options)
     {
+        if (typeToConvert == typeof(EquatableList<int>)) return new EquatableListConverter<int>();
+        if (typeToConvert == typeof(EquatableList<EvaluationId>)) return new EquatableListConverter<EvaluationId>();
+        if (typeToConvert == typeof(EquatableMap<int>)) return new EquatableMapConverter<int>();
         var converter = typeToConvert.GetGenericTypeDefinition() == typeof(EquatableList<>)
             ? typeof(EquatableListConverter<>)
             : typeof(EquatableMapConverter<>);

@@ -1,4 +1,5 @@
 using System.Collections.Frozen;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
 using System.Text.Json;
 using System.Text.Json.Serialization;
@@ -52,6 +53,8 @@ internal static class Features
     /// <summary>Options that write the JSON of a context, but not what is missing.</summary>
     public static JsonSerializerOptions Omitting(JsonSerializerContext context) => new(context.Options) { TypeInfoResolver = context.WithAddedModifier(OmitMissing) };
 
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = "Only agents ask for it, and they are not trimmed.")]
+    [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = "As above.")]
     private static FrozenSet<string> FindAll() => typeof(Features).Assembly.GetTypes()
         .SelectMany(type => type.GetProperties(BindingFlags.Public | BindingFlags.Instance | BindingFlags.DeclaredOnly).Prepend<MemberInfo>(type))
         .Where(member => member.IsDefined(typeof(FeatureAttribute), inherit: false))

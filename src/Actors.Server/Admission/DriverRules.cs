@@ -19,27 +19,5 @@ internal sealed class DriverRules(DriverConfigCheck? check)
     /// <param name="job">The job, canonical.</param>
     /// <param name="locate">Finds the place of a path in the source.</param>
     public IEnumerable<Diagnostic> Check(RegionState state, Job job, Func<string, SourceSpan?>? locate) =>
-        check is null ? [] : Check(check, driver => _schemas.Of(state, driver), job, locate);
-
-    /// <summary>The same without a region, if the drivers are those that every agent has.</summary>
-    public static IEnumerable<Diagnostic> Check(DriverConfigCheck check, Job job, Func<string, SourceSpan?>? locate) => Check(check, _ => [null], job, locate);
-
-    private static IEnumerable<Diagnostic> Check(DriverConfigCheck check, Func<string, IReadOnlyList<string?>> schemasOf, Job job, Func<string, SourceSpan?>? locate)
-    {
-        var schemas = job.TaskGroups.SelectMany(g => g.Tasks).Select(t => t.Driver).Distinct(StringComparer.Ordinal).ToDictionary(d => d, schemasOf, StringComparer.Ordinal);
-        foreach (var (g, group) in job.TaskGroups.Index())
-        {
-            foreach (var (t, task) in group.Tasks.Index())
-            {
-                var findings = schemas[task.Driver].Select(schema => check(task.Driver, schema, task.Config)).MinBy(found => found.Count(f => !f.IsWarning));
-                foreach (var finding in findings ?? [])
-                {
-                    var path = $"TaskGroups[{g}].Tasks[{t}].{char.ToUpperInvariant(finding.Place[0])}{finding.Place[1..]}";
-                    yield return new Diagnostic(
-                        finding.IsWarning ? DiagnosticSeverity.Warning : DiagnosticSeverity.Error, DiagnosticCodes.DriverConfig,
-                        $"task \"{task.Name}\" of group \"{group.Name}\": {finding.Place} ({task.Driver}): {finding.Message}", locate?.Invoke(path), path);
-                }
-            }
-        }
-    }
+        check is null ? [] : DriverConfigRules.Check(check, driver => _schemas.Of(state, driver), job, locate);
 }

@@ -94,10 +94,6 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
     public IEnumerable<Diagnostic> CheckSpecification(RegionState state, Job job, Func<string, SourceSpan?>? locate = null) =>
         [.. JobValidator.Validate(job, locate), .. _drivers.Check(state, job, locate), .. ScalingReport.CheckPolicies(job)];
 
-    /// <summary>Checks the <c>config</c> of a job's tasks without a region, as if all nodes had the drivers that every agent has.</summary>
-    /// <param name="job">The job, canonical.</param>
-    public static IEnumerable<Diagnostic> CheckDriverConfig(DriverConfigCheck check, Job job, Func<string, SourceSpan?>? locate) => DriverRules.Check(check, job, locate);
-
     private Decision Register(RegionState state, JobState? known, RegisterJob command, DecisionContext context)
     {
         if (command.Job is null)

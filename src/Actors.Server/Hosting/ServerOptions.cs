@@ -1,4 +1,5 @@
 using Actors.Contracts.Text;
+using Actors.JobSpec;
 using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Backups;

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Nodes;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using Actors.Api.Http;
+using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
 using Actors.Web.Allocations;

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.State;
 using Actors.Web.Access;

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Services;
 using Actors.State;
 using Actors.Web.Access;

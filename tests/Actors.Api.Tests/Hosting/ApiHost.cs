@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json;
 using Actors.Api.Access;
 using Actors.Api.Hosting;
+using Actors.JobSpec;
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;

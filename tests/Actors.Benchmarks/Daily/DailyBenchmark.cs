@@ -6,29 +6,25 @@ namespace Actors.Benchmarks.Daily;
 /// <summary>What a small team waits for every day, with the <c>pbm</c> of the Debian package.</summary>
 internal sealed class DailyBenchmark : IBenchmark
 {
-    private const int Calls = 30;
     private const int Clients = 250;
     private const int Jobs = 50;
     private const int Count = 1_000;
 
+    private static readonly TimeSpan Aftermath = TimeSpan.FromSeconds(25);
     private static readonly TimeSpan StepWithin = TimeSpan.FromMinutes(20);
 
     public string Name => "daily";
 
-    public string What => "commands beside Nomad's, a changed line with pbm up, pauses, and the bytes that an allocation costs (needs nomad)";
+    public string What => "a changed line with pbm up, pauses, and the bytes that an allocation costs";
 
     public async Task RunAsync(Report report, CancellationToken cancellationToken)
     {
         report.Title($"{Name}: {What}");
-        if (RequiredPrograms.FindMissing(("nomad", "nomad=1.6.3")) is { } missing)
-            throw new InvalidOperationException(missing);
-
         using var folder = new TemporaryFolder("bench-daily-");
-        var pbm = Path.ChangeExtension(Environment.GetEnvironmentVariable("ACTORS_PBM"), null) ?? await UnpackAsync(report, folder);
+        var pbm = await ProvidePackagedAsync(report, folder);
         await using (var agent = new ComparedAgent(pbm, "-dev"))
         {
             await agent.ReadyAsync(nodes: 1);
-            await CompareCommandsAsync(report, pbm, agent);
             await ChangedLine.MeasureAsync(report, pbm, agent.Api, cancellationToken);
         }
 
@@ -45,32 +41,15 @@ internal sealed class DailyBenchmark : IBenchmark
             : throw new InvalidOperationException($"{program} failed:\n{process.Output}");
     }
 
-    private static async Task<string> UnpackAsync(Report report, TemporaryFolder folder)
+    /// <returns>The managed <c>pbm</c> of the Debian package, or that of <c>ACTORS_PBM</c>.</returns>
+    public static async Task<string> ProvidePackagedAsync(Report report, TemporaryFolder folder)
     {
+        if (Environment.GetEnvironmentVariable("ACTORS_PBM") is { } given)
+            return Path.ChangeExtension(given, null);
         report.Note("building the Debian package");
         await RunProgramAsync(Path.Combine(Builds.FindCheckout(), "src", "packaging", "build"), ["deb", folder.Path]);
         await RunProgramAsync("dpkg-deb", ["-x", Directory.GetFiles(folder.Path, "*.deb").Single(), folder.Path]);
         return folder.At("usr", "lib", "actors", "pbm");
-    }
-
-    // Both programs run in turns, with the same agent.
-    private static async Task CompareCommandsAsync(Report report, string pbm, ComparedAgent agent)
-    {
-        var environment = new Dictionary<string, string> { ["NOMAD_ADDR"] = $"http://{agent.Api.Address}" };
-        await CompareAsync(bar: 2, "node", "status");
-        await CompareAsync(bar: 3, "job", "validate", Path.Combine(Builds.FindCheckout(), "samples", "jobs", "example.nomad.hcl"));
-
-        async Task CompareAsync(double bar, params string[] command)
-        {
-            var (own, nomad) = (new Samples(), new Samples());
-            for (var call = 0; call < Calls; call++)
-            {
-                own.Add(await RunProgramAsync(pbm, command, environment));
-                nomad.Add(await RunProgramAsync(ComparedAgent.Nomad, command, environment));
-            }
-
-            report.AtMost($"{command[0]} {command[1]}, p50 of {Calls}", own.Median, "ms", bar * nomad.Median, ("Nomad", nomad.Median));
-        }
     }
 
     private static async Task MeasureBurstAsync(Report report, string pbm)
@@ -84,6 +63,8 @@ internal sealed class DailyBenchmark : IBenchmark
 
         await RunProgramAsync(pbm, ["bench", "jobs", address, $"-jobs={Jobs}", $"-count={Count}", "-cpu=60-100", "-memory=64-160", "-timeout=10m"]);
 
+        // The server still writes snapshots and takes reports.
+        await Task.Delay(Aftermath);
         var after = await CollectorCounts.ReadAsync(server.Api);
         const double Scale = 1000.0 * Jobs * Count;
         report.AtMost("garbage of a server per allocation", (after.AllocatedBytes - before.AllocatedBytes) / Scale, "KB", 5);

@@ -1,4 +1,5 @@
 using Actors.Cli.Commands;
+using Actors.Cli.Commands.Jobs;
 
 namespace Actors.Cli.Tests.CommandLine;
 
@@ -80,7 +81,7 @@ public sealed class CommandSpecs
         var run = await PbmRun.InProcessAsync([.. name.Split(' '), "-help"]);
         Assert.Equal(0, run.ExitCode);
         Assert.Contains("Usage: pbm ", run.Output, StringComparison.Ordinal);
-        var command = Catalogue.Find(name.Split(' ')).Entry!.Make();
+        var command = Catalogue.Find(name.Split(' ')).Entry!.Make(new AgentCode());
         foreach (var flag in command.AllFlags.Where(flag => flag.Name != "h"))
             Assert.Contains($"  -{flag.Name}", run.Output, StringComparison.Ordinal);
         Assert.Equal(command.AllFlags.Count, command.AllFlags.Select(flag => flag.Name).Distinct().Count());
@@ -129,10 +130,10 @@ public sealed class CommandSpecs
     public async Task Every_sample_is_a_valid_job()
     {
         using var folder = new Testing.TemporaryFolder("pbm-samples-");
-        foreach (var name in Quickstart.Samples.Names)
+        foreach (var name in Samples.Names)
         {
             var file = Path.Combine(folder.Path, name + ".nomad.hcl");
-            await File.WriteAllTextAsync(file, Quickstart.Samples.Find(name));
+            await File.WriteAllTextAsync(file, Samples.Find(name));
             var valid = await PbmRun.InProcessAsync(["validate", file]);
             Assert.True(valid.ExitCode == 0, $"{name}: {valid.Error}");
         }

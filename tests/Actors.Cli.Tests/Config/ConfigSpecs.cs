@@ -1,10 +1,10 @@
 using Actors.Agent;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Agents;
 using Actors.Cli.Quickstart;
 using Actors.Cli.Terminal;
+using Actors.Hocon;
 using Actors.Server.Hosting;
 using Actors.Testing;
 using Microsoft.Extensions.Logging;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
+using Actors.Hocon;
 using Actors.JobSpec;
 using Actors.Templates;
 

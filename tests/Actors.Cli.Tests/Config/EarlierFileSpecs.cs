@@ -1,7 +1,7 @@
 using System.Text;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Cli.Tests.Commands;
+using Actors.Hocon;
 using Actors.Machine;
 using Actors.Testing;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
+using Actors.Hocon;
 using Actors.Testing;
 using CsCheck;
 

@@ -1,7 +1,7 @@
 using System.Text.Json.Nodes;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Drivers.Docker;
+using Actors.Hocon;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Config;

@@ -3,10 +3,10 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Text.Json.Serialization;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Client.Hosting;
 using Actors.Drivers.Docker;
 using Actors.Drivers.Isolation;
+using Actors.Hocon;
 
 namespace Actors.Cli.Tests.Config;
 

@@ -55,7 +55,7 @@ public sealed partial class ManualSpecs
         if (Catalogue.Find(words) is not ({ } entry, var used))
             return words is ["help", ..] || words[0].Contains(':') || Catalogue.Within(string.Join(' ', words)).Count > 0;
 
-        var command = entry.Make();
+        var command = entry.Make(new AgentCode());
         var own = words.Skip(used).TakeWhile(word => word != "--");
         var flags = own.Select(word => FlagName().Match(word)).Where(flag => flag.Success).Select(flag => flag.Groups[1].Value);
         return command.FlagsFirst || flags.All(name => command.AllFlags.Any(flag => flag.Name == name));

@@ -23,14 +23,14 @@ public sealed class ReferenceSpecs
         foreach (var (title, commands) in HelpTopics.All)
             page.Append($"- {title}: {string.Join(", ", commands.Select(command => $"[{command.Name}](#pbm-{command.Name})"))}\n");
 
-        var general = Catalogue.Find(["status"]).Entry!.Make().GeneralFlags.Where(flag => flag.Name != "h");
+        var general = Catalogue.Find(["status"]).Entry!.Make(new AgentCode()).GeneralFlags.Where(flag => flag.Name != "h");
         page.Append("\n## General options\n\nAll commands that talk to an agent have these.\n").Append(Table(general));
         foreach (var (name, summary) in HelpTopics.All.SelectMany(topic => topic.Commands))
         {
             var own = Catalogue.All.FirstOrDefault(entry => entry.Name == name);
-            page.Append($"\n## pbm {name}\n").Append(own is null ? $"\n{summary}.\n" : Describe(own.Make(), name));
+            page.Append($"\n## pbm {name}\n").Append(own is null ? $"\n{summary}.\n" : Describe(own.Make(new AgentCode()), name));
             foreach (var entry in Catalogue.All.Where(entry => entry.Name.StartsWith($"{name} ", StringComparison.Ordinal)))
-                page.Append($"\n### pbm {entry.Name}\n").Append(Describe(entry.Make(), entry.Name));
+                page.Append($"\n### pbm {entry.Name}\n").Append(Describe(entry.Make(new AgentCode()), entry.Name));
         }
 
         AssertCurrent("commands.md", page.ToString());

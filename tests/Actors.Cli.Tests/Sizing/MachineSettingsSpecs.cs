@@ -1,5 +1,5 @@
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
+using Actors.Hocon;
 
 namespace Actors.Cli.Tests.Sizing;
 

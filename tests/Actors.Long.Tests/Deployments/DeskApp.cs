@@ -160,7 +160,7 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     public PbmProcess StartPbm(string[] arguments)
     {
         _user["NOMAD_ADDR"] = $"https://{region.Address(region.Entrance)}:4646";
-        return PbmProcess.StartProgram("env", ["-C", _folder.Path, "dotnet", "exec", PbmProcess.Program, .. arguments], _user);
+        return PbmProcess.StartProgram("env", ["-C", _folder.Path, .. PbmProcess.CommandLineOf([.. arguments])], _user);
     }
 
     public Task<string> ReadAsync(string path) => _http.GetStringAsync(new Uri(Sites[region.Entrance] + path));

@@ -39,6 +39,8 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
         systemctl start actors
         """;
 
+    private const string Fill = "cat /dev/zero >>/var/lib/actors/filler";
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(6);
 
     [Fact]
@@ -51,7 +53,7 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
         await OutageAsync(alerts, "Database db refuses the password", ChangePasswordAsync, RunNamedCommandAsync);
         await database.RunAsync("systemctl disable actors; sync");
         await OutageAsync(alerts, $"Node {database.Name} ", database.CutPowerAsync, BootAsync);
-        await OutageAsync(alerts, $"The disk of node {database.Name} is full", FillDiskAsync, _ => database.RunAsync("rm /var/lib/actors/filler"));
+        await OutageAsync(alerts, $"The disk of node {database.Name} is full", FillDiskAsync, FreeDiskAsync);
         await ExpectAsync(0, "Npgsql.", "logs", "-env", "production", "-since", "1d", "-search", "fail:", "-n", "30");
         Assert.True(alerts.Heartbeats > 10, $"{alerts.Heartbeats} heartbeats have arrived");
 
@@ -70,7 +72,10 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
             await database.RunAsync(OwnDisk);
         }
 
-        Task FillDiskAsync() => database.RunAsync("cat /dev/zero >/var/lib/actors/filler || true");
+        // As a log that keeps growing, it also takes what the agent frees.
+        Task FillDiskAsync() => database.RunAsync($"{Fill} || true; systemd-run --unit=filler sh -c 'while :; do {Fill}; sleep 0.2; done'");
+
+        Task FreeDiskAsync(string alert) => database.RunAsync("systemctl stop filler; rm /var/lib/actors/filler");
     }
 
     private async Task OutageAsync(AlertReceiver alerts, string cause, Func<Task> breakSite, Func<string, Task> repair)

@@ -41,7 +41,7 @@ public sealed class Laptop
 
     public PbmProcess Start(params string[] arguments) => WorkingFolder is null
         ? PbmProcess.Start(arguments, _environment)
-        : PbmProcess.StartProgram("env", ["-C", WorkingFolder, "dotnet", "exec", PbmProcess.Program, .. arguments], _environment);
+        : PbmProcess.StartProgram("env", ["-C", WorkingFolder, .. PbmProcess.CommandLineOf(arguments)], _environment);
 
     public async Task<(int ExitCode, string Output)> TryRunAsync(params string[] arguments)
     {

@@ -1,12 +1,12 @@
 using System.Text.Json.Nodes;
 using Actors.Agent;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Agent.Runtime;
 using Actors.Agent.Security;
 using Actors.Api.Telemetry;
 using Actors.Cli.CommandLine;
 using Actors.Drivers.Mock;
+using Actors.Hocon;
 using Actors.Machine;
 using Actors.Server.Hosting;
 using Actors.Server.Storage;
@@ -86,7 +86,7 @@ internal static class AgentCommand
         if (settings is { ServerEnabled: true, IsStorageChosen: false, DataDir: { } dataDir, Server.Storage.Kind: StorageKind.Sqlite } && await StorageSetup.IsOnlyMemberAsync(dataDir).ConfigureAwait(false))
             settings = settings with { Server = settings.Server with { Storage = settings.Server.Storage with { Kind = StorageKind.Raft } } };
         if (settings is { ServerEnabled: true, Dev: false })
-            CollectorSettings.Ensure(typeof(Pbm).Assembly);
+            CollectorSettings.Ensure(typeof(Program).Assembly);
 
         // The process may have begun anew until here.
         foreach (var warning in warnings.Concat(IneffectiveSettings.Find(settings)))

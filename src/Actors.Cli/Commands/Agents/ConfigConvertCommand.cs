@@ -1,6 +1,6 @@
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
+using Actors.Hocon;
 
 namespace Actors.Cli.Commands.Agents;
 

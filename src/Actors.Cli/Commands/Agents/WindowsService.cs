@@ -42,7 +42,7 @@ internal sealed class WindowsService(string[] arguments) : ServiceBase
             Console.SetOut(log);
             Console.SetError(log);
             AppDomain.CurrentDomain.UnhandledException += (_, crash) => log.WriteLine(crash.ExceptionObject);
-            code = await Pbm.RunAsync(arguments, CliContext.OfProcess(), _stop.Token).ConfigureAwait(false);
+            code = await Pbm.RunAsync(arguments, CliContext.OfProcess(new AgentCode()), _stop.Token).ConfigureAwait(false);
         }
         catch (Exception e)
         {

@@ -76,7 +76,7 @@ internal static class BenchClientsCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         // The simulator shares the processor with the servers that it measures, and needs up to a fifth less of it this way.
-        CollectorSettings.Ensure(typeof(Pbm).Assembly, inBackground: false);
+        CollectorSettings.Ensure(typeof(Program).Assembly, inBackground: false);
 
         // Without it, what the servers send waits behind the work of thousands of simulated clients for up to 10 s. It would look like the servers' fault.
         InlineSockets.Use();

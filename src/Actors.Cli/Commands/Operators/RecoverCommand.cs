@@ -1,8 +1,8 @@
 using Actors.Agent;
 using Actors.Agent.Configuration;
-using Actors.Agent.Hocon;
 using Actors.Cli.CommandLine;
 using Actors.Cli.Terminal;
+using Actors.Hocon;
 using Actors.Server.Backups;
 using Actors.State.Volumes;
 

@@ -1,0 +1,11 @@
+using System.Reflection;
+
+namespace Actors.Cli;
+
+internal static class ProgramVersion
+{
+    /// <summary>The number, and after a "+" the commit if the build named it.</summary>
+    public static string Current => typeof(ProgramVersion).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!.InformationalVersion;
+
+    public static string Number => Current.Split('+')[0];
+}

@@ -1,0 +1,33 @@
+using Actors.Cli;
+using Actors.Cli.Commands;
+using Actors.Cli.Terminal;
+
+namespace Actors.Native;
+
+/// <summary>The entry point of the native <c>pbm</c>, which has the commands that talk to a region.</summary>
+internal static class Program
+{
+    private const string Missing = """
+        Error: This command needs the agent, which this download of pbm lacks.
+        Install the Debian package (apt install ./actors_*.deb), or the whole program with: dotnet tool install -g pbm
+        """;
+
+    public static async Task<int> Main(string[] args)
+    {
+        var cli = CliContext.OfProcess(agentCode: null);
+
+        // These work here too, but export no trace and complete no flags of the agent.
+        if (cli.Telemetry.Count > 0 || args is ["completion"])
+            ManagedProgram.BecomeIfInstalled(args);
+        try
+        {
+            return await Pbm.RunProcessAsync(args, cli).ConfigureAwait(false);
+        }
+        catch (AgentCodeMissingException)
+        {
+            var failure = ManagedProgram.BecomeIfInstalled(args);
+            await cli.Error.WriteLineAsync(failure is null ? Missing : $"Error: {failure}").ConfigureAwait(false);
+            return 1;
+        }
+    }
+}
