@@ -61,6 +61,9 @@ public sealed class AgentConnection : IDisposable
     /// <summary>The server that accepted the latest connection, or else the first one.</summary>
     public Uri Address { get; private set; }
 
+    /// <summary>It trusts the CA of the region instead of those of the machine.</summary>
+    public bool HasOwnAuthority => _trust.HasOwnAuthority;
+
     /// <summary>Why the latest certificate was refused, or null.</summary>
     public string? CertificateProblem => _trust.Problem;
 

@@ -15,6 +15,8 @@ internal sealed class AgentTrust(X509Certificate2Collection? authorities, X509Ce
     /// <summary>Why the last certificate was refused; null: none was.</summary>
     public string? Problem { get; private set; }
 
+    public bool HasOwnAuthority => authorities is not null;
+
     /// <exception cref="ConnectionException">A file can't be used.</exception>
     public static AgentTrust Read(Func<string, string?> variable, RegionContext? context, string start, TimeProvider time)
     {

@@ -15,6 +15,8 @@ internal static class Program
     public static async Task<int> Main(string[] args)
     {
         var cli = CliContext.OfProcess(agentCode: null);
+        if (!MachineAuthorities.MayBeNeeded(args))
+            cli.OnOwnAuthority = MachineAuthorities.Skip;
 
         // These work here too, but export no trace and complete no flags of the agent.
         if (cli.Telemetry.Count > 0 || args is ["completion"])

@@ -22,6 +22,8 @@ internal sealed class ApiClient : RegionClient
         Namespace = invocation.Setting("namespace");
         (_notices, _context) = (invocation.Cli.Error, invocation.Context);
         UseTokenOf(invocation.Cli);
+        if (Connection.HasOwnAuthority)
+            invocation.Cli.OnOwnAuthority?.Invoke();
     }
 
     /// <summary>A client of exactly this context, whatever the environment says.</summary>

@@ -60,6 +60,9 @@ internal sealed class CliContext
     /// <summary>Null in the native program.</summary>
     public IAgentCode? AgentCode { get; init; }
 
+    /// <summary>Called before a connection that trusts only the CA of its region.</summary>
+    public Action? OnOwnAuthority { get; set; }
+
     /// <summary>The process's own streams and environment.</summary>
     public static CliContext OfProcess(IAgentCode? agentCode)
     {

@@ -17,6 +17,7 @@ public sealed class RouteSpecs
 
     [Theory]
     [InlineData("Actors.Cli")]
+    [InlineData("Actors.Commands")]
     [InlineData("Actors.Aspire")]
     [InlineData("Actors.Setup")]
     public void Only_the_client_spells_out_routes(string project)

@@ -25,7 +25,7 @@ public sealed record UpgradeOptions(string Released, string Next, bool IsEncrypt
 /// <param name="Problems">What was lost or disturbed.</param>
 public sealed record UpgradeOutcome(int Writes, IReadOnlyList<(string Step, TimeSpan Longest)> Pauses, IReadOnlyList<string> Problems);
 
-/// <summary>Upgrades a region of three servers and two clients one agent at a time, as <c>operations.md</c> says, while jobs are registered all the time.</summary>
+/// <summary>Upgrades a region of three servers and two clients one agent at a time, as <c>upgrades.md</c> says, while jobs are registered all the time.</summary>
 public sealed partial class UpgradeTest : IAsyncDisposable
 {
     private const int Servers = 3;
