@@ -14,7 +14,7 @@ public sealed class PromiseTests
 
     /// <summary>
     /// What a release had and this build has not, with the reason. A name ends before the colon in <c>Recorded/</c>.
-    /// A behaviour is listed with both results, so that it cannot change again unnoticed. Each has a row in <c>src/docs/upgrades.md</c>.
+    /// A behaviour is listed with both results, so that it cannot change again unnoticed. What a user could notice is in <c>src/docs/upgrades.md</c>.
     /// </summary>
     private static readonly Dictionary<string, string> Withdrawn = new(
     [

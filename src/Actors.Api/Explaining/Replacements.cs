@@ -71,8 +71,12 @@ internal static class Replacements
             };
         }
 
-        foreach (var line in objects.SelectMany(item => Lines($"{where}{item.Name}.", item.Fields, item.Objects))) yield return line;
+        foreach (var line in objects.SelectMany(item => Lines($"{where}{item.Name}.", FieldsOf(item), item.Objects))) yield return line;
     }
+
+    // Each new build replaces an artifact, and only its source differs.
+    private static IEnumerable<FieldDiff> FieldsOf(ObjectDiff item) =>
+        item is { Name: "Artifact", Type: DiffTypes.Added or DiffTypes.Deleted } ? item.Fields.Where(field => field.Name == "GetterSource") : item.Fields;
 
     private static string Short(string text) => text.Length <= 60 ? text : text[..60] + "…";
 }

@@ -188,7 +188,10 @@ public static class AlertQueue
     private static void Add(List<AlertGroup> groups, Alert alert)
     {
         var at = groups.FindIndex(group => group.Kind.Name == alert.Kind.Name);
-        if (at < 0) groups.Add(new AlertGroup(alert.Kind, 1, [alert]));
+
+        // Ends come last, because one message can have the beginning and the end of a problem.
+        var ends = groups.FindIndex(group => group.Kind == AlertKind.Resolved);
+        if (at < 0) groups.Insert(ends < 0 ? groups.Count : ends, new AlertGroup(alert.Kind, 1, [alert]));
         else groups[at] = groups[at] with { Count = groups[at].Count + 1, Listed = groups[at].Listed.Count < MaxListed ? [.. groups[at].Listed, alert] : groups[at].Listed };
     }
 

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
@@ -63,7 +64,8 @@ public static class VolumeTexts
             lines.Add($"Copy:    {copy.Copy.Path} on node {copy.Node.Name}{(copy.Copy.At is { } at ? $" from {Time(at, now)}" : "")}");
 
         var users = string.Join(", ", volumes.SelectMany(region.ClaimsOf).Select(claim => claim.Name).Distinct());
-        if (users.Length > 0 && operation.Kind is not (VolumeOperationKind.Backup or VolumeOperationKind.Verify)) lines.Add($"Stops:   {users}");
+        var place = first.Namespace == JobId.DefaultNamespace ? "" : $" in namespace {first.Namespace}";
+        if (users.Length > 0 && operation.Kind is not (VolumeOperationKind.Backup or VolumeOperationKind.Verify)) lines.Add($"Stops:   {users}{place}");
         if (!operation.IsMachineOff) return lines;
 
         lines.Add($"Node {region.NodeNameOf(first)} does not answer. Its machine must be off, or its tasks may go on writing to the old data.");

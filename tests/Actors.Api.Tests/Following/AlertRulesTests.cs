@@ -168,6 +168,20 @@ public sealed class AlertRulesTests
     }
 
     [Fact]
+    public void A_message_names_a_problem_before_its_end()
+    {
+        foreach (var names in (string[][])[["outage"], [], ["node"], []])
+        {
+            _ledger = AlertQueue.Record(_ledger, names.Select(Of), [], _ => TimeSpan.Zero, _now);
+            if (names is ["outage"]) _ledger = _ledger with { Waiting = [] };
+        }
+
+        Assert.Equal(["node", "Resolved: outage", "Resolved: node"], _ledger.Waiting.SelectMany(group => group.Listed).Select(alert => alert.Title));
+
+        static Finding Of(string name) => new(name, () => new Alert(AlertKind.NodeLost, name, "", name, "")) { Incident = name };
+    }
+
+    [Fact]
     public void A_full_disk_explains_a_failing_check_and_a_service_that_stays_down_afterwards_gets_its_own_alert()
     {
         var shop = new RunningShop(_region);

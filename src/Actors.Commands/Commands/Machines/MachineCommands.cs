@@ -47,7 +47,7 @@ internal static class MachineCommands
     public static Command MakeAdd() => new(
         "machine add",
         "<user@host>...",
-        "Add machines to a region of \"pbm machine init\". They get the settings of its first server. From three machines on, three are servers.",
+        "Add machines to a region of \"pbm machine init\". They get the settings of one of its servers. From three machines on, three are servers.",
         SetupFlags,
         1,
         int.MaxValue,
