@@ -8,7 +8,6 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Text;
 using Actors.Drivers.Config;
 using Actors.JobSpec;
-using Actors.Server.Admission;
 using Actors.Server.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -14,7 +14,6 @@ using Actors.Contracts.Nodes;
 using Actors.Operations.Releases;
 using Actors.Server;
 using Actors.State.Jobs;
-using Actors.Web.Parts;
 
 namespace Actors.Web;
 

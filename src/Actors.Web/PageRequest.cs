@@ -10,7 +10,6 @@ using Actors.State.Jobs;
 using Actors.Web.Access;
 using Actors.Web.Following;
 using Actors.Web.Overview;
-using Actors.Web.Parts;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.DependencyInjection;
 

@@ -5,7 +5,6 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Scheduling;
 using Actors.JobSpec;
-using Actors.Server.Admission;
 
 namespace Actors.Api.Tests;
 

@@ -9,7 +9,6 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.JobSpec;
 using Actors.Server;
-using Actors.Server.Admission;
 using Actors.Server.Hosting;
 using Actors.Testing;
 using Microsoft.AspNetCore.Builder;

@@ -2,7 +2,6 @@ using Actors.Contracts;
 using Actors.State;
 using Actors.State.Access;
 using Actors.Web.Logs;
-using Actors.Web.Parts;
 using Microsoft.AspNetCore.WebUtilities;
 using Microsoft.Extensions.Primitives;
 

@@ -6,7 +6,6 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
 using Actors.Web.Allocations;
-using Actors.Web.Parts;
 
 namespace Actors.Web.Files;
 

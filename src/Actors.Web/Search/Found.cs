@@ -4,7 +4,6 @@ using Actors.State;
 using Actors.Web.Access;
 using Actors.Web.Allocations;
 using Actors.Web.Nodes;
-using Actors.Web.Parts;
 
 namespace Actors.Web.Search;
 

@@ -2,7 +2,6 @@ using Actors.Contracts;
 using Actors.Contracts.Services;
 using Actors.State;
 using Actors.Web.Access;
-using Actors.Web.Parts;
 
 namespace Actors.Web.Services;
 

@@ -3,7 +3,6 @@ using Actors.Contracts;
 using Actors.Contracts.Text;
 using Actors.Server.Variables;
 using Actors.State.Variables;
-using Actors.Web.Parts;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Web.Variables;

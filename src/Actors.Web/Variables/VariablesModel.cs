@@ -3,7 +3,6 @@ using Actors.Contracts.Variables;
 using Actors.State;
 using Actors.State.Variables;
 using Actors.Web.Access;
-using Actors.Web.Parts;
 
 namespace Actors.Web.Variables;
 

@@ -1,6 +1,5 @@
 using System.Diagnostics;
 using System.Text;
-using Actors.Agent.Configuration;
 using Actors.Hocon;
 using Actors.JobSpec;
 using Actors.Templates;
