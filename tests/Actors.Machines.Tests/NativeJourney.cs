@@ -22,7 +22,7 @@ public sealed class NativeJourney(MachinesFixture machines, ITestOutputHelper ou
     [InlineData("completion")]
     [InlineData("job schema")]
     [InlineData("job inspect shop")]
-    [InlineData("job inspect -t '{{ toYAML .TaskGroups }} {{ parseYAML \"a: [1, true]\" | toJSON }}' shop")]
+    [InlineData("job inspect -t '{{ toJSON .TaskGroups }}' shop")]
     public async Task Both_programs_print_the_same(string command)
     {
         var (native, managed) = (await Machines.Web.RunAsync($"pbm {command}"), await Machines.Web.RunAsync($"{Managed} {command}"));

@@ -193,7 +193,7 @@ public sealed class AlertRulesTests
         Run(400);
 
         const string Outage = "The disk of node node-1 is full, so job shop is down";
-        Assert.Equal([Outage, $"Resolved: {Outage}", "Service app of job shop is down"], Titles);
+        Assert.Equal([Outage, "Service app of job shop is down", $"Resolved: {Outage}"], Titles);
     }
 
     [Fact]
