@@ -80,7 +80,8 @@ internal sealed class IngressBenchmark : IBenchmark
 
     private static async Task CompareAsync(Report report, string name, string url, bool isHttp2, (int Own, int Nginx, int Traefik) ports)
     {
-        await H2Load.MeasureAsync(url, ports.Own, isHttp2, Connections, WarmUp);
+        foreach (var port in (int[])[ports.Own, ports.Nginx, ports.Traefik])
+            await H2Load.MeasureAsync(url, port, isHttp2, Connections, WarmUp);
         var (own, nginx, traefik) = (new Samples(), new Samples(), new Samples());
         for (var round = 0; round < Rounds; round++)
         {
