@@ -7,6 +7,8 @@ namespace Actors.Testing;
 /// <summary>A <c>pbm</c> process as a user would start it, with its output kept.</summary>
 public sealed class PbmProcess : IAsyncDisposable
 {
+    private const int LastLines = 30;
+
     private readonly Process _process;
     private readonly StringBuilder _output = new();
 
@@ -124,7 +126,8 @@ public sealed class PbmProcess : IAsyncDisposable
         }
         catch (OperationCanceledException)
         {
-            throw new TimeoutException($"pbm {string.Join(' ', _process.StartInfo.ArgumentList)} did not end within {within.TotalSeconds:0} s; it wrote:\n{Output}");
+            var (command, last) = (string.Join(' ', _process.StartInfo.ArgumentList), string.Join('\n', Output.Split('\n').TakeLast(LastLines)));
+            throw new TimeoutException($"no end within {within.TotalSeconds:0} s of pbm {command}; its last lines:\n{last}");
         }
 
         return _process.ExitCode;

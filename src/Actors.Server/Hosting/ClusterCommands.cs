@@ -41,6 +41,8 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         var system = server.Latest?.System ?? throw new RegionUnavailableException("the server is still starting");
         var cluster = Cluster.Get(system);
         var words = commandLine.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        if (words is ["cluster", "join" or "leave" or "down" or "forget" or "down-unreachable", ..])
+            ThrowIfRejoining(system);
         return (words.FirstOrDefault(), words.Skip(1).FirstOrDefault()) switch
         {
             ("help" or null, _) => Help,
@@ -96,6 +98,9 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
             _ = CoordinatedShutdown.Get(cluster.System).Run(CoordinatedShutdown.ClusterLeavingReason.Instance);
         else
             cluster.Leave(address);
+
+        // Only the first reason for a shutdown counts.
+        ThrowIfRejoining(cluster.System);
         return [$"{address} is leaving. Its agent stops when it has left"];
     }
 
@@ -130,6 +135,13 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         Known(cluster, address);
         cluster.Down(address);
         return [$"{address} is marked down"];
+    }
+
+    /// <summary>The next actor system knows nothing of what this one was told.</summary>
+    private static void ThrowIfRejoining(ActorSystem system)
+    {
+        if (CoordinatedShutdown.Get(system).ShutdownReason is not (null or CoordinatedShutdown.ClusterLeavingReason))
+            throw new ArgumentException("this server is stopping or joining its cluster again. Try again in a few seconds");
     }
 
     private static void Known(Cluster cluster, Address address)

@@ -115,17 +115,17 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
 
     private async Task DeleteTunnelAsync()
     {
-        const string Ask = "ip -details link show actors0; wg show actors0 listen-port; curl -fsS -m 20 http://localhost:8080/";
+        const string Ask = "ip -details link show actors0 && wg show actors0 listen-port && curl -fsS -m 20 http://localhost:8080/";
         Assert.Contains("wireguard", await RunAsync(Ask), StringComparison.Ordinal);
 
         await RunAsync("mv /usr/bin/wg /root; ip link delete actors0");
         await Eventually.BecomesAsync(
             () => _laptop.TryRunAsync("doctor"), found => found.Output.Contains("The program wg is missing", StringComparison.Ordinal), "doctor names it");
         Assert.Contains("unreachable 10.212.0.0/16", await RunAsync("ip route"), StringComparison.Ordinal);
-        await RunAsync("mv /root/wg /usr/bin");
 
-        await Eventually.Despite<ProgramFailedException>().BecomesAsync(
-            () => RunAsync(Ask), text => text.Contains("4651\nstart", StringComparison.Ordinal), "the agent has repaired the tunnel", TimeSpan.FromMinutes(3));
+        // One connection waits, because ufw refuses the sixth one within 30 s.
+        var repaired = await RunAsync($"mv /root/wg /usr/bin; timeout 180 sh -c 'until ({Ask}) >/root/seen 2>&1; do sleep 2; done'; cat /root/seen");
+        Assert.Contains("4651\nstart", repaired, StringComparison.Ordinal);
     }
 
     private async Task ResolveNamesAsync()

@@ -1,4 +1,6 @@
 using Actors.Testing;
+using Akka;
+using Akka.Actor;
 using Xunit;
 
 namespace Actors.Server.Tests.Hosting;
@@ -34,6 +36,26 @@ public sealed class ClusterCommandsSpecs
         var error = await Assert.ThrowsAsync<ArgumentException>(() => LinesAsync(server, command));
 
         Assert.Contains(expected, error.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("cluster leave")]
+    [InlineData("cluster down -a {0}")]
+    [InlineData("cluster join -a {0}")]
+    public async Task A_server_that_is_about_to_join_its_cluster_again_refuses_changes_that_it_would_forget(string command)
+    {
+        await using var server = await TestServer.StartAsync();
+        var system = server.Node.Latest!;
+        var shutdown = CoordinatedShutdown.Get(system.System);
+        var answered = new TaskCompletionSource<Done>();
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "wait for the answer", () => answered.Task);
+        _ = shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+
+        var line = command.Replace("{0}", system.Address.ToString(), StringComparison.Ordinal);
+        var refusal = await Record.ExceptionAsync(() => LinesAsync(server, line));
+        answered.SetResult(Done.Instance);
+
+        Assert.Contains("Try again", Assert.IsType<ArgumentException>(refusal).Message, StringComparison.Ordinal);
     }
 
     private static async Task<List<string>> LinesAsync(TestServer server, string command)

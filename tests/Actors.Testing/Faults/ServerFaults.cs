@@ -147,9 +147,17 @@ public sealed class ServerFaults
 
     private async Task LeaveAsync(int server)
     {
-        using var answer = await _region.Servers[server].Http.PutAsync("/v1/operator/cmd", new StringContent("""{"Command":"cluster leave"}"""));
+        // It refuses while it joins the cluster again, which the fault before can have caused seconds after its end.
+        await Eventually.BecomesAsync(
+            () => AskToLeaveAsync(server), answer => answer.Contains("is leaving", StringComparison.Ordinal), $"server {server} agrees to leave");
         await _region.Process(server).EndAsync(TimeSpan.FromMinutes(3));
         _region.StartServer(server);
+    }
+
+    private async Task<string> AskToLeaveAsync(int server)
+    {
+        using var answer = await _region.Servers[server].Http.PutAsync("/v1/operator/cmd", new StringContent("""{"Command":"cluster leave"}"""));
+        return await answer.Content.ReadAsStringAsync();
     }
 
     /// <summary>One server leaves and returns while another is away, so that no majority can agree to it for a while.</summary>
