@@ -136,21 +136,24 @@ public abstract class RegionClient : IDisposable
         var target = new Uri((agent.Scheme == "https" ? "wss" : "ws") + agent.GetLeftPart(UriPartial.Authority)[agent.Scheme.Length..] + Url(path, query));
         using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         deadline.CancelAfter(Deadline);
+        using var handshake = new SocketHandshake(_http);
+        using var invoker = new HttpMessageInvoker(handshake, disposeHandler: false);
         var socket = new ClientWebSocket();
-        socket.Options.CollectHttpResponseDetails = true;
         try
         {
             if (_http.DefaultRequestHeaders.TryGetValues(AgentConnection.TokenHeader, out var tokens))
                 socket.Options.SetRequestHeader(AgentConnection.TokenHeader, tokens.First());
-            await socket.ConnectAsync(target, _http, deadline.Token).ConfigureAwait(false);
+            await socket.ConnectAsync(target, invoker, deadline.Token).ConfigureAwait(false);
             return socket;
         }
         catch (Exception e) when (e is WebSocketException or OperationCanceledException)
         {
-            var status = socket.HttpStatusCode;
             socket.Dispose();
             cancellation.ThrowIfCancellationRequested();
-            throw Failure(status is 0 ? $"cannot reach an agent at {Address} ({e.Message})" : $"the agent at {Address} answered {(int)status} to {path}", e);
+            if (handshake.Status is not { } status)
+                throw Failure($"cannot reach an agent at {Address} ({e.Message})", e);
+            var reason = handshake.Reason.Length > 0 ? $": {handshake.Reason}" : "";
+            throw Failure($"the agent at {Address} answered {(int)status} to {path}{reason}", e);
         }
     }
 

@@ -77,6 +77,7 @@ public sealed class AccessJourney
             async () => (await PbmAsync(management, "alloc", "logs", "-job", "reader")).Output.Contains("right", StringComparison.Ordinal),
             "the task reads its variable",
             RunningAgent.Patience);
+        Assert.Contains("this needs alloc-exec", (await PbmAsync(reader, "alloc", "exec", "-job", "reader", "true")).Output, StringComparison.Ordinal);
 
         // The task reaches the API through its own socket, and no further than its own variables.
         var secrets = Path.GetDirectoryName(Directory.EnumerateFiles(folder.At("data"), "nomad_token", SearchOption.AllDirectories).Single())!;
