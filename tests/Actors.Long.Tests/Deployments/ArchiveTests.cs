@@ -78,7 +78,8 @@ public sealed class ArchiveTests(BaseImage dotnet, ReleaseRegion region, ITestOu
         {
             await Eventually.BecomesAsync(
                 () => Region.GetAsync($"/v1/node/{volume["NodeID"]}"), found => (string?)found["Status"] != "ready", "the node is missed", Patience);
-            await app.PbmAsync($"volume restore -address https://{Region.Address((dead + 1) % ContainerRegion.Machines)}:4646 -yes power--db");
+            var said = await app.PbmAsync($"volume restore -address https://{Region.Address((dead + 1) % ContainerRegion.Machines)}:4646 -yes power--db");
+            Assert.Contains("kept until you discard them", said, StringComparison.Ordinal);
         }
         finally
         {

@@ -73,7 +73,8 @@ internal static class VolumeRestoreCommands
 
         // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
         var confirmed = request with { At = flags.Has("to") ? null : plan.BackupId, To = plan.To, IsMachineOff = isOff };
-        await session.FollowReplacementAsync((await session.RequestAsync(confirmed).ConfigureAwait(false)).OperationId).ConfigureAwait(false);
+        var begun = await session.RequestAsync(confirmed).ConfigureAwait(false);
+        await (session with { IsMachineOff = begun.IsMachineOff }).FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
     }
 
     // Servers of earlier releases ignore the time, and would take the newest backup.

@@ -20,6 +20,9 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
     /// <summary>The operation creates the volume.</summary>
     public bool IsNew { get; init; }
 
+    /// <summary>The operation takes the volume from a node that does not answer.</summary>
+    public bool IsMachineOff { get; init; }
+
     public string Name => Volume.Name;
 
     /// <summary>A command whose first argument is a volume.</summary>
@@ -147,6 +150,8 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
                 $"Backup {made.Id} has {VolumeDataView.Size(made)}. Tasks were frozen for {VolumeDataView.Pause(made)}",
             "Verify" => "The backup was restored, and all files have the right hashes",
             _ when volume.State == "ready" && IsNew => $"Volume {Name} is ready on node {volume.NodeName}",
+            _ when volume.State == "ready" && IsMachineOff =>
+                $"Volume {Name} is ready on node {volume.NodeName}. If the earlier node returns, its files are kept until you discard them",
             _ when volume.State == "ready" => $"Volume {Name} is ready on node {volume.NodeName}. Its earlier files are kept for 7 days",
             _ when Invocation.Cli.Time.GetUtcNow() - (_switchedAt ??= Invocation.Cli.Time.GetUtcNow()) < OfferedWithin => null,
             _ => throw new CommandFailedException(
