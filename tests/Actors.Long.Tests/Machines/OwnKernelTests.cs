@@ -14,7 +14,9 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Known = "192.0.2.7";
 
-    private const string Prepare = """
+    private const string Prepare = $"""
+        mkdir /etc/systemd/system/actors.service.d
+        printf '[Service]\nEnvironment={CheapRuntime.Assignments}\n' >/etc/systemd/system/actors.service.d/runtime.conf
         mkdir -p /root/box/bin /root/box/tmp; cp /usr/bin/busybox /root/box/bin; chroot /root/box /bin/busybox --install -s /bin
         tar -C /root/box -c . | docker import -c 'ENV PATH=/bin' - box:1
         useradd -m admin; cp -r /root/.ssh ~admin; chown -R admin ~admin; echo 'admin ALL=NOPASSWD: ALL' >/etc/sudoers
@@ -83,7 +85,11 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
     {
         output.WriteLine(string.Join('\n', (_qemu?.Output ?? "").Split('\n').TakeLast(60)));
         if (_qemu is not null)
-            await _qemu.DisposeAsync();
+        {
+            await using (_qemu)
+                await ShowAgentLogAsync();
+        }
+
         _nameServer?.Dispose();
         if (_hosts is not null)
             await _hosts.DisposeAsync();
@@ -111,6 +117,18 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("Restarting system", _qemu!.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Waiting for process", _qemu.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("Exit code", await PbmAsync("why", "shop"), StringComparison.Ordinal);
+    }
+
+    private async Task ShowAgentLogAsync()
+    {
+        try
+        {
+            output.WriteLine(await RunAsync("journalctl -u actors -o cat -n 100"));
+        }
+        catch (ProgramFailedException e)
+        {
+            output.WriteLine($"The agent's log cannot be read: {e.Message}");
+        }
     }
 
     private async Task DeleteTunnelAsync()
