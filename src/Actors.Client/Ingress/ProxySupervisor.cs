@@ -20,9 +20,11 @@ internal sealed partial class ProxySupervisor(
 {
     // How often the proxy is asked how it is.
     private static readonly TimeSpan Watch = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan StartWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan StartAgain = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(20);
+
+    // A new attempt on an overloaded machine is as slow as the last one, and adds to the load. A proxy that exits is noticed at once.
+    private static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(3);
 
     // Whoever took the ports over answers as soon as it has them all.
     private static readonly TimeSpan SuccessorWithin = TimeSpan.FromSeconds(10);
