@@ -133,8 +133,8 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
 
     private async Task DeleteTunnelAsync()
     {
-        const string Ask = "ip -details link show actors0 && wg show actors0 listen-port && curl -fsS -m 20 http://localhost:8080/";
-        Assert.Contains("wireguard", await RunAsync(Ask), StringComparison.Ordinal);
+        const string IsUp = "ip -details link show actors0 up | grep -q wireguard && wg show actors0 listen-port | grep -qx 4651";
+        await RunAsync(IsUp);
 
         await RunAsync("mv /usr/bin/wg /root; ip link delete actors0");
         await Eventually.BecomesAsync(
@@ -142,8 +142,8 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
         Assert.Contains("unreachable 10.212.0.0/16", await RunAsync("ip route"), StringComparison.Ordinal);
 
         // One connection waits, because ufw refuses the sixth one within 30 s.
-        var repaired = await RunAsync($"mv /root/wg /usr/bin; timeout 180 sh -c 'until ({Ask}) >/root/seen 2>&1; do sleep 2; done'; cat /root/seen");
-        Assert.Contains("4651\nstart", repaired, StringComparison.Ordinal);
+        var page = await RunAsync($"mv /root/wg /usr/bin; timeout 180 sh -c 'until {IsUp}; do sleep 2; done'; curl -fsS -m 60 http://localhost:8080/");
+        Assert.EndsWith("start\n", page, StringComparison.Ordinal);
     }
 
     private async Task ResolveNamesAsync()
