@@ -134,7 +134,7 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
     private async Task DeleteTunnelAsync()
     {
         const string IsUp = "ip -details link show actors0 up | grep -q wireguard && wg show actors0 listen-port | grep -qx 4651";
-        await RunAsync(IsUp);
+        await RunAsync($"{IsUp} && curl -fsS -m 20 http://localhost:8080/");
 
         await RunAsync("mv /usr/bin/wg /root; ip link delete actors0");
         await Eventually.BecomesAsync(
