@@ -116,12 +116,16 @@ internal sealed class FakeServer : IAsyncDisposable
     /// <summary>Tells the connected client of services.</summary>
     /// <param name="index">The index of the change.</param>
     /// <param name="digest">The digest of all services afterwards; null: that of what is told.</param>
-    public void TellServices(ulong index, bool whole, IReadOnlyList<ServiceRegistration> registered, IReadOnlyList<ServiceRegistration>? gone = null, ulong? digest = null) => Send(new ServerFrame
+    /// <param name="more">The next frame belongs to it.</param>
+    public void TellServices(
+        ulong index, bool whole, IReadOnlyList<ServiceRegistration> registered,
+        IReadOnlyList<ServiceRegistration>? gone = null, ulong? digest = null, bool more = false) => Send(new ServerFrame
     {
         Services = new Contracts.Link.Services
         {
             Index = index,
             Whole = whole,
+            More = more,
             Digest = digest ?? registered.Aggregate(0UL, (sum, r) => sum + r.Digest),
             ChangeDeflated = ByteString.CopyFrom(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(
                 new ServiceTableChange(registered, [.. (gone ?? []).Select(r => new FormerService(r.Service.Name, r.Id))]), ContractsJson.Default.ServiceTableChange))),

@@ -5,6 +5,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Services;
 using Actors.Testing;
+using Actors.Testing.Machines;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -39,6 +40,34 @@ public sealed class ServiceRegistrationTests
 
         listener.Stop();
         await UntilAsync(client, allocation, s => s is { Ready: false });
+    }
+
+    [Fact]
+    public async Task A_service_stays_registered_if_its_allocation_changes_before_a_restarted_agent_has_found_the_tasks()
+    {
+        await using var client = await TestClient.StartAsync();
+        var job = Given.Job(Given.Shell("main", "sleep 1000") with { Services = [new Service { Name = "web", PortLabel = "80" }] });
+        var allocation = Given.Allocation(job);
+        client.Server.Want(allocation, job);
+        await UntilAsync(client, allocation, s => s is { Ready: true });
+        await client.AcknowledgedAsync();
+        await client.DropAsync();
+        client.Server.Batches.Clear();
+
+        // The agent reads this file before it looks for the tasks, so a pipe holds it up.
+        var boot = Path.Combine(client.Data, "alloc", allocation.Id.ToString(), ".control", "boot");
+        var bootId = await File.ReadAllTextAsync(boot);
+        File.Delete(boot);
+        await Programs.RunAsync("mkfifo", boot);
+        client.Server.Want(allocation with { ClientStatus = AllocationClientStatus.Running }, job);
+        await client.StartAgainAsync();
+        await client.ReadyAsync();
+        await client.AcknowledgedAsync();
+        await File.WriteAllTextAsync(boot, bootId);
+        File.Delete(boot);
+        await client.AttachedAsync(allocation.Id, "main");
+
+        Assert.DoesNotContain(client.Server.Batches.SelectMany(batch => batch.Reports), report => report.AllocationId == allocation.Id);
     }
 
     [Fact]

@@ -100,6 +100,23 @@ public sealed class ServiceTableTests
         Assert.Equal((0UL, 0UL), (again.Index, again.Digest));
     }
 
+    [Fact]
+    public async Task The_first_parts_of_a_change_are_forgotten_when_the_connection_breaks()
+    {
+        await using var client = await TestClient.StartAsync();
+        await FollowedAsync(client);
+        client.Server.TellServices(10, whole: true, [First]);
+        client.Server.TellServices(11, whole: true, [], more: true);
+        await client.AcknowledgedAsync();
+
+        client.Server.Drop();
+        await FollowedAsync(client);
+        client.Server.TellServices(11, whole: false, [Second], digest: First.Digest + Second.Digest);
+
+        await TestClient.Until(() => client.Status.Services!.Index == 11, "the change");
+        Assert.Equal([First, Second], client.Status.Services!.Instances);
+    }
+
     private static ulong SavedIndex(TestClient client)
     {
         var saved = new ServiceTable(Path.Combine(client.Data, "client/services"));

@@ -344,7 +344,9 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         if (_runners.Count > 0) LimitRunTime();
         if (Allocation.ServerTerminal) StopAll();
         else if (before.Meta != Group.Meta || !ServicesOf(before).SequenceEqual(ServicesOf(Group))) CheckAnew();
-        Tell();
+
+        // Until a restarted agent has found the tasks, a report would call them pending and take their services away.
+        if (_states.Count > 0) Tell();
     }
 
     private void CheckAnew()

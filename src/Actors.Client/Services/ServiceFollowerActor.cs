@@ -30,7 +30,7 @@ internal sealed class ServiceFollowerActor : ReceiveActor, IWithTimers
     public ServiceFollowerActor(ServiceTable table, IActorRef link, bool hasIngress)
     {
         (_table, _link, _hasIngress) = (table, link, hasIngress);
-        Receive<ServerWelcomed>(_ => { _askedForWhole = false; Follow(_table.Current.Index, _table.Current.Digest); });
+        Receive<ServerWelcomed>(_ => FollowAnew());
         Receive<Contracts.Link.Services>(Take);
         Receive<OtherServices>(_table.ApplyOthers);
         Receive<SaveServices>(_ => Task.Run(Save).PipeTo(Self, failure: e => new Status.Failure(e)));
@@ -49,6 +49,13 @@ internal sealed class ServiceFollowerActor : ReceiveActor, IWithTimers
         var start = Stopwatch.GetTimestamp();
         _table.Save();
         return new ServicesSaved(Stopwatch.GetElapsedTime(start));
+    }
+
+    private void FollowAnew()
+    {
+        _askedForWhole = false;
+        _table.DropParts();
+        Follow(_table.Current.Index, _table.Current.Digest);
     }
 
     private void Take(Contracts.Link.Services frame)

@@ -120,6 +120,12 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
         return _current.Digest == frame.Digest;
     }
 
+    /// <summary>Forgets the frames of a change whose rest will not come.</summary>
+    public void DropParts()
+    {
+        lock (_gate) _parts.Clear();
+    }
+
     /// <summary>Takes the services that other regions share. They are used while the region itself has no ready instance.</summary>
     /// <exception cref="InvalidDataException">The frame is damaged.</exception>
     /// <exception cref="JsonException">The frame is damaged.</exception>

@@ -17,6 +17,9 @@ internal sealed class ServiceFrames(int keptBytes = 4 * 1024 * 1024)
 {
     private const int RegistrationsPerFrame = 2_000;
 
+    // What a client has missed must fit into its queue at once, behind all services.
+    private const int MostKeptFrames = 256;
+
     private readonly Queue<(ulong After, ServerFrame Frame)> _recent = new();
     private readonly List<ServiceChange> _changes = [];
     private RegionState _state = RegionState.Empty;
@@ -62,15 +65,15 @@ internal sealed class ServiceFrames(int keptBytes = 4 * 1024 * 1024)
         _state = _latest;
         _changes.Clear();
 
-        var frame = FrameOf(change, isWhole: false, hasMore: false);
+        var frame = FrameOf(change, isWhole: false);
         _recent.Enqueue((after, frame));
         _bytes += SizeOf(frame);
-        while (_bytes > keptBytes)
+        while (_bytes > keptBytes || _recent.Count > MostKeptFrames)
             _bytes -= SizeOf(_recent.Dequeue().Frame);
     }
 
     /// <summary>A frame for a client that has everything: it says just that.</summary>
-    public ServerFrame Nothing() => FrameOf(new ServiceTableChange([], []), isWhole: false, hasMore: false);
+    public ServerFrame Nothing() => FrameOf(new ServiceTableChange([], []), isWhole: false);
 
     /// <summary>What a client needs to have all services as they are.</summary>
     /// <param name="index">The index of the services that it has; 0: it has none.</param>
@@ -81,9 +84,21 @@ internal sealed class ServiceFrames(int keptBytes = 4 * 1024 * 1024)
             return [];
 
         // Frames say how things are, not how they change: it does no harm when the client knows a part of the first one.
-        if (index > 0 && index < Index && HasSince(index)) return [.. Since(index)];
+        if (index > 0 && index < Index && HasSince(index)) return Join([.. Since(index)]);
         if (_whole is not { } whole || (whole.Index != Index && !HasSince(whole.Index))) _whole = whole = (Index, Whole());
-        return [.. whole.Frames, .. Since(whole.Index)];
+        return Join([.. whole.Frames, .. Since(whole.Index)]);
+    }
+
+    /// <summary>Makes one change of several frames. In the states between them, the client would send callers to instances that have ended.</summary>
+    private static List<ServerFrame> Join(List<ServerFrame> frames)
+    {
+        for (var i = 0; i < frames.Count - 1; i++)
+        {
+            frames[i] = frames[i].Clone();
+            frames[i].Services.More = true;
+        }
+
+        return frames;
     }
 
     private bool HasSince(ulong index) => _recent.TryPeek(out var oldest) && oldest.After <= index;
@@ -93,17 +108,16 @@ internal sealed class ServiceFrames(int keptBytes = 4 * 1024 * 1024)
     private List<ServerFrame> Whole()
     {
         var parts = _state.DescribedServices().Chunk(RegistrationsPerFrame).DefaultIfEmpty([]).ToList();
-        return [.. parts.Select((part, i) => FrameOf(new ServiceTableChange(part, []), isWhole: i == 0, hasMore: i < parts.Count - 1))];
+        return [.. parts.Select((part, i) => FrameOf(new ServiceTableChange(part, []), isWhole: i == 0))];
     }
 
-    private ServerFrame FrameOf(ServiceTableChange change, bool isWhole, bool hasMore) => new()
+    private ServerFrame FrameOf(ServiceTableChange change, bool isWhole) => new()
     {
         Services = new Contracts.Link.Services
         {
             Index = Index,
             Digest = Digest,
             Whole = isWhole,
-            More = hasMore,
             ChangeDeflated = UnsafeByteOperations.UnsafeWrap(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(change, ContractsJson.Default.ServiceTableChange))),
         },
     };

@@ -70,6 +70,30 @@ public sealed class ServiceFeedSpecs : IAsyncLifetime
         Assert.Empty(ChangeOf(await NextAsync(current)).Registered);
     }
 
+    [Theory]
+    [InlineData(true, 3, 3)]
+    [InlineData(false, 3, 4)]
+    [InlineData(true, 300, 1)]
+    public async Task What_a_client_has_missed_counts_only_with_the_last_frame(bool knowsEarlier, int changes, int frames)
+    {
+        await OfferAsync("web");
+        await using var first = await FollowAsync(0, 0);
+        var known = await NextAsync(first);
+        var latest = known;
+        foreach (var change in Enumerable.Range(0, changes))
+        {
+            await OfferAsync(change % 2 == 0 ? ["web", "api"] : ["web"]);
+            latest = await NextAsync(first);
+        }
+
+        await using var late = knowsEarlier ? await FollowAsync(known.Index, known.Digest) : await FollowAsync(0, 0);
+
+        List<Contracts.Link.Services> missed = [await NextAsync(late)];
+        while (missed[^1].More)
+            missed.Add(await NextAsync(late));
+        Assert.Equal((frames, latest.Index, latest.Digest), (missed.Count, missed[^1].Index, missed[^1].Digest));
+    }
+
     [Fact]
     public async Task A_blocking_query_for_services_is_woken()
     {
