@@ -80,15 +80,17 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
     private async Task RebootAsync(Turn turn, int serverCount)
     {
         var node = turn.Node;
-        var boot = await ReadBootAsync(node).ConfigureAwait(false);
+        var boot = await _proof.ReadAsync(() => ReadBootAsync(node)).ConfigureAwait(false);
         await _proof.WaitAsync(() => FindLateStandbyAsync(turn), ServiceWatch.WorkWithin).ConfigureAwait(false);
-        await region.Nodes.SetEligibilityAsync(node.Id, isEligible: false, _cancellation).ConfigureAwait(false);
+        await SetEligibilityAsync(node, isEligible: false).ConfigureAwait(false);
         try
         {
             await MoveInstancesAsync(node).ConfigureAwait(false);
             _host.Report("Reboot", node.Name);
             await new RemoteShell(session, context.Machines[node.Name]).RebootAsync().ConfigureAwait(false);
             await _proof.WaitAsync(FindOldBootAsync, BootWithin).ConfigureAwait(false);
+            await _proof.WaitForServersAsync(serverCount).ConfigureAwait(false);
+            await SetEligibilityAsync(node, turn.WasEligible).ConfigureAwait(false);
         }
         catch (Exception e) when (e is SetupException or OperationCanceledException && turn.WasEligible)
         {
@@ -96,8 +98,6 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
             throw;
         }
 
-        await _proof.WaitForServersAsync(serverCount).ConfigureAwait(false);
-        await region.Nodes.SetEligibilityAsync(node.Id, turn.WasEligible, _cancellation).ConfigureAwait(false);
         await _proof.WaitForNodeAsync(node.Name, needsEngine: false).ConfigureAwait(false);
         await _proof.WaitAsync(FindUnhealthyAsync, ServiceWatch.WorkWithin).ConfigureAwait(false);
         _host.ReportSuccess($"{node.Name} is back, and the services work");
@@ -105,14 +105,17 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         async Task<string?> FindOldBootAsync() => await ReadBootAsync(node).ConfigureAwait(false) == boot ? $"{node.Name} has not come back." : null;
     }
 
+    private Task SetEligibilityAsync(ApiNode node, bool isEligible) =>
+        _proof.RetryAsync(() => region.Nodes.SetEligibilityAsync(node.Id, isEligible, _cancellation));
+
     // One instance at a time, so that the others of its group serve.
     private async Task MoveInstancesAsync(ApiNode node)
     {
-        var instances = await ListInstancesAsync(node).ConfigureAwait(false);
+        var instances = await _proof.ReadAsync(() => ListInstancesAsync(node)).ConfigureAwait(false);
         foreach (var instance in instances.Where(Moves))
         {
             _host.Report("Move", $"{instance.Job}/{instance.Group} from {node.Name}");
-            await region.Allocations.StopAsync(instance.Id, noShutdownDelay: false, _cancellation).ConfigureAwait(false);
+            await _proof.RetryAsync(() => region.Allocations.StopAsync(instance.Id, noShutdownDelay: false, _cancellation)).ConfigureAwait(false);
             await WaitUntilLeftAsync(node, instance).ConfigureAwait(false);
         }
 

@@ -38,7 +38,7 @@ internal sealed class MeshChange(SetupSession session, RegionClient region)
         foreach (var machine in waiting)
             await restart(machine, MeshSettings.StepsFor(MeshSettings.On)).ConfigureAwait(false);
         await _proof.WaitForMeshAsync().ConfigureAwait(false);
-        while (await ListOutsideAsync().ConfigureAwait(false) is [var next, ..])
+        while (await _proof.ReadAsync(ListOutsideAsync).ConfigureAwait(false) is [var next, ..])
             await ReplaceAsync(next).ConfigureAwait(false);
         session.Host.ReportSuccess("Connections between services are encrypted");
     }
@@ -46,7 +46,7 @@ internal sealed class MeshChange(SetupSession session, RegionClient region)
     private async Task ReplaceAsync(ApiOutsideMesh instance)
     {
         session.Host.Report("Replace", $"{instance.Job}/{instance.Group}");
-        await region.Allocations.StopAsync(instance.Id, noShutdownDelay: false, session.Cancellation).ConfigureAwait(false);
+        await _proof.RetryAsync(() => region.Allocations.StopAsync(instance.Id, noShutdownDelay: false, session.Cancellation)).ConfigureAwait(false);
         await _proof.WaitAsync(FindProblemAsync, ServiceWatch.WorkWithin).ConfigureAwait(false);
         for (var second = 0; second < ListenSeconds; second++)
         {

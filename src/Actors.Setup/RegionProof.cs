@@ -131,7 +131,7 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
         var text = JobText.Replace("DRIVER", driver, StringComparison.Ordinal);
         var job = JobFile.Parse(text, new JobFileOptions { FileName = JobId }).Job!;
         var request = new RegisterRequest(job) { Submission = new JobSubmission { Source = text } };
-        await region.Jobs.RegisterAsync(request, null, session.Cancellation).ConfigureAwait(false);
+        await RetryAsync(() => region.Jobs.RegisterAsync(request, null, session.Cancellation)).ConfigureAwait(false);
         try
         {
             await WaitAsync(() => FindBrokenConnectionsAsync(sources * targets)).ConfigureAwait(false);
@@ -167,6 +167,22 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
             return $"The region runs, but has made no backup in {backups.Target}. {backups.RecoveryProblem}".TrimEnd();
         session.Host.ReportSuccess($"The region has a backup in {backups.Target}");
         return null;
+    }
+
+    /// <summary>Sends a request that may be repeated, until the region takes it. Around a restart, it may be without a leader for a moment.</summary>
+    /// <exception cref="SetupException">The time is over. The message is the last answer.</exception>
+    public Task RetryAsync(Func<Task> request) => WaitAsync(async () =>
+    {
+        await request().ConfigureAwait(false);
+        return null;
+    });
+
+    /// <inheritdoc cref="RetryAsync"/>
+    public async Task<T> ReadAsync<T>(Func<Task<T>> request)
+    {
+        T answer = default!;
+        await RetryAsync(async () => answer = await request().ConfigureAwait(false)).ConfigureAwait(false);
+        return answer;
     }
 
     /// <summary>Asks until there is no problem any more. A region that does not answer is one.</summary>

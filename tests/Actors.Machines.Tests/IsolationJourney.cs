@@ -17,9 +17,11 @@ public sealed class IsolationJourney(MachinesFixture machines, ITestOutputHelper
         await RunAsync("staging", "");
         var web = $"{Machines.Web.Address}:{await Machines.FindPortAsync("web")}";
 
-        var script = $"for site in {Machines.Web.Address}:8080 {web}; do timeout 20 wget -q -O /dev/null http://$site/ && echo open; done";
+        // One stream, because two can overtake each other.
+        var script = $"for site in {Machines.Web.Address}:8080 {web}; do timeout 20 wget -q -O /dev/null http://$site/ 2>&1 && echo open; done";
         var (_, answers) = await Machines.Laptop.TryRunAsync("exec", "-i=false", "-namespace", "staging", "trial", "t", "sh", "-c", script);
 
+        Output.WriteLine(answers);
         Assert.Matches("^open\n.*Connection refused\n$", answers);
         await UntilWhySaysAsync("staging", $"refused connections of trial/g to {web}");
         await Machines.Laptop.RunAsync("stop", "-purge", "-yes", "-namespace", "staging", "trial");
