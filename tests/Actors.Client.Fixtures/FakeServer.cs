@@ -120,17 +120,17 @@ internal sealed class FakeServer : IAsyncDisposable
     public void TellServices(
         ulong index, bool whole, IReadOnlyList<ServiceRegistration> registered,
         IReadOnlyList<ServiceRegistration>? gone = null, ulong? digest = null, bool more = false) => Send(new ServerFrame
-    {
-        Services = new Contracts.Link.Services
         {
-            Index = index,
-            Whole = whole,
-            More = more,
-            Digest = digest ?? registered.Aggregate(0UL, (sum, r) => sum + r.Digest),
-            ChangeDeflated = ByteString.CopyFrom(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(
+            Services = new Contracts.Link.Services
+            {
+                Index = index,
+                Whole = whole,
+                More = more,
+                Digest = digest ?? registered.Aggregate(0UL, (sum, r) => sum + r.Digest),
+                ChangeDeflated = ByteString.CopyFrom(CompressedJson.Compress(JsonSerializer.SerializeToUtf8Bytes(
                 new ServiceTableChange(registered, [.. (gone ?? []).Select(r => new FormerService(r.Service.Name, r.Id))]), ContractsJson.Default.ServiceTableChange))),
-        },
-    });
+            },
+        });
 
     /// <summary>Forgets an allocation.</summary>
     public void Forget(AllocationId id, bool tell)

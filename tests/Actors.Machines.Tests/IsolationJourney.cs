@@ -42,9 +42,10 @@ public sealed class IsolationJourney(MachinesFixture machines, ITestOutputHelper
     public async Task A_program_on_a_node_gets_nothing_from_a_relay_without_the_proof_of_a_proxy()
     {
         var relay = (await Machines.GetAsync("/v1/service/shop-web-any-port"))[0]!;
+        var address = $"{relay["Address"]}/{relay["Port"]}";
 
         var (_, answer) = await Machines.A.TryRunAsync(
-            $@"bash -c 'exec 3<>/dev/tcp/{relay["Address"]}/{relay["Port"]}; echo connected; printf ""\0PORT1\x1f\x90GET / HTTP/1.0\r\n\r\n"" >&3; cat <&3'");
+            $@"bash -c 'exec 2>&1 3<>/dev/tcp/{address}; echo connected; printf ""\0PORT1\x1f\x90GET / HTTP/1.0\r\n\r\n"" >&3; cat <&3'");
 
         Assert.StartsWith("connected", answer, StringComparison.Ordinal);
         Assert.DoesNotContain("HTTP/1", answer, StringComparison.Ordinal);

@@ -14,7 +14,7 @@ public sealed class PbmProcess : IAsyncDisposable
 
     private PbmProcess(Process process) => _process = process;
 
-    /// <summary>All that it wrote so far, standard output and standard error as they came.</summary>
+    /// <summary>All that it wrote so far, with standard error. The order between the two streams is not reliable.</summary>
     public string Output
     {
         get
