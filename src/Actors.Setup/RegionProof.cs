@@ -169,7 +169,7 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
         return null;
     }
 
-    /// <summary>Sends a request that may be repeated, until the region takes it. Around a restart, it may be without a leader for a moment.</summary>
+    /// <summary>Repeats an idempotent request until it succeeds. The region may have no leader for a moment while a server restarts.</summary>
     /// <exception cref="SetupException">The time is over. The message is the last answer.</exception>
     public Task RetryAsync(Func<Task> request) => WaitAsync(async () =>
     {

@@ -17,7 +17,7 @@ public sealed class IsolationJourney(MachinesFixture machines, ITestOutputHelper
         await RunAsync("staging", "");
         var web = $"{Machines.Web.Address}:{await Machines.FindPortAsync("web")}";
 
-        // One stream, because two can overtake each other.
+        // Errors go to standard output, because the order between two streams is not reliable.
         var script = $"for site in {Machines.Web.Address}:8080 {web}; do timeout 20 wget -q -O /dev/null http://$site/ 2>&1 && echo open; done";
         var (_, answers) = await Machines.Laptop.TryRunAsync("exec", "-i=false", "-namespace", "staging", "trial", "t", "sh", "-c", script);
 

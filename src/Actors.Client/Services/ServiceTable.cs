@@ -120,7 +120,7 @@ internal sealed class ServiceTable(string file) : IServiceCatalog
         return _current.Digest == frame.Digest;
     }
 
-    /// <summary>Forgets the frames of a change whose rest will not come.</summary>
+    /// <summary>Discards the frames of an incomplete change.</summary>
     public void DropParts()
     {
         lock (_gate) _parts.Clear();

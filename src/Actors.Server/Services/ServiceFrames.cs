@@ -17,7 +17,7 @@ internal sealed class ServiceFrames(int keptBytes = 4 * 1024 * 1024)
 {
     private const int RegistrationsPerFrame = 2_000;
 
-    // What a client has missed must fit into its queue at once, behind all services.
+    // The missed frames and the whole table must fit into the outgoing queue of a client together.
     private const int MostKeptFrames = 256;
 
     private readonly Queue<(ulong After, ServerFrame Frame)> _recent = new();
@@ -89,7 +89,7 @@ internal sealed class ServiceFrames(int keptBytes = 4 * 1024 * 1024)
         return Join([.. whole.Frames, .. Since(whole.Index)]);
     }
 
-    /// <summary>Makes one change of several frames. In the states between them, the client would send callers to instances that have ended.</summary>
+    /// <summary>Marks frames as one change. A client that applied them one by one would send callers to instances that have ended.</summary>
     private static List<ServerFrame> Join(List<ServerFrame> frames)
     {
         for (var i = 0; i < frames.Count - 1; i++)
