@@ -1,15 +1,16 @@
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Api.Telemetry;
-using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Agents;
 using Actors.Cli.Commands.Benches;
 using Actors.Cli.Commands.Ingress;
 using Actors.Cli.Commands.Operators;
-using Actors.Cli.Commands.Upgrades;
 using Actors.Cli.Quickstart;
-using Actors.Cli.Terminal;
 using Actors.Client.Hosting;
+using Actors.Commands;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
+using Actors.Commands.Upgrades;
 using Actors.Hocon;
 using Actors.Setup;
 

@@ -1,6 +1,6 @@
-using Actors.Cli.Commands;
 using Actors.Cli.Commands.Agents;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.Terminal;
 using Actors.Machine.Portable;
 
 namespace Actors.Cli;

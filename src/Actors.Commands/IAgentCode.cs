@@ -1,9 +1,9 @@
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Upgrades;
-using Actors.Cli.Terminal;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
+using Actors.Commands.Upgrades;
 using Actors.Setup;
 
-namespace Actors.Cli;
+namespace Actors.Commands;
 
 /// <summary>
 /// What commands need of the server, the client or ASP.NET. The native <c>pbm</c> lacks it, and runs the command again in the managed program.

@@ -1,6 +1,6 @@
 using System.Reflection;
 
-namespace Actors.Cli;
+namespace Actors.Commands;
 
 internal static class ProgramVersion
 {

@@ -1,6 +1,5 @@
-using Actors.Cli;
-using Actors.Cli.Commands;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.Terminal;
 
 namespace Actors.Native;
 

@@ -1,6 +1,6 @@
 using System.Text;
-using Actors.Cli.Commands;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.Terminal;
 
 namespace Actors.Cli.Tests;
 

@@ -14,9 +14,11 @@ internal sealed class ReleasedProgram(string path)
     /// <summary>Everything that the command line and the configuration understand, one line for each command, flag and key.</summary>
     public IReadOnlyList<string> ReadSurface()
     {
-        // Releases up to 7173723f have the commands in pbm itself.
+        // Releases up to 7173723f have the commands in pbm itself, and those up to 0ac3f821 in its namespace.
         const string Catalogue = "Actors.Cli.Commands.Catalogue";
-        var catalogue = _program.GetType(Catalogue) ?? Load("Actors.Commands").GetType(Catalogue, true)!;
+        var catalogue = _program.GetType(Catalogue)
+            ?? Load("Actors.Commands").GetType(Catalogue)
+            ?? Load("Actors.Commands").GetType("Actors.Commands.Catalogue", true)!;
         var commands = (IEnumerable)catalogue.GetField("Entries", Any)!.GetValue(null)!;
 
         // Releases up to fb573ba7 have the schema in pbm itself.

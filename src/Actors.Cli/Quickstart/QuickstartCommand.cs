@@ -2,12 +2,12 @@ using System.Net;
 using Actors.Agent;
 using Actors.Agent.Configuration;
 using Actors.Agent.Logging;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands;
-using Actors.Cli.Commands.Jobs;
-using Actors.Cli.Http;
-using Actors.Cli.Terminal;
 using Actors.Client.Services;
+using Actors.Commands;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Jobs;
+using Actors.Commands.Terminal;
 using Actors.Connection;
 using Actors.Contracts;
 using Microsoft.Extensions.Logging;
@@ -122,7 +122,7 @@ internal static class QuickstartCommand
         {
             Say(cli, cli.Paint(Paint.Red, "The job did not become healthy"));
             if (allocation.Exists)
-                await Commands.Pbm.RunAsync(["alloc", "status", "-address", agent.LocalUrl, allocation.Id], cli, stop).ConfigureAwait(false);
+                await Actors.Commands.Pbm.RunAsync(["alloc", "status", "-address", agent.LocalUrl, allocation.Id], cli, stop).ConfigureAwait(false);
             return code == 0 ? 1 : code;
         }
 

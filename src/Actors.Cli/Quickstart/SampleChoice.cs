@@ -1,6 +1,6 @@
 using System.Net;
 using Actors.Agent;
-using Actors.Cli.Terminal;
+using Actors.Commands.Terminal;
 
 namespace Actors.Cli.Quickstart;
 

@@ -1,7 +1,7 @@
-using Actors.Cli.Terminal;
+using Actors.Commands.Terminal;
 using Actors.Connection;
 
-namespace Actors.Cli.CommandLine;
+namespace Actors.Commands.CommandLine;
 
 /// <summary>A command that can be run.</summary>
 /// <param name="Name">Its words: <c>job run</c>.</param>

@@ -1,4 +1,4 @@
-namespace Actors.Cli.CommandLine;
+namespace Actors.Commands.CommandLine;
 
 /// <summary>What a flag takes.</summary>
 internal enum FlagKind

@@ -2,7 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using System.Globalization;
 
-namespace Actors.Cli.CommandLine;
+namespace Actors.Commands.CommandLine;
 
 /// <summary>
 /// Splits a command's arguments into flags and the rest, in Nomad's notation: <c>-flag=value</c>, <c>-flag value</c>,

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Actors.Cli.CommandLine;
+namespace Actors.Commands.CommandLine;
 
 /// <summary>Writes help texts.</summary>
 internal static class HelpWriter

@@ -1,7 +1,7 @@
 using Actors.Contracts.Jobs;
 using System.Globalization;
 
-namespace Actors.Cli.CommandLine;
+namespace Actors.Commands.CommandLine;
 
 /// <summary>The flags that were given, by name, each checked against its kind.</summary>
 internal sealed class ParsedFlags(IReadOnlyDictionary<string, IReadOnlyList<string>> values)

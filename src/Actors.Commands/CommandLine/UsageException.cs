@@ -1,4 +1,4 @@
-namespace Actors.Cli.CommandLine;
+namespace Actors.Commands.CommandLine;
 
 /// <summary>The command line can't be understood. The message says what was found, what was expected, and what comes nearest.</summary>
 internal sealed class UsageException(string message) : Exception(message);

@@ -1,9 +1,9 @@
 using System.Net.Sockets;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Terminal;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
 using Actors.Connection;
 
-namespace Actors.Cli.Http;
+namespace Actors.Commands.Http;
 
 /// <summary>The client of a command. Its failures are <see cref="CommandFailedException"/>, and their advice names flags.</summary>
 internal sealed class ApiClient : RegionClient

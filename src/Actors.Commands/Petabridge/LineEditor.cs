@@ -1,7 +1,7 @@
 using System.Text;
-using Actors.Cli.Terminal;
+using Actors.Commands.Terminal;
 
-namespace Actors.Cli.Petabridge;
+namespace Actors.Commands.Petabridge;
 
 /// <summary>Reads a line that can be edited, with the arrow keys going through earlier lines; from a pipe, plain lines.</summary>
 internal sealed class LineEditor(CliContext cli, string prompt, IReadOnlyList<string> history)

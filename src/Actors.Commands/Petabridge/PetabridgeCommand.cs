@@ -1,9 +1,9 @@
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Allocations;
-using Actors.Cli.Http;
-using Actors.Cli.Terminal;
+using Actors.Commands.Allocations;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Terminal;
 
-namespace Actors.Cli.Petabridge;
+namespace Actors.Commands.Petabridge;
 
 /// <summary>
 /// The grammar of Petabridge.Cmd: <c>pbm host:port cluster show</c> has the server there carry out <c>cluster show</c>;

@@ -1,8 +1,8 @@
-using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
-using Actors.Cli.Terminal;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Terminal;
 
-namespace Actors.Cli.Petabridge;
+namespace Actors.Commands.Petabridge;
 
 /// <summary>The prompt: reads command lines, has the server carry them out, and remembers them for as long as it is open.</summary>
 internal sealed class PetabridgePrompt(ApiClient api, CliContext cli)

@@ -1,7 +1,7 @@
 using System.Collections;
 using Actors.Connection;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>The world of a command: its streams, its environment, its clock. Tests make their own.</summary>
 internal sealed class CliContext

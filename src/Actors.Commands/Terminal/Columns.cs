@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>Aligned text, as Nomad's tools print it.</summary>
 internal static class Columns

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>Keeps the texts of jobs, nodes and people from acting on the terminal.</summary>
 internal static class Printable

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>The process's terminal without line editing, echo and keys of its own: every byte goes to whoever reads. Disposing it brings the terminal back.</summary>
 internal sealed partial class RawTerminal : IDisposable

@@ -1,7 +1,7 @@
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 using Actors.Machine;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>Standard input in the place of a file, with the rules and limits of that file.</summary>
 internal static class StandardInput

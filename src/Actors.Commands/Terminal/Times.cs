@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>Times for people.</summary>
 internal static class Times

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 using System.Runtime.Versioning;
 using System.Text;
 
-namespace Actors.Cli.Terminal;
+namespace Actors.Commands.Terminal;
 
 /// <summary>Modes of a Windows console, which knows ANSI escapes and raw input only on request.</summary>
 [SupportedOSPlatform("windows")]

@@ -1,5 +1,5 @@
 using System.Text.Json.Nodes;
-using Actors.Cli.Commands.Mcp;
+using Actors.Commands.Mcp;
 using Actors.Testing;
 using ModelContextProtocol;
 using ModelContextProtocol.Client;

@@ -1,6 +1,6 @@
 using System.Net;
-using Actors.Cli.Commands;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.Terminal;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Agents;

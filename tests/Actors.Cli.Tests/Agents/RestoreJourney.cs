@@ -1,5 +1,5 @@
-using Actors.Cli.Http;
 using Actors.Cli.Tests.Following;
+using Actors.Commands.Http;
 using Actors.Deploy.Deploying;
 using Actors.Testing;
 

@@ -7,11 +7,11 @@ public sealed class RouteSpecs
     private static readonly string[] Exceptions =
     [
         // It passes on the path that the user typed.
-        "Actors.Commands/Commands/Operators/OperatorApiCommand.cs",
+        "Actors.Commands/Operators/OperatorApiCommand.cs",
 
         // Their texts show a route to the user.
-        "Actors.Commands/Commands/Access/AclExplainCommand.cs",
-        "Actors.Commands/Commands/Upgrades/UpgradeRules.cs",
+        "Actors.Commands/Access/AclExplainCommand.cs",
+        "Actors.Commands/Upgrades/UpgradeRules.cs",
         "Actors.Cli/Quickstart/QuickstartCommand.cs",
     ];
 

@@ -1,5 +1,5 @@
-using Actors.Cli.Commands;
-using Actors.Cli.Commands.Jobs;
+using Actors.Commands;
+using Actors.Commands.Jobs;
 
 namespace Actors.Cli.Tests.CommandLine;
 

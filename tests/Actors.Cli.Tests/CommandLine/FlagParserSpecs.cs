@@ -1,5 +1,5 @@
+using Actors.Commands.CommandLine;
 using Actors.Contracts.Jobs;
-using Actors.Cli.CommandLine;
 using CsCheck;
 
 namespace Actors.Cli.Tests.CommandLine;

@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json.Nodes;
-using Actors.Cli.Commands;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.Terminal;
 using Actors.Testing;
 
 namespace Actors.Cli.Tests.Commands;

@@ -1,5 +1,5 @@
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Jobs;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Jobs;
 
 namespace Actors.Cli.Tests.Commands;
 

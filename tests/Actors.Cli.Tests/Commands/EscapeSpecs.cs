@@ -1,5 +1,5 @@
 using System.Text;
-using Actors.Cli.Commands.Allocations;
+using Actors.Commands.Allocations;
 
 namespace Actors.Cli.Tests.Commands;
 

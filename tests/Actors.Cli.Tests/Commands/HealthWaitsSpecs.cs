@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Actors.Cli.Commands;
+using Actors.Commands;
 using Actors.Connection.Answers;
 using Microsoft.Extensions.Time.Testing;
 

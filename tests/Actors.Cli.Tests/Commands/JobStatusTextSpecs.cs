@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Actors.Cli.Commands.Jobs;
+using Actors.Commands.Jobs;
 using Actors.Connection.Answers;
 
 namespace Actors.Cli.Tests.Commands;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using Actors.Cli.Http;
+using Actors.Commands.Http;
 using Actors.Contracts.Jobs;
 using Actors.Testing;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Actors.Cli.Commands.Upgrades;
+using Actors.Commands.Upgrades;
 using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.Testing;

@@ -1,9 +1,9 @@
 using Actors.Agent;
 using Actors.Agent.Configuration;
-using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Agents;
 using Actors.Cli.Quickstart;
-using Actors.Cli.Terminal;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
 using Actors.Hocon;
 using Actors.Server.Hosting;
 using Actors.Testing;

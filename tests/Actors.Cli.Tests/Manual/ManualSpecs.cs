@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using Actors.Cli.Commands;
+using Actors.Commands;
 
 namespace Actors.Cli.Tests.Manual;
 

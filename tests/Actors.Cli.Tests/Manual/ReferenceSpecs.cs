@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Agent.Configuration;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands;
+using Actors.Commands;
+using Actors.Commands.CommandLine;
 using Actors.Drivers.Config;
 using Actors.Drivers.Docker;
 using Actors.Drivers.Exec;

@@ -4,7 +4,7 @@ using Actors.Agent.Configuration;
 using Actors.Agent.Runtime;
 using Actors.Agent.Security;
 using Actors.Api.Telemetry;
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 using Actors.Drivers.Mock;
 using Actors.Hocon;
 using Actors.Machine;

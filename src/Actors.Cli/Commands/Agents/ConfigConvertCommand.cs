@@ -1,5 +1,5 @@
 using Actors.Agent.Configuration;
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 using Actors.Hocon;
 
 namespace Actors.Cli.Commands.Agents;

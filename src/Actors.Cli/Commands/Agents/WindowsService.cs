@@ -1,7 +1,8 @@
 using System.Runtime.Versioning;
 using System.ServiceProcess;
 using System.Text;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.Terminal;
 using Actors.Machine;
 using Microsoft.Extensions.Hosting.WindowsServices;
 

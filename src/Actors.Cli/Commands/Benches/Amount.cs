@@ -1,5 +1,5 @@
 using System.Globalization;
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 
 namespace Actors.Cli.Commands.Benches;
 

@@ -1,8 +1,8 @@
 using Actors.Agent.Runtime;
-using Actors.Cli.CommandLine;
 using Actors.Cli.Commands.Agents;
-using Actors.Cli.Http;
 using Actors.Client.Simulation;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Tls;

@@ -1,7 +1,7 @@
 using System.Globalization;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Commands.Jobs;
-using Actors.Cli.Http;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Jobs;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Cli.Commands.Benches;

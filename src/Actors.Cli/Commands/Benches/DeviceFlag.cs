@@ -1,5 +1,5 @@
 using System.Globalization;
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Nodes;
 

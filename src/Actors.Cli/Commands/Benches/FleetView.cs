@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Terminal;
 using Actors.Client.Simulation;
+using Actors.Commands;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
 
 namespace Actors.Cli.Commands.Benches;
 

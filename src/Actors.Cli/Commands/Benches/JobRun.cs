@@ -1,5 +1,5 @@
-using Actors.Cli.Http;
 using Actors.Client.Simulation;
+using Actors.Commands.Http;
 using Actors.Contracts.Jobs;
 
 namespace Actors.Cli.Commands.Benches;

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
 
 namespace Actors.Cli.Commands.Benches;
 

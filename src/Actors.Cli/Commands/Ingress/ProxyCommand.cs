@@ -1,6 +1,6 @@
 using Actors.Agent;
 using Actors.Agent.Logging;
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 using Actors.Proxy;
 
 namespace Actors.Cli.Commands.Ingress;

@@ -1,4 +1,4 @@
-using Actors.Cli.CommandLine;
+using Actors.Commands.CommandLine;
 using Actors.Server.Backups;
 using Actors.Server.Variables;
 

@@ -1,7 +1,8 @@
 using Actors.Agent;
 using Actors.Agent.Configuration;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Terminal;
+using Actors.Commands;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
 using Actors.Hocon;
 using Actors.Server.Backups;
 using Actors.State.Volumes;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Actors.Agent;
 using Actors.Agent.Security;
-using Actors.Cli.CommandLine;
-using Actors.Cli.Http;
-using Actors.Cli.Terminal;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Terminal;
 using Actors.Server.Storage;
 using Actors.Tls;
 

@@ -1,0 +1,77 @@
+using Actors.Commands.Access;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Terminal;
+
+namespace Actors.Commands.Alerts;
+
+/// <summary><c>pbm alert set|status|test|remove</c>.</summary>
+internal static class AlertCommands
+{
+    public static Command MakeSet() => new(
+        "alert set",
+        "",
+        "Send alerts to a webhook: services that are down, failed deployments and periodic jobs, lost nodes and servers, full disks, expiring certificates, and followed folders that are not applied. Settings that are not given stay unchanged.\n\n  pbm alert set -url-file webhook.txt",
+        [
+            Flag.Text("url-file", "path", "File with the webhook's URL, which is a secret; - for standard input."),
+            Flag.Text("format", "slack|teams|discord|mattermost|generic", "Message format. Default: detected from the URL."),
+            Flag.Duration("interval", "Minimum time between two messages. Alerts in between are sent together; a new outage of a service waits 10s at most. Default: 60s."),
+            Flag.Duration("certificate-warning", "Report certificates that expire within this time. Default: 168h."),
+        ],
+        0,
+        0,
+        SetAsync);
+
+    public static Command MakeStatus() => new("alert status", "", "Show where alerts are sent, and whether they arrive.", [Output.Json, Output.Template], 0, 0, StatusAsync);
+
+    public static Command MakeTest() => new("alert test", "", "Send a test alert, and show whether the receiver accepts it.", [], 0, 0, TestAsync);
+
+    public static Command MakeRemove() => new("alert remove", "", "Disable alerts and delete undelivered ones.", [], 0, 0, RemoveAsync);
+
+    private static async Task<int> SetAsync(Invocation invocation)
+    {
+        var flags = invocation.Flags;
+        var url = flags.Text("url-file") is { } file ? await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false) : null;
+        using var api = new ApiClient(invocation);
+        var request = new AlertRequest(url, flags.Text("format"), flags.Text("interval"), flags.Text("certificate-warning"));
+        var alerts = await api.Alerts.SetAsync(request, invocation.Cancellation).ConfigureAwait(false);
+        return await SayAsync(invocation, $"Alerts are sent to {alerts.Host} in format {alerts.Format}. To try it: pbm alert test").ConfigureAwait(false);
+    }
+
+    private static async Task<int> StatusAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var alerts = await api.Alerts.GetAsync(invocation.Cancellation).ConfigureAwait(false);
+        return Output.TryRaw(invocation, alerts) ? 0 : await SayAsync(invocation, Columns.Pairs(
+        [
+            ("Receiver", alerts.Host),
+            ("Format", alerts.Format),
+            ("Interval", alerts.Interval),
+            ("Certificate Warning", alerts.CertificateWarning),
+            ("Last Delivery", Times.Show(alerts.LastDelivery, invocation.Cli.Time)),
+            ("Waiting", $"{alerts.Waiting}"),
+            ("Problem", alerts.Problem),
+            ("Given Up", alerts.GivenUp),
+        ])).ConfigureAwait(false);
+    }
+
+    private static async Task<int> TestAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var alerts = await api.Alerts.TestAsync(invocation.Cancellation).ConfigureAwait(false);
+        return await SayAsync(invocation, $"{alerts.Host} accepted the test alert.").ConfigureAwait(false);
+    }
+
+    private static async Task<int> RemoveAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        await api.Alerts.RemoveAsync(invocation.Cancellation).ConfigureAwait(false);
+        return await SayAsync(invocation, "Alerts are switched off.").ConfigureAwait(false);
+    }
+
+    private static async Task<int> SayAsync(Invocation invocation, string text)
+    {
+        await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
+        return 0;
+    }
+}

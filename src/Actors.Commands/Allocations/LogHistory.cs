@@ -1,0 +1,82 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Terminal;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
+
+namespace Actors.Commands.Allocations;
+
+/// <summary>The logs of all instances that a job has had, in the order of time.</summary>
+internal static partial class LogHistory
+{
+    private static readonly string[] TimeFormats = ["yyyy-MM-ddK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
+
+    public static IReadOnlyList<Flag> Flags { get; } =
+    [
+        Flag.Text("since", "time", "Show lines from this time on: an age such as 90m or 2d, 9:00 of today, or 2026-03-01T14:30."),
+        Flag.Text("until", "time", "Show lines up to this time."),
+        Flag.Text("search", "text", "Show only entries that contain the text, in any case. Indented lines belong to the line before them."),
+        Flag.Switch(LogSearch.Access, "Show the HTTP requests of the job: time, service, instance, caller, method, address, status and duration."),
+        Flag.Switch("timestamps", "Show when each line was written."),
+    ];
+
+    public static bool IsAskedFor(ParsedFlags flags) => Flags.Any(flag => flags.Has(flag.Name));
+
+    /// <summary>The start of a line: its time if the flags ask for it.</summary>
+    public static string Stamp(Invocation invocation, DateTimeOffset time) => invocation.Flags.IsOn("timestamps") || invocation.Flags.IsOn(LogSearch.Access)
+        ? TimeZoneInfo.ConvertTime(time, invocation.Cli.Time.LocalTimeZone).ToString("yyyy-MM-dd'T'HH:mm:ss.fffzzz ", CultureInfo.InvariantCulture)
+        : "";
+
+    public static async Task ShowAsync(Invocation invocation, ApiClient api, string job, string jobNamespace)
+    {
+        var (flags, cli) = (invocation.Flags, invocation.Cli);
+        if (flags.Has("until") && flags.IsOn("f"))
+            throw new UsageException("-until and -f cannot be combined");
+        if (flags.IsOn(LogSearch.Access) && flags.IsOn("f"))
+            throw new UsageException("-access and -f cannot be combined");
+        if (flags.Has("c"))
+            throw new UsageException("-c cannot be combined with -since, -until, -search and -timestamps. Use -n");
+        var limit = flags.Number("n", otherwise: flags.IsOn("tail") ? 10 : LogSearch.MaxLines, least: 0, most: LogSearch.MaxLines);
+        var task = invocation.Arguments.ElementAtOrDefault(1) ?? flags.Text("task");
+        var type = Array.Find([LogSearch.Access, "stderr", "stdout"], flags.IsOn);
+        var query = new LogQuery(task, type, ReadTime(invocation, "since"), ReadTime(invocation, "until"), flags.Text("search"), limit);
+        var found = await api.Jobs.SearchLogsAsync(job, query, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+        var lines = found.Lines.ToList();
+        var names = lines.ConvertAll(line => NameOf(line.Instance, line.Allocation, line.Task));
+        var width = names.Select(name => name.Length).DefaultIfEmpty().Max();
+        foreach (var (line, name) in lines.Zip(names))
+            cli.Out.WriteLine($"{Stamp(invocation, line.Time ?? default)}{cli.Paint(Paint.Cyan, name.PadRight(width))} | {line.Text}");
+
+        var isTail = (flags.Has("n") || flags.IsOn("tail")) && lines.Count == limit;
+        if (found.Omitted > 0 && !isTail)
+            cli.Error.WriteLine($"{found.Omitted} earlier lines are not shown. To see them, use -until.");
+        foreach (var reason in found.Missing)
+            cli.Error.WriteLine(reason);
+    }
+
+    private static string NameOf(string instance, string allocation, string task) =>
+        $"{instance} {Output.Id(allocation, whole: false)}{(task.Length == 0 || instance.StartsWith(task + "[", StringComparison.Ordinal) ? "" : "/" + task)}";
+
+    private static DateTimeOffset? ReadTime(Invocation invocation, string flag)
+    {
+        if (invocation.Flags.Text(flag) is not { } text)
+            return null;
+        var clock = invocation.Cli.Time;
+        var inHours = Days().Replace(text, days => $"{24 * int.Parse(days.Groups[1].ValueSpan, CultureInfo.InvariantCulture)}h");
+        if (GoDuration.TryParse(inHours, out var age))
+            return clock.GetUtcNow() - age;
+        var padded = SingleHour().Replace(text.Replace(' ', 'T'), "0$0");
+        var full = padded.IndexOf(':') == 2 ? $"{clock.GetLocalNow():yyyy-MM-dd}T{padded}" : padded;
+        if (!DateTime.TryParseExact(full, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time) || time.Year < 1970)
+            throw new UsageException($"-{flag}: found \"{text}\", expected an age such as 90m or 2d, or a time such as 14:30 or 2026-03-01T14:30");
+        return new DateTimeOffset(time, time.Kind == DateTimeKind.Utc ? TimeSpan.Zero : clock.LocalTimeZone.GetUtcOffset(time));
+    }
+
+    [GeneratedRegex("^([0-9]{1,4})d")]
+    private static partial Regex Days();
+
+    [GeneratedRegex("(?<=^|T)[0-9]:")]
+    private static partial Regex SingleHour();
+}

@@ -1,0 +1,81 @@
+using System.Text.RegularExpressions;
+using Actors.Commands.Allocations;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Deploy;
+using Actors.Deploy.Databases;
+
+namespace Actors.Commands.Databases;
+
+/// <summary>A command's work with the running PostgreSQL of a job.</summary>
+internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob Job, JobData Data, PostgresServer Server, ApiAllocation Allocation)
+{
+    public static Flag DatabaseFlag { get; } = Flag.Text("database", "name", "Database of the server. Default: that of the job, or the only one.");
+
+    public string Name => Server.Task.Name;
+
+    /// <summary>The last argument, as a path.</summary>
+    public string File => Invocation.Cli.FullPath(Invocation.Arguments[^1]);
+
+    /// <param name="takesFile">Its last argument is a file.</param>
+    public static Command Make(string verb, bool takesFile, string help, IReadOnlyList<Flag> flags, Func<DatabaseSession, Task<int>> run)
+    {
+        var files = takesFile ? 1 : 0;
+        return new Command(
+            $"db {verb}",
+            takesFile ? "[job] <file>" : "[job]",
+            $"{help}\n\nWithout a job, it is that of the current folder.",
+            [Flag.Text("service", "name", "Service that runs PostgreSQL. Required only if the job has several."), .. flags, ProjectJob.Environment],
+            files,
+            files + 1,
+            async invocation =>
+            {
+                using var job = await ProjectJob.FindAsync(invocation with { Arguments = [.. invocation.Arguments.SkipLast(files)] }).ConfigureAwait(false);
+                return await run(await OpenAsync(invocation, job).ConfigureAwait(false)).ConfigureAwait(false);
+            });
+    }
+
+    /// <returns>What the command wrote.</returns>
+    /// <exception cref="CommandFailedException">It failed.</exception>
+    public async Task<string> RunAsync(string purpose, IReadOnlyList<string> command)
+    {
+        var (code, output) = await AllocExecCommand.CaptureAsync(Invocation, Job.Api, Allocation.Id, Name, command).ConfigureAwait(false);
+        return code == 0 ? output : throw new CommandFailedException($"Cannot {purpose} in {Name}: {output.Trim()}");
+    }
+
+    /// <exception cref="CommandFailedException">There is no such database, or there are several.</exception>
+    public async Task<string> ChooseDatabaseAsync()
+    {
+        var all = (await RunAsync("list the databases", PostgresCommands.List).ConfigureAwait(false)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
+        if ((Invocation.Flags.Text(DatabaseFlag.Name) ?? Server.Database) is { } named)
+            return all.Contains(named) ? named : throw new CommandFailedException($"{Name} has no database \"{named}\". It has: {string.Join(", ", all)}");
+        return all.Where(name => name != "postgres" && !SideName().IsMatch(name)).ToList() switch
+        {
+            [] => "postgres",
+            [var only] => only,
+            var several => throw new UsageException($"{Name} has several databases. Choose one with -database: {string.Join(", ", several)}"),
+        };
+    }
+
+    /// <summary>A name for a database that stands beside another one. PostgreSQL cuts names after 63 bytes.</summary>
+    /// <param name="role"><c>load</c> or <c>before</c>.</param>
+    public string NameBeside(string database, string role) =>
+        $"{string.Concat(database.Where(char.IsAscii).Take(40))}_{role}_{Invocation.Cli.Time.GetUtcNow():yyyyMMddHHmmss}";
+
+    private static async Task<DatabaseSession> OpenAsync(Invocation invocation, ProjectJob job)
+    {
+        var data = await JobData.ReadAsync(invocation, job).ConfigureAwait(false);
+        var servers = PostgresServer.Of(data.Definition);
+        if (servers.Count == 0)
+            throw new CommandFailedException($"Job \"{job.Id}\" has no PostgreSQL with a volume. For other databases, use: pbm exec {job.Argument} <service>");
+        var wanted = invocation.Flags.Text("service");
+        if (servers.Where(candidate => wanted is null || candidate.Task.Name == wanted).ToList() is not [var server])
+            throw new UsageException($"Choose a database with -service: {string.Join(", ", servers.Select(candidate => candidate.Task.Name))}");
+        await SleepingGroups.WakeAsync(invocation, job.Api, (job.Id, job.Namespace), [server.Group]).ConfigureAwait(false);
+        var running = await data.FindAsync(server).ConfigureAwait(false)
+            ?? throw new CommandFailedException($"{server.Task.Name} does not run. To see why: pbm why {job.Argument}");
+        return new DatabaseSession(invocation, job, data, server, running);
+    }
+
+    [GeneratedRegex("_(load|before)_[0-9]{14}$")]
+    private static partial Regex SideName();
+}

@@ -1,0 +1,54 @@
+using Actors.Commands.CommandLine;
+using Actors.Deploy;
+using Actors.Deploy.Compose;
+using Actors.Machine;
+
+namespace Actors.Commands.Deploy;
+
+/// <summary>Finds and reads the compose files that a command line means.</summary>
+internal static class ComposeProject
+{
+    public static IReadOnlyList<Flag> Flags { get; } =
+    [
+        Flag.List("f", "file", "Compose file. Can be repeated: later files override earlier ones. Default: COMPOSE_FILE, or the files of the folder."),
+        Flag.List("env-file", "file", "File with the variables of a compose file. Can be repeated. Default: .env."),
+        Flag.Text("p", "name", "Name of a compose project, and so of its job."),
+        Flag.List("profile", "name", "Profile of a compose file whose services run too. Can be repeated."),
+        Flag.Switch("pull", "Pull the images of a compose file on this machine, and run those that their tags mean now."),
+    ];
+
+    /// <summary>The application of <c>pbm up</c>. Flags and <c>COMPOSE_FILE</c> can name compose files that have no default name.</summary>
+    public static App FindApp(Invocation invocation)
+    {
+        if (PathsOf(invocation, "f") is [var first, ..])
+            return invocation.Arguments.Count == 0 ? new App(AppKind.Compose, first) : throw new UsageException("-f cannot be combined with a folder or file");
+        var path = invocation.Cli.FullPath(invocation.Arguments.Count > 0 ? invocation.Arguments[0] : ".");
+        try
+        {
+            return App.Find(path);
+        }
+        catch (DeployException) when (Directory.Exists(path))
+        {
+            if (ComposeFile.ListedFor(path, ReadText, invocation.Cli.Variable, PathsOf(invocation, "env-file")) is [])
+                throw;
+            return new App(AppKind.Compose, Path.Combine(path, "compose.yaml"));
+        }
+    }
+
+    public static ComposeFile Read(Invocation invocation, string path) => ComposeFile.Read(
+        path, ReadText, invocation.Cli.Variable, new ComposeOptions(PathsOf(invocation, "f"), PathsOf(invocation, "env-file"), invocation.Flags.Text("p")));
+
+    /// <summary>The arguments that name the same application from another folder.</summary>
+    public static IEnumerable<string> ArgumentsFrom(Invocation invocation, App app, string root)
+    {
+        var flags = ((string[])["f", "env-file"]).SelectMany(flag => PathsOf(invocation, flag), (flag, path) => $"-{flag}={Relative(path)}");
+        var own = Relative(File.Exists(app.Path) ? app.Path : app.Folder);
+        return invocation.Flags.Has("f") ? flags : flags.Append(own.StartsWith('-') ? $"./{own}" : own);
+
+        string Relative(string path) => Path.GetRelativePath(root, path).Replace(Path.DirectorySeparatorChar, '/');
+    }
+
+    private static List<string> PathsOf(Invocation invocation, string flag) => [.. invocation.Flags.List(flag).Select(invocation.Cli.FullPath)];
+
+    private static string ReadText(string file) => TextFile.Read(file, Path.GetFileName(file), maxMegabytes: ComposeFile.MaxMegabytes);
+}

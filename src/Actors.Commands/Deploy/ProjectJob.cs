@@ -1,0 +1,100 @@
+using System.Diagnostics;
+using System.Net;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Deploy;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Verifying;
+using Actors.JobSpec;
+
+namespace Actors.Commands.Deploy;
+
+/// <summary>The job that a command names, or else that of the application in the current folder, with a client of its region.</summary>
+internal sealed class ProjectJob(Invocation invocation, ApiClient api, string id, string jobNamespace) : IDisposable
+{
+    /// <summary>Long enough for an election, or for the restart of the only server.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
+
+    public static Flag Environment { get; } = Flag.Text("env", "name", $"Environment in {DeployFile.Name}, such as production.");
+
+    public ApiClient Api => api;
+
+    public string Id => id;
+
+    public string Namespace => jobNamespace;
+
+    /// <summary>The job as other commands take it.</summary>
+    public string Argument => Output.JobArgument(jobNamespace, id);
+
+    /// <exception cref="CommandFailedException">There is no such job.</exception>
+    public static async Task<ProjectJob> FindAsync(Invocation invocation)
+    {
+        if (invocation.Arguments is not [var name, ..])
+            return await OfFolderAsync(invocation).ConfigureAwait(false);
+        if (invocation.Flags.Has(Environment.Name))
+            throw new UsageException("-env cannot be combined with a job. Leave out the job, or use -namespace");
+        var api = new ApiClient(invocation);
+        var (id, jobNamespace) = await Lookup.JobAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
+        return id == name
+            ? new ProjectJob(invocation, api, id, jobNamespace)
+            : throw new CommandFailedException($"Only job \"{id}\" matches. Write its full ID.");
+    }
+
+    /// <exception cref="CommandFailedException">The region does not have the job.</exception>
+    private static async Task<ProjectJob> OfFolderAsync(Invocation invocation)
+    {
+        var app = App.Find(invocation.Cli.WorkingDirectory);
+        var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
+        invocation = settings.ChooseContext(invocation);
+        var (id, jobNamespace) = await settings.JobOfAsync(invocation, app).ConfigureAwait(false);
+        var api = new ApiClient(invocation);
+        if (await api.Jobs.FindAsync(id, jobNamespace, invocation.Cancellation).ConfigureAwait(false) is not null)
+            return new ProjectJob(invocation, api, id, jobNamespace);
+        api.Dispose();
+        var advice = settings.Environment is null && settings.Values.Environments.Count > 0
+            ? $" Name its environment with -env: {string.Join(", ", settings.Values.Environments.Keys)}"
+            : "";
+        throw new CommandFailedException($"The region has no job \"{id}\" in the namespace {jobNamespace}.{advice}");
+    }
+
+    /// <summary>Waits while the region has no leader or its server restarts.</summary>
+    public async Task<ApiRelease?> ReadReleaseAsync()
+    {
+        for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, invocation.Cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                return await api.Releases.FindAsync(id, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (IsTransient(e) && Stopwatch.GetElapsedTime(begun) < Patience)
+            {
+                // The work goes on in the region.
+            }
+        }
+
+        static bool IsTransient(Exception e) => e is CommandFailedException or ApiException { Status: >= HttpStatusCode.InternalServerError };
+    }
+
+    /// <summary>Waits for the job's instances, asks its addresses, and shows the result.</summary>
+    /// <param name="recovery">For so long, a failure may still pass.</param>
+    /// <returns>The exit code.</returns>
+    public async Task<int> VerifyAsync(TimeSpan recovery = default)
+    {
+        using var target = new DeployTarget(api, id, jobNamespace, new DeployOptions("", "", invocation.Cli.Variable), invocation.Cancellation);
+        var result = await LookAsync().ConfigureAwait(false);
+        for (var begun = Stopwatch.GetTimestamp(); result.End != RolloutEnd.Succeeded && Stopwatch.GetElapsedTime(begun) < recovery;)
+        {
+            await Task.Delay(Pause, invocation.Cancellation).ConfigureAwait(false);
+            result = await LookAsync().ConfigureAwait(false);
+        }
+
+        UpTerminal.ShowResult(invocation.Cli, result);
+        return (int)result.End;
+
+        async Task<DeploymentResult> LookAsync() => new(RolloutEnd.Succeeded, await JobVerification.OfRunningAsync(target).ConfigureAwait(false));
+    }
+
+    public void Dispose() => api.Dispose();
+}

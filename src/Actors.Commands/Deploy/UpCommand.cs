@@ -1,0 +1,109 @@
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Jobs;
+using Actors.Contracts;
+using Actors.Deploy;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Source;
+using Actors.JobSpec;
+
+namespace Actors.Commands.Deploy;
+
+/// <summary><c>pbm up</c>: builds an application, uploads it to the region, and runs it.</summary>
+internal static class UpCommand
+{
+    private static readonly TimeSpan WatchPause = TimeSpan.FromSeconds(1);
+
+    public static Command Make() => new(
+        "up",
+        "[folder|file]",
+        $"Build an application on this machine, upload its images to the region, show what would change, and run it until it is healthy. No registry is needed.\n\nThe folder contains a job file, a compose file, a Dockerfile, or a .NET solution or project; the first of these is used. Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. If the nodes have no container engine, .NET services run with the driver exec.\n\nThe exit code is 0 if this version runs, is healthy and its addresses answer, 1 after an error or a failed or cancelled deployment, and 2 if an allocation could not be placed.",
+        [
+            ProjectJob.Environment,
+            Flag.Switch("yes", "Skip the confirmation."),
+            Flag.Switch("force", "Deploy even if somebody else does meanwhile, this commit was undone, or NOMAD_ADDR contradicts the file's context."),
+            Flag.Switch("skip-backup", "Make no backup before the migrations."),
+            Flag.Text("upgrade", "service", "Convert the files of this PostgreSQL for its new major version. A rehearsal shows the pause first."),
+            Flag.Switch("watch", "Wait until the release is confirmed, which takes 10 minutes. The exit code is 1 if it fails its users."),
+            Flag.Switch("write", "Save the generated job file. Later runs of \"pbm up\" use it."),
+            .. ComposeProject.Flags,
+            Flag.Text("arch", "name", "Architecture to build for, such as arm64. Default: that of most nodes."),
+            Flag.Text("driver", "name", "Task driver: docker, podman, exec or raw_exec. Default: the container driver that the job has, or the best one that the nodes have."),
+            .. JobSource.Flags.Where(flag => flag.Name is "var" or "var-file"),
+            Flag.Switch("detach", "Exit as soon as the region has accepted the job."),
+            Flag.Switch("d", "No effect: services always run in the background. For users of Docker Compose."),
+            Flag.Switch("build", "No effect: images are always built. For users of Docker Compose."),
+            .. UpCi.Flags,
+            Output.Verbose,
+        ],
+        0,
+        1,
+        RunAsync);
+
+    private static async Task<int> RunAsync(Invocation invocation)
+    {
+        var app = ComposeProject.FindApp(invocation);
+        var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
+        invocation = settings.ChooseContext(invocation);
+        using var api = new ApiClient(invocation);
+        CheckFlags(invocation, app);
+        if (invocation.Flags.Has("ci"))
+            return await new UpCi(invocation, api, app, settings).RunAsync().ConfigureAwait(false);
+
+        var user = new UpTerminal(invocation, api, app);
+        var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
+        using var target = input.Target;
+        var result = await new Deployment(input, user).RunAsync().ConfigureAwait(false);
+        UpTerminal.ShowResult(invocation.Cli, result);
+        if (!invocation.Flags.IsOn("watch") || result is not { End: RolloutEnd.Succeeded, Groups.Count: > 0 })
+            return (int)result.End;
+        return await WatchAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace)).ConfigureAwait(false);
+    }
+
+    private static async Task<int> WatchAsync(Invocation invocation, ProjectJob job)
+    {
+        Output.Say(invocation.Cli, "Watching the requests of this release");
+        var release = await job.ReadReleaseAsync().ConfigureAwait(false);
+        while (release is { Verdict: "Pending" } or { IsUndoing: true })
+        {
+            await Task.Delay(WatchPause, invocation.Cancellation).ConfigureAwait(false);
+            release = await job.ReadReleaseAsync().ConfigureAwait(false);
+        }
+
+        Output.Say(invocation.Cli, release is { Finding.Length: > 0 } ? release.Finding : "The region has no verdict on this release");
+        return release is { HasFailed: true } ? 1 : 0;
+    }
+
+    private static void CheckFlags(Invocation invocation, App app)
+    {
+        if (app.Kind != AppKind.Compose && ComposeProject.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } misplaced)
+            throw new UsageException($"-{misplaced.Name} needs a compose file, found {Path.GetFileName(app.Path)}");
+        if (invocation.Flags.Has("ci"))
+            return;
+        if (UpCi.Flags.FirstOrDefault(flag => invocation.Flags.Has(flag.Name)) is { } alone)
+            throw new UsageException($"-{alone.Name} needs -ci github");
+        if (app.Kind == AppKind.JobFile && invocation.Flags.IsOn("write"))
+            throw new UsageException($"-write: {Path.GetFileName(app.Path)} exists already");
+    }
+
+    private static async Task<AppInput> ReadInputAsync(Invocation invocation, ApiClient api, App app, AppSettings settings, UpTerminal user)
+    {
+        var jobNamespace = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
+        if (app.Kind == AppKind.JobFile)
+        {
+            var loaded = await settings.LoadJobAsync(invocation, app).ConfigureAwait(false);
+            return new JobFileInput(TargetOf(loaded.Job.Id, loaded.Job.Namespace), app, settings, user, loaded.ToDocument());
+        }
+
+        if (app.Kind != AppKind.Compose)
+            return new SourceInput(TargetOf(settings.JobId(app.Name), jobNamespace), app, settings, user);
+        var file = user.ReadCompose(app.Path);
+        foreach (var line in file.FurtherFiles)
+            invocation.Cli.Out.WriteLine($"Merged   {line}");
+        return new ComposeInput(TargetOf(settings.JobId(file.Name), jobNamespace), app, settings, user, file, invocation.Flags.List("profile"));
+
+        DeployTarget TargetOf(string id, string ns) => new(api, id, ns, settings.ToOptions(invocation, app), invocation.Cancellation);
+    }
+}

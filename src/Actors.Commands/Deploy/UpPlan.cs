@@ -1,0 +1,91 @@
+using Actors.Commands.CommandLine;
+using Actors.Commands.Jobs;
+using Actors.Commands.Terminal;
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
+
+namespace Actors.Commands.Deploy;
+
+/// <summary>Shows in one line for each service what a deployment would change.</summary>
+internal static class UpPlan
+{
+    public static void Show(Invocation invocation, DeploymentPlan plan)
+    {
+        var cli = invocation.Cli;
+        var job = plan.Document.Job;
+        var diff = plan.Changes.Diff ?? new();
+        ShowSecrets(cli, plan.Secrets);
+        foreach (var set in plan.Volumes)
+        {
+            var node = set.Node is null ? "" : $", {set.Node.NodeName}";
+            cli.Out.WriteLine($"Volume   + {string.Join(", ", set.Missing.Select(volume => volume.Name))}: the data will be on one node{node}");
+        }
+
+        foreach (var (index, group) in diff.TaskGroups.Index())
+            cli.Out.WriteLine((index == 0 ? "Plan     " : "         ") + Line(group, job, cli));
+        foreach (var (index, migration) in plan.Migrations.Index())
+            cli.Out.WriteLine((index == 0 ? "Migrate  " : "         ") + migration.Describe());
+        if (plan.Upgrade is { } upgrade)
+            cli.Out.WriteLine($"Upgrade  {upgrade}");
+        if (invocation.Flags.IsOn("verbose"))
+            cli.Out.WriteLine(string.Join('\n', JobDiffView.Lines(diff, cli, false)));
+        foreach (var line in PlacementFailures.Describe(plan.Changes.FailedGroups.Where(group => !plan.WaitsForVolume(group.Name)), plan.Changes.Failed))
+            cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
+        foreach (var sharing in job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>())
+            Output.Note(cli, sharing);
+        foreach (var warning in FollowUp.Warnings(plan.Changes.Warnings, plan.Document.Warnings))
+            Output.Note(cli, warning);
+        foreach (var line in plan.Changes.Sizing)
+            cli.Out.WriteLine("Sizing   " + line);
+    }
+
+    private static void ShowSecrets(CliContext cli, SecretPlan secrets)
+    {
+        foreach (var changed in secrets.Changes.GroupBy(secret => secret.Path))
+        {
+            var replaced = KeysOf(changed.Intersect(secrets.Replacing));
+            var line = $"Secret   {KeysOf(changed)} → variable {changed.Key}";
+            cli.Out.WriteLine(replaced.Length == 0 ? line : $"{line} (replaces the value of {replaced})");
+        }
+
+        foreach (var kept in secrets.Kept.GroupBy(secret => secret.Path))
+            cli.Out.WriteLine($"Secret   {KeysOf(kept)}: not set here, so variable {kept.Key} keeps its value");
+
+        static string KeysOf(IEnumerable<AppSecret> some) => string.Join(", ", some.Select(secret => secret.Key));
+    }
+
+    private static string Line(ApiDiff diff, Job job, CliContext cli)
+    {
+        var name = diff.Name;
+        var group = job.TaskGroups.FirstOrDefault(candidate => candidate.Name == name);
+        var count = group?.Count ?? 1;
+        var instances = count == 1 ? "1 instance" : $"{count} instances";
+        return diff.Type switch
+        {
+            "Added" => $"{cli.Paint(Paint.Green, "+")} {name}: {instances}",
+            "Deleted" => $"{cli.Paint(Paint.Red, "-")} {name}: stops",
+            "None" => $"  {name}: unchanged",
+            _ => $"{cli.Paint(Paint.Yellow, "~")} {name}: {string.Join(", ", Changes(diff, instances))}",
+        };
+    }
+
+    private static IEnumerable<string> Changes(ApiDiff group, string instances)
+    {
+        var tasks = group.Tasks.Where(task => task.Type != "None").ToList();
+        var isNewBuild = tasks.Any(task => task.Objects.Any(part => part.Type != "None" && (part.Name == "Artifact" || Changed(part).Contains("image"))));
+        var isScaled = Changed(group).Contains("Count");
+        var images = (
+            from field in tasks.SelectMany(task => task.Objects).SelectMany(part => part.Fields)
+            where field is { Name: "image", Type: "Edited" } && !RegionImage.IsOfRegion(field.New)
+            select $"{field.Old} → {field.New}").Distinct().ToList();
+        if (isNewBuild)
+            yield return images.Count > 0 ? string.Join(", ", images) : "new build";
+        if (isScaled)
+            yield return instances;
+        if (!isNewBuild && !isScaled)
+            yield return "new settings";
+    }
+
+    private static IEnumerable<string> Changed(ApiDiff diff) => diff.Fields.Where(field => field.Type != "None").Select(field => field.Name);
+}

@@ -1,0 +1,47 @@
+namespace Actors.Commands;
+
+/// <summary>Commands and command groups by topic, as <c>pbm help</c> lists them.</summary>
+internal static class HelpTopics
+{
+    private static readonly (string Title, string[] Names)[] Topics =
+    [
+        ("Common commands", ["quickstart", "up", "undo", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
+        ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
+        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "db", "image", "refresh", "remove"]),
+        ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
+        ("Access", ["context", "login", "acl", "namespace", "quota", "tls"]),
+        ("Other commands", ["mcp", "bench", "version", "completion"]),
+    ];
+
+    private static readonly Dictionary<string, string> Groups = new(StringComparer.Ordinal)
+    {
+        ["job"] = "Manage jobs: versions, scaling, restarts and more",
+        ["alloc"] = "Manage allocations: logs, files, restarts and more",
+        ["deployment"] = "Monitor, promote and fail deployments",
+        ["eval"] = "Show evaluations",
+        ["scaling"] = "Show scaling policies",
+        ["follow"] = "Run the job files of a git repository",
+        ["alert"] = "Send alerts to Slack, Teams or any webhook",
+        ["service"] = "Show services and their instances",
+        ["ingress"] = "Show public addresses and stable ports",
+        ["var"] = "Manage variables and secrets",
+        ["volume"] = "Manage host volumes",
+        ["db"] = "Open, dump and load the PostgreSQL of a job, and change its password",
+        ["image"] = "Show the images stored in the region",
+        ["machine"] = "Set up, add, remove, upgrade and reboot machines",
+        ["context"] = "Save regions and switch between them",
+        ["node"] = "Manage nodes and node pools",
+        ["server"] = "Manage servers and connections between regions",
+        ["operator"] = "Manage snapshots, upgrades, keys, Raft and the scheduler",
+        ["system"] = "Run garbage collection",
+        ["config"] = "Convert an agent configuration of Nomad",
+        ["acl"] = "Manage tokens, policies, roles and sign-in",
+        ["namespace"] = "Manage namespaces",
+        ["quota"] = "Manage quotas",
+        ["tls"] = "Create certificates",
+        ["bench"] = "Simulate clients and jobs",
+    };
+
+    public static IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> All =>
+        Topics.Select(topic => (topic.Title, topic.Names.Select(name => (name, Groups.GetValueOrDefault(name) ?? Catalogue.Find([name]).Entry!.Summary))));
+}

@@ -1,0 +1,28 @@
+namespace Actors.Commands.Upgrades;
+
+/// <summary>A release from before builds had numbers. Its agents report 0.1.0, so only its commit identifies it.</summary>
+internal sealed record Release(string Number, string Commit)
+{
+    public static Release First { get; } = new("0.1.0", "a76ec8be");
+
+    public static Release WithRaft { get; } = new("0.1.1", "fb573ba7");
+
+    public static Release WithImages { get; } = new("0.1.2", "7e0c7016");
+
+    public static Release WithVolumes { get; } = new("0.1.3", "7173723f");
+
+    /// <summary>The earliest first.</summary>
+    public static Release[] All { get; } = [First, WithRaft, WithImages, WithVolumes];
+
+    public static string Numbers => string.Join(", ", All.Select(release => release.Number));
+
+    /// <param name="name">A number or a commit. The number of a later build counts as the last release.</param>
+    public static Release? Find(string name) => Version.TryParse(name, out var number) && number > Version.Parse(All[^1].Number)
+        ? All[^1]
+        : Array.Find(All, release => name == release.Number || name.StartsWith(release.Commit, StringComparison.Ordinal));
+
+    /// <summary>Finds the release of an agent by what it reports.</summary>
+    public static Release? FindReported(string number, string revision) => Find(revision) ?? (number == First.Number ? null : Find(number));
+
+    public bool IsBefore(Release other) => Array.IndexOf(All, this) < Array.IndexOf(All, other);
+}

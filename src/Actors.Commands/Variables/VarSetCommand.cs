@@ -1,0 +1,106 @@
+using Actors.Commands.Access;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Deploy;
+using Actors.Commands.Http;
+using Actors.Deploy;
+using Actors.Deploy.Jobs;
+
+namespace Actors.Commands.Variables;
+
+/// <summary><c>pbm var set|import</c>: change single items. Other items stay, and values are not shown.</summary>
+internal static class VarSetCommand
+{
+    private const int Attempts = 10;
+
+    public static Command MakeSet() => new(
+        "var set",
+        "<path> [key=value ...]",
+        "Set items of a variable. Other items are kept, and a missing variable is created. A value that starts with @ is read from a file, and \"-\" from standard input.\n\n  pbm var set nomad/jobs/web password=@password.txt",
+        [Flag.List("remove", "key", "Item to remove. Can be repeated.")],
+        1,
+        int.MaxValue,
+        SetAsync);
+
+    public static Command MakeImport() => new(
+        "var import",
+        "[path] <file>",
+        "Set items of a variable from a file with NAME=value lines, such as .env. Other items are kept. Default path: the variable of the job that \"pbm up\" runs from the current directory.\n\n  pbm var import nomad/jobs/web .env",
+        [Flag.Text("env", "name", "Environment of \"pbm up\", if no path is given.")],
+        1,
+        2,
+        ImportAsync);
+
+    private static async Task<int> SetAsync(Invocation invocation)
+    {
+        var items = new Dictionary<string, string>(StringComparer.Ordinal);
+        foreach (var argument in invocation.Arguments.Skip(1))
+        {
+            var equals = argument.IndexOf('=', StringComparison.Ordinal);
+            if (equals <= 0)
+                throw new UsageException($"found \"{argument}\", expected key=value");
+            var value = argument[(equals + 1)..];
+            items[argument[..equals]] = value is "-" or ['@', ..] ? await AclFiles.ReadAsync(invocation, value.TrimStart('@')).ConfigureAwait(false) : value;
+        }
+
+        var removed = invocation.Flags.List("remove");
+        return items.Count + removed.Count > 0
+            ? await ChangeAsync(invocation, invocation.Arguments[0], invocation.Setting("namespace"), items, removed).ConfigureAwait(false)
+            : throw new UsageException("found no item, expected key=value");
+    }
+
+    private static async Task<int> ImportAsync(Invocation invocation)
+    {
+        var file = invocation.Arguments[^1];
+        try
+        {
+            var items = EnvFile.Parse(await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false));
+            if (items.Count == 0)
+                throw new CommandFailedException($"{file} has no variables");
+            if (invocation.Arguments.Count == 2)
+                return await ChangeAsync(invocation, invocation.Arguments[0], invocation.Setting("namespace"), items, []).ConfigureAwait(false);
+            var app = App.Find(invocation.Cli.WorkingDirectory);
+            var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
+            return await ChangeAsync(invocation, $"nomad/jobs/{settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false))}", settings.Namespace(invocation), items, []).ConfigureAwait(false);
+        }
+        catch (DeployException e)
+        {
+            throw new CommandFailedException($"{file}: {e.Message}", 1, e);
+        }
+    }
+
+    // Whoever changes the variable meanwhile loses nothing: the change is made again from what is there then.
+    private static async Task<int> ChangeAsync(
+        Invocation invocation, string path, string? jobNamespace, IReadOnlyDictionary<string, string> items, IReadOnlyList<string> removed)
+    {
+        using var api = new ApiClient(invocation);
+        for (var attempt = 1; ; attempt++)
+        {
+            var (all, index) = await ReadAsync(invocation, api, path, jobNamespace).ConfigureAwait(false);
+            foreach (var (key, value) in items)
+                all[key] = value;
+            foreach (var key in removed.Where(key => !all.Remove(key)))
+                throw new CommandFailedException($"variable \"{path}\" has no item \"{key}\"; there are: {string.Join(", ", all.Keys)}");
+            try
+            {
+                await api.Variables.WriteAsync(path, all, index, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+                var changes = string.Join(", ", [.. items.Keys.Order(StringComparer.Ordinal).Select(key => "set " + key), .. removed.Select(key => "removed " + key)]);
+                await invocation.Cli.Out.WriteLineAsync($"Variable \"{path}\": {changes}. It has {all.Count} item{(all.Count == 1 ? "" : "s")}.").ConfigureAwait(false);
+                return 0;
+            }
+            catch (ApiException e) when (e.IsConflict)
+            {
+                if (attempt == Attempts)
+                    throw new CommandFailedException($"variable \"{path}\" is locked or changes too often", 1, e);
+            }
+        }
+    }
+
+    /// <returns>No items and the index 0 if the variable does not exist.</returns>
+    public static async Task<(SortedDictionary<string, string> Items, long Index)> ReadAsync(
+        Invocation invocation, ApiClient api, string path, string? jobNamespace)
+    {
+        var variable = await api.Variables.FindAsync(path, jobNamespace, invocation.Cancellation).ConfigureAwait(false) ?? new();
+        var items = variable.Items.ToDictionary(item => item.Name, item => item.Value);
+        return (new SortedDictionary<string, string>(items, StringComparer.Ordinal), variable.ModifyIndex ?? 0);
+    }
+}

@@ -1,0 +1,59 @@
+using System.Text;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
+using Actors.Templates;
+
+namespace Actors.Commands.Variables;
+
+/// <summary>Prints variables in the formats of Nomad's tools.</summary>
+internal static class VariableView
+{
+    public static Flag[] Flags { get; } =
+    [
+        Flag.Text("out", "format", "Output format: table, json, hcl, go-template or none. Default: table on a terminal, otherwise json."),
+        Flag.Text("template", "template", "Go template for -out go-template."),
+    ];
+
+    /// <param name="forPeople">The format on a terminal.</param>
+    public static async Task WriteAsync(Invocation invocation, ApiVariable variable, string forPeople)
+    {
+        var template = invocation.Flags.Text("template");
+        var format = invocation.Flags.Text("out") ?? (template is not null ? "go-template" : invocation.Cli.IsTerminal ? forPeople : "json");
+        var text = format switch
+        {
+            "none" => null,
+            "json" => variable.Json.Indented(),
+            "hcl" => Hcl(variable),
+            "table" => Table(invocation, variable),
+            "go-template" => GoTemplate.Parse(template ?? throw new UsageException("-out go-template needs -template")).Render(variable),
+            _ => throw new UsageException($"-out: found \"{format}\", expected table, json, hcl, go-template or none"),
+        };
+        if (text is not null) await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
+    }
+
+    private static string Table(Invocation invocation, ApiVariable variable)
+    {
+        List<(string, string)> times = [("Create Time", Times.Show(variable.CreateTime, invocation.Cli.Time))];
+        if (variable.ModifyTime != variable.CreateTime)
+            times.Add(("Modify Time", Times.Show(variable.ModifyTime, invocation.Cli.Time)));
+        var head = Columns.Pairs(
+        [
+            ("Namespace", variable.Namespace),
+            ("Path", variable.Path),
+            .. times,
+            ("Check Index", $"{variable.ModifyIndex}"),
+        ]);
+        return $"{head}\n\n{Output.Heading(invocation, "Items")}\n{Columns.Pairs(variable.Items.Select(item => (item.Name, item.Value)))}";
+    }
+
+    private static string Hcl(ApiVariable variable)
+    {
+        var text = new StringBuilder();
+        text.Append($"namespace    = {Quoted(variable.Namespace)}\npath         = {Quoted(variable.Path)}\n");
+        text.Append($"create_index = {variable.CreateIndex}\nmodify_index = {variable.ModifyIndex}\n\nitems = {{\n");
+        foreach (var item in variable.Items) text.Append($"  {Quoted(item.Name)} = {Quoted(item.Value)}\n");
+        return text.Append('}').ToString();
+    }
+
+    private static string Quoted(string text) => $"\"{text.Replace("\\", "\\\\", StringComparison.Ordinal).Replace("\"", "\\\"", StringComparison.Ordinal).Replace("\n", "\\n", StringComparison.Ordinal).Replace("\r", "\\r", StringComparison.Ordinal).Replace("\t", "\\t", StringComparison.Ordinal)}\"";
+}

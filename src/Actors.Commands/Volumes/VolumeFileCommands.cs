@@ -1,0 +1,52 @@
+using Actors.Commands.CommandLine;
+using Actors.Machine;
+
+namespace Actors.Commands.Volumes;
+
+/// <summary><c>pbm volume export</c> and <c>pbm volume import</c>.</summary>
+internal static class VolumeFileCommands
+{
+    public static Command MakeExport() => VolumeSession.Make(
+        "export", "<volume> <file>", "Save the files of a volume in a new tar archive. Its tasks are frozen for a moment, as for a backup.", [], ExportAsync);
+
+    public static Command MakeImport() => VolumeSession.Make(
+        "import",
+        "<volume> <file>",
+        "Replace the files of a volume by those of a tar archive, and restart the groups that use it. The replaced files are kept for 7 days.",
+        [Confirmation.Yes, VolumeSession.Detach],
+        ImportAsync,
+        replacesData: true);
+
+    private static async Task ExportAsync(VolumeSession session)
+    {
+        var invocation = session.Invocation;
+        var file = invocation.Cli.FullPath(invocation.Arguments[1]);
+        if (Path.Exists(file)) throw new CommandFailedException($"{file} exists already. Choose another name.");
+        try
+        {
+            using var target = new AtomicFile(file, AtomicFileOptions.OwnerOnly);
+            await using var archive = await session.Api.Volumes.ExportAsync(session.Volume, invocation.Cancellation).ConfigureAwait(false);
+            await archive.CopyToAsync(target.Content, invocation.Cancellation).ConfigureAwait(false);
+            if (Path.Exists(file)) throw new IOException("another program has created it meanwhile");
+            target.Commit();
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new CommandFailedException($"Cannot export volume {session.Name} to {file}: {e.GetBaseException().Message}", 1, e);
+        }
+
+        invocation.Cli.Out.WriteLine($"Exported volume {session.Name} to {file}");
+    }
+
+    private static async Task ImportAsync(VolumeSession session)
+    {
+        var invocation = session.Invocation;
+        var file = invocation.Cli.FullPath(invocation.Arguments[1]);
+        if (!File.Exists(file)) throw new CommandFailedException($"{file} is not a file. To make an archive of a folder: tar -cf files.tar -C <folder> .");
+        Confirmation.Demand(invocation, $"Replace all files of volume {session.Name}?");
+        await session.WaitForAutomaticBackupAsync().ConfigureAwait(false);
+        await using var archive = File.OpenRead(file);
+        var begun = await session.Api.Volumes.ImportAsync(session.Volume, archive, invocation.Cancellation).ConfigureAwait(false);
+        await session.FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
+    }
+}

@@ -1,0 +1,69 @@
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Contracts.Text;
+
+namespace Actors.Commands.Volumes;
+
+/// <summary><c>pbm volume backup</c>, <c>verify</c>, <c>move</c>, <c>cancel</c> and <c>repository</c>.</summary>
+internal static class VolumeOperationCommands
+{
+    public static readonly Flag At = Flag.Text("at", "point", "ID of a backup, an age such as 2h, or a time in UTC. Default: the newest backup.");
+
+    public static Command MakeBackup() => VolumeSession.Make(
+        "backup",
+        "<volume>",
+        "Back up a volume now, with the volumes that are used together with it. Its tasks are frozen for a moment.",
+        [VolumeSession.Detach],
+        session => session.RunAsync(VolumeDataRequest.Backup));
+
+    public static Command MakeVerify() => VolumeSession.Make(
+        "verify",
+        "<volume>",
+        "Restore a backup to a temporary directory, on another node if there is one, and compare the hashes of its files.",
+        [At, VolumeSession.Detach],
+        session => session.RunAsync(VolumeDataRequest.Verify with { At = session.Invocation.Flags.Text("at") }));
+
+    public static Command MakeMove() => VolumeSession.Make(
+        "move",
+        "<volume>",
+        "Move a volume to another node, with the volumes that are used together with it. Its groups are stopped only for the last changes.",
+        [
+            Flag.Text("node", "node", "Node that gets the volume. Default: one that can run its groups."),
+            Flag.Duration("max-pause", "Stop nothing if copying the last changes is expected to take longer. With 0s, only predict it."),
+            VolumeSession.Detach,
+        ],
+        async session =>
+        {
+            var node = await session.FindNodeAsync().ConfigureAwait(false);
+            await session.RunAsync(VolumeDataRequest.Move with { NodeId = node, MaxPause = session.Invocation.Flags.Text("max-pause") }).ConfigureAwait(false);
+        });
+
+    public static Command MakeCancel() => VolumeSession.Make(
+        "cancel",
+        "<volume>",
+        "Cancel the backup, verification, restore or move of a volume. It keeps its data and its node.",
+        [],
+        async session =>
+        {
+            await session.Api.Volumes.CancelAsync(session.Volume, session.Invocation.Cancellation).ConfigureAwait(false);
+            session.Invocation.Cli.Out.WriteLine($"Cancelled the operation of volume {session.Name}");
+        });
+
+    public static Command MakeRepository() => new(
+        "volume repository",
+        "<volume>",
+        "Print the environment variables with which restic reads the backups of a volume. For a deleted volume, use its full ID.",
+        [],
+        1,
+        1,
+        async invocation =>
+        {
+            using var api = new ApiClient(invocation);
+            var id = invocation.Arguments[0];
+            if (!Guid.TryParseExact(id, "D", out _)) id = (await VolumeLookup.OneAsync(api, id, invocation.Cancellation).ConfigureAwait(false)).Id;
+            var found = await api.Volumes.GetRepositoryAsync(id, invocation.Cancellation).ConfigureAwait(false);
+            invocation.Cli.Out.WriteLine($"export RESTIC_REPOSITORY={ShellWord.Quote(found.Repository)}");
+            invocation.Cli.Out.WriteLine($"export RESTIC_PASSWORD={found.Password}");
+            return 0;
+        });
+}

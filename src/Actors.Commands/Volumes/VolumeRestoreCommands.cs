@@ -1,0 +1,130 @@
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+
+namespace Actors.Commands.Volumes;
+
+/// <summary><c>pbm volume restore</c>, <c>pbm volume discard</c> and <c>pbm operator reset-backups</c>.</summary>
+internal static class VolumeRestoreCommands
+{
+    public static Command MakeRestore() => VolumeSession.Make(
+        "restore",
+        "<volume>",
+        "Replace the files of a volume by a backup, and restart the groups that use it. The replaced files are kept for 7 days. "
+        + "The exit code is 0 if the services on the volume then work.\n\n"
+        + "If the volume's node does not answer, another node gets the volume, with all that the archive of its database has. "
+        + "Switch the old machine off first.",
+        [
+            VolumeOperationCommands.At,
+            Flag.Text("to", "time", "Return PostgreSQL to this second from its archive: a time in UTC such as 14:02:31, or an age such as 5m."),
+            Flag.Text("copy", "number", "Take this copy instead of a backup. pbm volume status lists the copies that nodes have."),
+            Flag.Text("node", "node", "Node that gets the data. Default: the volume's node, or a suitable one."),
+            Flag.Text("as", "name", "Create a new volume with this name and without backups, and leave the original as it is."),
+            Flag.Switch("only", "Do not restore the volumes that are used together with this one."),
+            Confirmation.Yes,
+            VolumeSession.Detach,
+        ],
+        RestoreAsync,
+        replacesData: true);
+
+    public static Command MakeDiscard() => VolumeSession.Make(
+        "discard",
+        "<volume>",
+        "Let a node delete its copy of a volume after 7 days. The volume itself stays as it is.",
+        [Flag.Text("copy", "number", "The copy, as pbm volume status lists it. Required.")],
+        async session =>
+        {
+            var invocation = session.Invocation;
+            var copy = invocation.Flags.Text("copy") ?? throw new UsageException("-copy is required. pbm volume status lists the copies");
+            await session.Api.Volumes.DiscardCopyAsync(session.Volume, copy, invocation.Cancellation).ConfigureAwait(false);
+            invocation.Cli.Out.WriteLine($"Copy {copy} of volume {session.Name} will be deleted in 7 days");
+        },
+        replacesData: true);
+
+    public static Command MakeReset() => new(
+        "operator reset-backups",
+        "",
+        "Forget the backups that the target lacks, so that new ones can begin. Use it after you have lost or changed the target. It deletes no files.",
+        [Confirmation.Yes],
+        0,
+        0,
+        ResetAsync);
+
+    private static Task RestoreAsync(VolumeSession session)
+    {
+        var flags = session.Invocation.Flags;
+        if (flags.Has("copy") && (flags.Has("at") || flags.Has("node") || flags.Has("as")))
+            throw new UsageException("-copy cannot be combined with -at, -node or -as. The volume moves to the node that has the copy");
+        if (flags.Has("to") && (flags.Has("at") || flags.Has("copy")))
+            throw new UsageException("-to cannot be combined with -at or -copy");
+        return flags.Text("as") is { } name ? RestoreAsNewAsync(session, name) : ReplaceAsync(session);
+    }
+
+    private static async Task ReplaceAsync(VolumeSession session)
+    {
+        var flags = session.Invocation.Flags;
+        var copy = flags.Text("copy");
+        var request = copy is null ? VolumeDataRequest.Restore : VolumeDataRequest.RestoreCopy(copy);
+        request = request with { NodeId = await session.FindNodeAsync().ConfigureAwait(false), IsAlone = flags.IsOn("only") };
+        var plan = await PlanAsync(session, request with { IsMachineOff = true }).ConfigureAwait(false);
+        session.Describe(plan);
+        var isOff = plan.IsMachineOff;
+        var source = plan.To.Length > 0 ? "time" : copy is null ? "backup" : "copy";
+        Confirmation.Demand(session.Invocation, $"{(isOff ? "Is the machine off, and do" : "Do")} you want to lose the changes since that {source}?");
+
+        // Exactly what was confirmed, although a backup may have been made or a node lost meanwhile.
+        var confirmed = request with { At = flags.Has("to") ? null : plan.BackupId, To = plan.To, IsMachineOff = isOff };
+        var begun = await session.RequestAsync(confirmed).ConfigureAwait(false);
+        await (session with { IsMachineOff = begun.IsMachineOff }).FollowReplacementAsync(begun.OperationId).ConfigureAwait(false);
+    }
+
+    // Servers of earlier releases ignore the time, and would take the newest backup.
+    private static async Task<ApiVolumePlan> PlanAsync(VolumeSession session, VolumeDataRequest request)
+    {
+        var flags = session.Invocation.Flags;
+        var plan = await session.RequestAsync(request with { At = flags.Text("at"), To = flags.Text("to"), IsDryRun = true }).ConfigureAwait(false);
+        return flags.Has("to") && plan.To.Length == 0
+            ? throw new CommandFailedException($"Volume {session.Name} has no archive, or the servers run an earlier release. Choose a backup with -at.")
+            : plan;
+    }
+
+    private static async Task RestoreAsNewAsync(VolumeSession session, string name)
+    {
+        var (api, invocation) = (session.Api, session.Invocation);
+        var node = await session.FindNodeAsync().ConfigureAwait(false);
+        var inPlace = VolumeDataRequest.Restore with { IsMachineOff = true };
+        var to = invocation.Flags.Has("to") ? (await PlanAsync(session, inPlace).ConfigureAwait(false)).To : null;
+        var request = VolumeDataRequest.RestoreAs(name) with { NodeId = node, At = invocation.Flags.Text("at"), To = to };
+        var begun = await session.RequestAsync(request).ConfigureAwait(false);
+        session.Describe(begun);
+        invocation.Cli.Out.WriteLine($"Volume {name} is not backed up. To change that, give it a backup block: pbm volume create -id {name} <file>");
+
+        var created = await api.Volumes.GetAsync(begun.VolumeId, session.Volume.Namespace, invocation.Cancellation).ConfigureAwait(false);
+        try
+        {
+            await (session with { Volume = created, IsNew = true }).FollowAsync(begun.OperationId).ConfigureAwait(false);
+        }
+        catch (CommandFailedException)
+        {
+            // The name must be free for another attempt. The first error is the one to report.
+            await api.Volumes.DeregisterAsync(created, invocation.Cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            throw;
+        }
+    }
+
+    private static async Task<int> ResetAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        var missing = (await api.Volumes.ResetBackupsAsync(isDryRun: true, invocation.Cancellation).ConfigureAwait(false)).Text;
+        if (missing.Count == 0)
+        {
+            invocation.Cli.Out.WriteLine("The target has all backups that the region lists");
+            return 0;
+        }
+
+        invocation.Cli.Out.WriteLine($"The target lacks:\n  {string.Join("\n  ", missing)}");
+        Confirmation.Demand(invocation, "Are these backups lost for good, and do you want to begin new ones?");
+        await api.Volumes.ResetBackupsAsync(isDryRun: false, invocation.Cancellation).ConfigureAwait(false);
+        invocation.Cli.Out.WriteLine("Forgot these backups. New ones begin in the present target");
+        return 0;
+    }
+}
