@@ -35,7 +35,8 @@ public interface IHostFacts
     bool HasConnections(IReadOnlyCollection<int> ports);
 
     /// <summary>Whether a program listens on a port, at any address, with TCP or UDP.</summary>
-    bool HasListener(int port);
+    /// <remarks>The default serves implementations that were written before this member.</remarks>
+    bool HasListener(int port) => ThisMachine.Facts.HasListener(port);
 
     /// <summary>A user by name or number; null: there is none that a task could run as.</summary>
     HostUser? FindUser(string name);

@@ -6,6 +6,8 @@ namespace Actors.Machine;
 /// <summary>Text files that people write. Letters in another encoding than UTF-8 are an error, because a guess would destroy them.</summary>
 public static class TextFile
 {
+    private const int DefaultMegabytes = 64;
+
     private static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
 
     /// <summary>Reads a file in UTF-8, or in UTF-16 with a byte order mark.</summary>
@@ -14,7 +16,7 @@ public static class TextFile
     /// <param name="hasComments">It is HCL or HOCON, whose comments may have any encoding.</param>
     /// <param name="maxMegabytes">Its limit. A device or a pipe may have no end.</param>
     /// <exception cref="IOException">It cannot be read, is too large, or has another encoding.</exception>
-    public static string Read(string path, string shown, bool hasComments = false, int maxMegabytes = 64)
+    public static string Read(string path, string shown, bool hasComments = false, int maxMegabytes = DefaultMegabytes)
     {
         using var file = File.OpenRead(path);
         using var content = new MemoryStream();
@@ -27,6 +29,9 @@ public static class TextFile
 
         return Decode(content.ToArray(), shown, hasComments);
     }
+
+    /// <summary>Reads a file of up to 64 MB. Programs that were compiled against 0.1.3 call this signature.</summary>
+    public static string Read(string path, string shown, bool hasComments) => Read(path, shown, hasComments, DefaultMegabytes);
 
     /// <summary>The text of a file that was read already.</summary>
     /// <param name="bytes">Its content.</param>

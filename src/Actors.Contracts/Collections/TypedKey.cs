@@ -24,6 +24,9 @@ public sealed class TypedKey<T>(string name, Func<string?, T> parse, Func<T, str
 
     /// <inheritdoc cref="Write"/>
     public EquatableMap<string> With(EquatableMap<string> values, T value) => format(value) is { } text ? values.SetItem(name, text) : values.Remove(name);
+
+    /// <summary>The key as it is stored.</summary>
+    public override string ToString() => name;
 }
 
 /// <summary>Creates keys for the usual kinds of values.</summary>
