@@ -2,6 +2,7 @@ using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
+using Actors.Contracts.Text;
 
 namespace Actors.Commands.Petabridge;
 
@@ -31,6 +32,14 @@ internal static class PetabridgeCommand
     /// <exception cref="CommandFailedException">The server refused it; the message says why.</exception>
     public static async Task<int> ExecuteAsync(ApiClient api, string commandLine, CliContext cli, CancellationToken cancellation)
     {
+        // Servers before 0.3 drop the words that they do not know, and would run "cluster leave -help".
+        if (Parse(commandLine).Help is { } help)
+        {
+            foreach (var line in help)
+                cli.Out.WriteLine(line);
+            return 0;
+        }
+
         try
         {
             await using var output = await api.Agent.RunCommandAsync(commandLine, cancellation).ConfigureAwait(false);
@@ -40,6 +49,18 @@ internal static class PetabridgeCommand
         catch (ApiException e)
         {
             throw new CommandFailedException(e.Body.Length > 0 ? e.Body : $"the server answered {(int)e.Status}", 1, e);
+        }
+    }
+
+    private static ClusterCommandLine Parse(string text)
+    {
+        try
+        {
+            return ClusterCommandLine.Parse(text);
+        }
+        catch (ArgumentException e)
+        {
+            throw new CommandFailedException(e.Message, 1, e);
         }
     }
 }

@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Actors.Contracts.Text;
 using Actors.Server.Storage.Raft;
 using Akka.Actor;
 using Akka.Cluster;
@@ -12,21 +13,6 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
 
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly string[] Help =
-    [
-        "cluster show                       show members with addresses, roles, status and age",
-        "cluster leader                     show the leader",
-        "cluster join -a <address>          join the cluster of another server",
-        "cluster leave [-a <address>]       remove a running member and stop its agent; default: this server",
-        "cluster down -a <address>          remove a member immediately; it joins again if its agent is running",
-        "cluster forget -a <address>        remove a failed member permanently",
-        "cluster down-unreachable           remove all unreachable members",
-        "actor hierarchy [-s <path>]        list the actors below a path; default: all",
-        "cluster-sharding list-regions      list the types of sharded entities",
-        "cluster-sharding region-stats      show the number of entities per shard on this server",
-        "cluster-sharding list-shards       show which server has which shard",
-    ];
-
     public async IAsyncEnumerable<string> ExecuteAsync(string commandLine, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         foreach (var line in await RunAsync(commandLine, cancellationToken).ConfigureAwait(false))
@@ -38,26 +24,28 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         if (commandLine.Length > MaxLine)
             throw new ArgumentException($"expected a command of at most {MaxLine} characters, found {commandLine.Length}");
 
+        var line = ClusterCommandLine.Parse(commandLine);
+        if (line.Help is { } help)
+            return help;
+
         var system = server.Latest?.System ?? throw new RegionUnavailableException("the server is still starting");
         var cluster = Cluster.Get(system);
-        var words = commandLine.Split(' ', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
-        if (words is ["cluster", "join" or "leave" or "down" or "forget" or "down-unreachable", ..])
+        if (line.Name is "cluster join" or "cluster leave" or "cluster down" or "cluster forget" or "cluster down-unreachable")
             ThrowIfRejoining(system);
-        return (words.FirstOrDefault(), words.Skip(1).FirstOrDefault()) switch
+        return line.Name switch
         {
-            ("help" or null, _) => Help,
-            ("cluster", "show" or "status") => Show(cluster),
-            ("cluster", "leader") => [LeaderOf(cluster)?.Address.ToString() ?? "no leader"],
-            ("cluster", "join") => Join(cluster, AddressIn(words) ?? throw Missing("cluster join")),
-            ("cluster", "leave") => Leave(cluster, AddressIn(words) ?? cluster.SelfAddress),
-            ("cluster", "down") => Down(cluster, AddressIn(words) ?? throw Missing("cluster down")),
-            ("cluster", "forget") => Forget(system, AddressIn(words) ?? throw Missing("cluster forget")),
-            ("cluster", "down-unreachable") => [.. cluster.State.Unreachable.SelectMany(m => Down(cluster, m.Address)).DefaultIfEmpty("all members are reachable")],
-            ("actor", "hierarchy") => ActorHierarchy.Describe((ExtendedActorSystem)system, Option(words, "-s")),
-            ("cluster-sharding", "list-regions") => [.. ClusterSharding.Get(system).ShardTypeNames.Order(StringComparer.Ordinal)],
-            ("cluster-sharding", "region-stats") => await RegionStatsAsync(system, cancellationToken).ConfigureAwait(false),
-            ("cluster-sharding", "list-shards") => await ListShardsAsync(system, cancellationToken).ConfigureAwait(false),
-            _ => throw new ArgumentException($"found \"{commandLine}\", expected one of:\n{string.Join('\n', Help)}"),
+            "cluster show" or "cluster status" => Show(cluster),
+            "cluster leader" => [LeaderOf(cluster)?.Address.ToString() ?? "no leader"],
+            "cluster join" => Join(cluster, AddressIn(line) ?? throw Missing("cluster join")),
+            "cluster leave" => await LeaveAsync(cluster, AddressIn(line) ?? cluster.SelfAddress, line.IsForced, cancellationToken).ConfigureAwait(false),
+            "cluster down" => Down(cluster, AddressIn(line) ?? throw Missing("cluster down")),
+            "cluster forget" => Forget(system, AddressIn(line) ?? throw Missing("cluster forget")),
+            "cluster down-unreachable" => [.. cluster.State.Unreachable.SelectMany(m => Down(cluster, m.Address)).DefaultIfEmpty("all members are reachable")],
+            "actor hierarchy" => ActorHierarchy.Describe((ExtendedActorSystem)system, line.Option("-s")),
+            "cluster-sharding list-regions" => [.. ClusterSharding.Get(system).ShardTypeNames.Order(StringComparer.Ordinal)],
+            "cluster-sharding region-stats" => await RegionStatsAsync(system, cancellationToken).ConfigureAwait(false),
+            "cluster-sharding list-shards" => await ListShardsAsync(system, cancellationToken).ConfigureAwait(false),
+            _ => throw new ArgumentException($"found \"{commandLine}\", expected one of:\n{string.Join('\n', ClusterCommandLine.Overview)}"),
         };
     }
 
@@ -87,11 +75,13 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         return [$"joining {address}"];
     }
 
-    private static string[] Leave(Cluster cluster, Address address)
+    private async Task<string[]> LeaveAsync(Cluster cluster, Address address, bool isForced, CancellationToken cancellationToken)
     {
         Known(cluster, address);
         if (cluster.State.Unreachable.Any(m => m.Address == address))
             throw new ArgumentException($"{address} is unreachable and cannot leave. To remove it: cluster forget -a {address}");
+        if (!isForced)
+            await CheckMajorityAsync(cluster, address, cancellationToken).ConfigureAwait(false);
 
         // In this order entities move while the log still answers. A member that is only told to leave loses its log first.
         if (address == cluster.SelfAddress)
@@ -102,6 +92,29 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         // Only the first reason for a shutdown counts.
         ThrowIfRejoining(cluster.System);
         return [$"{address} is leaving. Its agent stops when it has left"];
+    }
+
+    // The cluster takes seconds to notice that a server has failed or begun to leave, so each is asked.
+    private async Task CheckMajorityAsync(Cluster cluster, Address leaving, CancellationToken cancellationToken)
+    {
+        var answers = await Task.WhenAll(cluster.UpServers().Where(m => m.Address != leaving).Select(m => AskAsync(m.Address))).ConfigureAwait(false);
+        var others = answers.OfType<ServerInfo>().Where(info => !info.IsStopping).Select(info => info.Raft?.Address).ToList();
+        var name = server.Directory.Members.FirstOrDefault(m => m.ClusterAddress == leaving.ToString())?.Name ?? leaving.ToString();
+        if (LeaveRules.FindProblem(name, others, server.Raft?.Status.Members) is { } problem)
+            throw new ArgumentException($"{problem} Nothing was changed. Start or add other servers first, or use -force");
+
+        async Task<ServerInfo?> AskAsync(Address address)
+        {
+            try
+            {
+                var directory = cluster.System.ActorSelection(new RootActorPath(address) / "user" / ServerDirectoryActor.ActorName);
+                return await directory.Ask<ServerInfo>(new WhoAreYou(), AskTimeout, cancellationToken).ConfigureAwait(false);
+            }
+            catch (AskTimeoutException)
+            {
+                return null;
+            }
+        }
     }
 
     private string[] Forget(ActorSystem system, Address address)
@@ -178,17 +191,11 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         return lines;
     }
 
-    private static Address? AddressIn(string[] words) => Option(words, "-a") is not { } text
+    private static Address? AddressIn(ClusterCommandLine line) => line.Option("-a") is not { } text
         ? null
         : Address.TryParse(text, out var address) && address.Port is not null
             ? address
             : throw new ArgumentException($"expected an address such as akka.tcp://{ServerConfig.SystemName}@10.0.0.1:4648, found \"{text}\"");
-
-    private static string? Option(string[] words, string name)
-    {
-        var at = Array.IndexOf(words, name);
-        return at < 0 ? null : at + 1 < words.Length ? words[at + 1] : throw new ArgumentException($"expected a value after {name}, found the end of the line");
-    }
 
     private static ArgumentException Missing(string command) => new($"expected {command} -a <address>, found no address");
 }

@@ -166,7 +166,7 @@ internal sealed class ServerDirectoryActor : UntypedActor, IWithTimers
     private ServerInfo Answer(Address asker)
     {
         var begun = _discovery.Asked(asker);
-        var info = _self();
+        var info = _self() with { IsStopping = CoordinatedShutdown.Get(Context.System).ShutdownReason is not null };
         return begun && info.Members is null or { Count: 0 } ? info with { Members = [info.ClusterAddress] } : info;
     }
 

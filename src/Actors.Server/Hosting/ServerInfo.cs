@@ -14,6 +14,9 @@ internal sealed record ServerInfo(string Name, string HttpAddress, string RpcAdd
 {
     /// <inheritdoc cref="ServerMember.DiskFill"/>
     public int? DiskFill { get; init; }
+
+    /// <summary>It has begun to stop or to leave, though the cluster may still list it as up.</summary>
+    public bool IsStopping { get; init; }
 }
 
 /// <summary>Asks a server for its <see cref="ServerInfo"/>.</summary>

@@ -156,7 +156,7 @@ public sealed class ServerFaults
 
     private async Task<string> AskToLeaveAsync(int server)
     {
-        using var answer = await _region.Servers[server].Http.PutAsync("/v1/operator/cmd", new StringContent("""{"Command":"cluster leave"}"""));
+        using var answer = await _region.Servers[server].Http.PutAsync("/v1/operator/cmd", new StringContent("""{"Command":"cluster leave -force"}"""));
         return await answer.Content.ReadAsStringAsync();
     }
 
