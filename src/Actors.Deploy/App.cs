@@ -1,3 +1,5 @@
+using System.Security.Cryptography;
+using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Deploy.Compose;
 
@@ -23,7 +25,21 @@ public sealed partial record App(AppKind Kind, string Path)
     public string Folder => System.IO.Path.GetDirectoryName(Path)!;
 
     /// <summary>A name for its job: that of the solution or project, or of the folder.</summary>
-    public string Name => NameOf(Kind == AppKind.Dotnet ? System.IO.Path.GetFileNameWithoutExtension(Path) : System.IO.Path.GetFileName(Folder));
+    public string Name => JobNameOf(Title);
+
+    /// <summary>The name that releases before 0.3 gave its job.</summary>
+    internal string FormerName => NameOf(Title);
+
+    private string Title => Kind == AppKind.Dotnet ? System.IO.Path.GetFileNameWithoutExtension(Path) : System.IO.Path.GetFileName(Folder);
+
+    /// <summary>Like <see cref="NameOf"/>, but a text in another script gets a checksum for the letters that a name cannot have.</summary>
+    internal static string JobNameOf(string text)
+    {
+        if (text.Any(char.IsAsciiLetterOrDigit) && !OtherScript().IsMatch(text))
+            return NameOf(text);
+        var checksum = SHA256.HashData(Encoding.UTF8.GetBytes(text));
+        return $"{NameOf(text)}-{Convert.ToHexStringLower(checksum)[..8]}";
+    }
 
     /// <summary>A text as a name for jobs, groups, services and images: small letters, digits and dashes.</summary>
     public static string NameOf(string text) => Others().Replace(text.ToLowerInvariant(), "-").Trim('-') is { Length: > 0 } name ? name : "app";
@@ -51,14 +67,22 @@ public sealed partial record App(AppKind Kind, string Path)
         throw new DeployException($"{path} has no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project. Name another folder: pbm up <folder>");
     }
 
-    private static AppKind KindOf(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() switch
+    /// <summary>What the name of a file says that it is, or null.</summary>
+    public static AppKind? FindKind(string path) => System.IO.Path.GetExtension(path).ToLowerInvariant() switch
     {
         ".slnx" or ".sln" or ".slnf" or ".csproj" or ".fsproj" or ".vbproj" => AppKind.Dotnet,
         ".hcl" or ".nomad" or ".json" => AppKind.JobFile,
         ".yaml" or ".yml" => AppKind.Compose,
         _ when System.IO.Path.GetFileName(path).Contains("file", StringComparison.OrdinalIgnoreCase) => AppKind.Dockerfile,
-        var extension => throw new DeployException($"{path} is none of a job file (.hcl, .nomad, .json), a compose file (.yaml, .yml), a Dockerfile, a .NET solution or a project: found the extension \"{extension}\"."),
+        _ => null,
     };
+
+    private static AppKind KindOf(string path) => FindKind(path) ?? throw new DeployException(
+        $"{path} is none of a job file (.hcl, .nomad, .json), a compose file (.yaml, .yml), a Dockerfile, a .NET solution or a project: "
+        + $"found the extension \"{System.IO.Path.GetExtension(path).ToLowerInvariant()}\".");
+
+    [GeneratedRegex(@"[\p{L}\p{Nd}\p{Cs}-[\u0000-\u024F\u1E00-\u1EFF]]")]
+    private static partial Regex OtherScript();
 
     [GeneratedRegex("[^a-z0-9]+")]
     private static partial Regex Others();

@@ -15,6 +15,30 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
     /// <summary>Images of environments are apart, so that a deployment to one does not change what is new in another.</summary>
     public string Tag => Environment is null ? ServiceJob.Tag : App.NameOf(Environment);
 
+    /// <summary>The settings without an environment and those of the other environments; none if no environment was asked for.</summary>
+    public IReadOnlyList<AppSettings> Others { get; private init; } = [];
+
+    /// <summary>The settings of a file in one of its environments.</summary>
+    /// <exception cref="DeployException">Another environment would get the same job.</exception>
+    public static AppSettings Of(DeploySettings file, string environment)
+    {
+        var own = In(environment);
+        var others = file.Environments.Keys.Where(name => name != environment).Select(In).ToList();
+        if (!own.HasPlace && others.Find(other => !other.HasPlace && other.Tag == own.Tag && other.Values.Context == own.Values.Context) is { } twin)
+        {
+            throw new DeployException(
+                $"{DeployFile.Name}: the environments {environment} and {twin.Environment} would share the job {own.JobId("<name>")}. Give one of them a name or a namespace.");
+        }
+
+        return own with { Others = [new AppSettings(file, null, false), .. others] };
+
+        AppSettings In(string name)
+        {
+            var values = file.Environments[name];
+            return new AppSettings(file.In(values), name, values.Namespace.Length > 0 || values.Name.Length > 0);
+        }
+    }
+
     /// <summary>The ID of the application's job.</summary>
     /// <param name="otherwise">The application's own name.</param>
     public string JobId(string otherwise)
@@ -38,7 +62,7 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
     }
 
     /// <exception cref="DeployException">The settings are for a service that does not exist.</exception>
-    internal void CheckServices(IReadOnlyList<string> known)
+    public void CheckServices(IReadOnlyList<string> known)
     {
         if (Values.Services.Keys.Except(known).FirstOrDefault() is not { } unknown)
             return;

@@ -35,10 +35,11 @@ public sealed class ComposeFile
 
         var given = options.Name ?? (Variables.Find(NameVariable) is { Text.Length: > 0 } set ? set.Text : null);
         var name = given ?? documents.Select(NameIn).LastOrDefault(found => found is not null) ?? GetFileName(Folder);
-        Name = App.NameOf(name);
+        Name = App.JobNameOf(name);
+        FormerName = App.NameOf(name);
         var isFound = options.Files.Count == 0 && File.Exists(path);
         var main = isFound ? new ComposeLoader(home, read).Parse(path, home, Variables) : null;
-        NameOfMainFile = main is null ? Name : App.NameOf(given ?? NameIn(main) ?? GetFileName(home));
+        NameOfMainFile = main is null ? Name : App.JobNameOf(given ?? NameIn(main) ?? GetFileName(home));
         _project = string.Concat(name.ToLowerInvariant().Where(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_')).TrimStart('-', '_');
 
         var developer = new DeveloperSettings(Notes);
@@ -57,6 +58,9 @@ public sealed class ComposeFile
 
     /// <summary>A line for each file besides <see cref="Path"/>, with the keys that it sets.</summary>
     public IEnumerable<string> FurtherFiles => Loader.Documents.Where(document => document.Source.Name != FileName).Select(Describe).Distinct();
+
+    /// <inheritdoc cref="App.FormerName"/>
+    internal string FormerName { get; }
 
     internal string FileName => GetFileName(Path);
 

@@ -37,6 +37,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
     public override async Task CheckAsync()
     {
         await ReadRegionAsync().ConfigureAwait(false);
+        await CheckFormerNameAsync(file.FormerName, file.Name).ConfigureAwait(false);
         await CheckNameAsync().ConfigureAwait(false);
         Read();
         foreach (var path in _result.Secrets.Select(secret => secret.Path).Distinct())

@@ -1,4 +1,7 @@
+using Actors.Connection.Answers;
 using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
 
@@ -12,6 +15,38 @@ public abstract class FolderInput(DeployTarget target, App app, AppSettings sett
     protected IFolderUser User => user;
 
     protected string JobFileName => $"{Target.JobId}.nomad.hcl";
+
+    /// <summary>Several applications had one former name, so only the user knows whose job that is.</summary>
+    /// <exception cref="DeployException">A new job would start on empty volumes beside it.</exception>
+    protected async Task CheckFormerNameAsync(string formerName, string name)
+    {
+        var former = settings.JobId(formerName);
+        if (former == Target.JobId || Target.JobBefore is not null)
+            return;
+        var mayExist = !Target.MayReadJob || await Target.FindJobAsync(former).ConfigureAwait(false) is not null
+            || await HasVolumesAsync(ComposeJob.VolumePrefix(former, Target.Namespace)).ConfigureAwait(false);
+        if (mayExist)
+        {
+            throw new DeployException(
+                $"This application would become the job {Target.JobId}, but the region may have it as {former} already. Nothing was started. "
+                + $"To keep that job with its volumes and secrets, write name = \"{formerName}\" into {DeployFile.Name}. "
+                + $"For a second job, write name = \"{name}\" or any other.");
+        }
+    }
+
+    /// <summary>Whether the name of a volume begins so. A token that may not list volumes deploys none.</summary>
+    protected async Task<bool> HasVolumesAsync(string prefix)
+    {
+        try
+        {
+            var volumes = await Target.Region.Volumes.ListAsync(Target.Namespace, Target.Cancellation).ConfigureAwait(false);
+            return volumes.Any(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
+        }
+        catch (ApiException e) when (e.IsForbidden)
+        {
+            return false;
+        }
+    }
 
     protected async Task<BuiltApp> BuildAsync(NodeSummary nodes, Func<Task<BuiltApp>> build)
     {

@@ -1,5 +1,6 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
@@ -17,11 +18,15 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     public override IReadOnlyList<RequiredVariable> RequiredVariables => SourceApp.VariablesOf(Target.JobId, Settings.Values);
 
-    protected override string Repositories => $"{Target.Namespace}/{App.NameOf(App.Name)}";
+    protected override string Repositories => $"{Target.Namespace}/{(App.Kind == AppKind.Dockerfile ? OwnName : App.Name)}";
+
+    private string OwnName => Settings.Values.Name.Length > 0 ? App.NameOf(Settings.Values.Name) : App.Name;
 
     private IEnumerable<KeyValuePair<string, ServiceSettings>> ImageSettings => Settings.Values.Services.Where(service => service.Value.Image.Length > 0);
 
     public override Task CheckRightsAsync() => Target.Rights.CheckSourceAsync(Settings.Values);
+
+    public override Task CheckAsync() => CheckFormerNameAsync(App.FormerName, App.Name);
 
     public override async Task<IReadOnlyList<LocalService>> BuildAsync()
     {
@@ -51,7 +56,26 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
             nodes = nodes.OnWindows();
         var driver = Target.Options.Driver ?? nodes.KeptDriver(await ReadDriversAsync().ConfigureAwait(false));
         var builder = new AppBuilder(nodes, driver, Target.WorkFolder) { Settings = Settings.Values.Build };
-        return await BuildAsync(nodes, () => builder.BuildAsync(App, Target.Cancellation)).ConfigureAwait(false);
+        var built = await BuildAsync(nodes, () => builder.BuildAsync(App, Target.Cancellation)).ConfigureAwait(false);
+        if (App.Kind != AppKind.Dockerfile)
+            return built;
+        return built with { Services = [built.Services[0] with { Name = await NameDockerfileServiceAsync().ConfigureAwait(false) }] };
+    }
+
+    /// <summary>A service that was deployed keeps its name, because its volumes have it too. Otherwise the settings come before the folder.</summary>
+    internal async Task<string> NameDockerfileServiceAsync()
+    {
+        var deployed = Target.JobBefore?.TaskGroups.Where(group => group.Tasks.Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey))).ToList();
+        if (deployed is [var group])
+            return group.Name;
+        var declared = Settings.Values.Services.Where(service => service.Value.Image.Length == 0).Select(service => service.Key).ToList();
+        if (declared is [var only] && only == App.NameOf(only))
+            return only;
+        if (OwnName == App.FormerName)
+            return OwnName;
+        var volume = ComposeJob.VolumePrefix(Target.JobId, Target.Namespace) + App.FormerName;
+        var hasUsedFolder = Target.JobBefore is not null || await HasVolumesAsync(volume).ConfigureAwait(false);
+        return hasUsedFolder ? App.FormerName : OwnName;
     }
 
     /// <summary>Those of the tasks that were built, if the job has any: a database runs in a container also beside programs that do not.</summary>
