@@ -32,8 +32,7 @@ internal static class Catalogue
     internal sealed record Entry(string Name, string Summary, Func<Command>? Factory = null, bool IsAlias = false)
     {
         /// <exception cref="AgentCodeMissingException">The command needs it.</exception>
-        public Command Make(IAgentCode? agentCode) =>
-            ProjectCommands.Extend(Name, Factory?.Invoke() ?? agentCode?.MakeCommand(Name) ?? throw new AgentCodeMissingException());
+        public Command Make(IAgentCode? agentCode) => Factory?.Invoke() ?? agentCode?.MakeCommand(Name) ?? throw new AgentCodeMissingException();
     }
 
     private static readonly Entry[] Entries =

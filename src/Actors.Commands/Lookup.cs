@@ -14,6 +14,25 @@ internal static class Lookup
         await FindJobAsync(api, prefix, cancellation).ConfigureAwait(false)
         ?? throw new CommandFailedException($"No job(s) with prefix or ID \"{prefix}\" found{await OtherNamespaces.SuggestAsync(api, prefix, cancellation).ConfigureAwait(false)}");
 
+    /// <summary>Finds all jobs of a command line, so that none is changed if one word is wrong.</summary>
+    public static async Task<List<(string Id, string Namespace)>> JobsAsync(ApiClient api, IEnumerable<string> prefixes, CancellationToken cancellation)
+    {
+        var jobs = new List<(string, string)>();
+        foreach (var prefix in prefixes)
+            jobs.Add(await JobAsync(api, prefix, cancellation).ConfigureAwait(false));
+        return jobs;
+    }
+
+    /// <exception cref="CommandFailedException">No job has exactly this ID.</exception>
+    public static async Task<(string Id, string Namespace)> WholeJobAsync(ApiClient api, string id, CancellationToken cancellation)
+    {
+        var job = await JobAsync(api, id, cancellation).ConfigureAwait(false);
+        return job.Id == id ? job : throw new CommandFailedException($"Only job \"{job.Id}\" matches. Write its full ID.");
+    }
+
+    /// <summary>Whether a word is a UUID, or enough of one not to be taken for a name.</summary>
+    public static bool IsId(string word) => word.Length >= 8 && word.All(character => char.IsAsciiHexDigit(character) || character == '-');
+
     /// <summary>The job, or null when no id begins with what was written.</summary>
     /// <exception cref="CommandFailedException">There are several; the message names them.</exception>
     public static async Task<(string Id, string Namespace)?> FindJobAsync(ApiClient api, string prefix, CancellationToken cancellation)
@@ -22,6 +41,12 @@ internal static class Lookup
         var all = found.Where(job => job.Id.StartsWith(prefix, StringComparison.Ordinal)).ToList();
         var exact = all.Where(job => job.Id == prefix).ToList();
         var matches = exact.Count > 0 ? exact : all;
+
+        // The job "shop" of this folder is no abbreviation of "shop-staging".
+        if (exact.Count == 0 && all.Count == 1 && prefix == api.JobOfFolder)
+            throw new CommandFailedException($"The job \"{prefix}\" of this folder does not exist. For \"{all[0].Id}\", write its full ID, or use -env.");
+        if (matches.Count == 1)
+            api.NamespaceOfSubject = matches[0].Namespace;
         return matches.Count switch
         {
             0 => null,
@@ -37,6 +62,8 @@ internal static class Lookup
     public static async Task<string> IdAsync(ApiClient api, ThingKind kind, string prefix, CancellationToken cancellation)
     {
         var matches = await MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false);
+        if (matches.Count == 1)
+            api.NamespaceOfSubject = matches[0].Namespace;
         return matches.Count switch
         {
             0 => throw new CommandFailedException($"No {kind.Word()}(s) with prefix or ID \"{prefix}\" found{await SuggestJobAsync().ConfigureAwait(false)}"),

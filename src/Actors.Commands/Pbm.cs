@@ -2,6 +2,7 @@ using System.Net;
 using System.Runtime.InteropServices;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Petabridge;
+using Actors.Commands.Targets;
 using Actors.Commands.Terminal;
 using Actors.Connection;
 using Actors.Contracts.Text;
@@ -50,18 +51,21 @@ internal static class Pbm
             return Unknown(args, cli);
         var command = entry.Make(cli.AgentCode);
         var rest = args.Skip(words).ToList();
-        return await GuardAsync(() => RunAsync(command, rest, cli, cancellation), cli, cancellation, command, ComposeHabits.Advice(args)).ConfigureAwait(false);
+        return await GuardAsync(() => RunAsync(entry.Name, command, rest, cli, cancellation), cli, cancellation, command, ComposeHabits.Advice(args));
     }
 
-    private static async Task<int> RunAsync(Command command, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
+    private static async Task<int> RunAsync(string name, Command command, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
     {
-        if (args.TakeWhile(arg => !command.FlagsFirst || arg.StartsWith('-')).Any(arg => arg is "-h" or "-help" or "--help"))
-        {
-            await cli.Out.WriteAsync(HelpWriter.For(command, Catalogue.AliasesOf(command.Name))).ConfigureAwait(false);
-            return 0;
-        }
+        if (args.TakeWhile(arg => !command.FlagsFirst || arg.StartsWith('-')).Any(IsHelp))
+            return ShowHelp(command, cli);
 
         var (flags, arguments) = FlagParser.Parse(args, command.AllFlags, command.FlagsFirst);
+
+        // Only in a new container can the words for another program begin with an option: its entrypoint takes them.
+        var program = command.FlagsFirst && !flags.IsOn("new") ? arguments.ElementAtOrDefault(1) : null;
+        if (flags.IsOn("help") || flags.IsOn("h") || IsHelp(program))
+            return ShowHelp(command, cli);
+        FlagParser.CheckProgram(program);
         if (arguments.Count < command.MinArguments || arguments.Count > command.MaxArguments)
         {
             var expected = command.MaxArguments == 0 ? "none" : command.MinArguments == command.MaxArguments ? $"{command.MinArguments}" : command.MaxArguments == int.MaxValue ? $"{command.MinArguments} or more" : $"{command.MinArguments} to {command.MaxArguments}";
@@ -72,7 +76,17 @@ internal static class Pbm
             cli.UseColor = false;
         using var trace = command.TalksToAgent ? CommandTrace.Begin(command.Name, cli) : null;
         var invocation = new Invocation(command, flags, arguments, cli, cancellation);
-        return await command.RunAsync(command.TalksToAgent ? invocation.ChooseContext() : invocation).ConfigureAwait(false);
+        if (command.TalksToAgent)
+            invocation = await TargetResolver.ResolveAsync(name, invocation with { AsWritten = invocation }).ConfigureAwait(false);
+        return await command.RunAsync(invocation).ConfigureAwait(false);
+    }
+
+    private static bool IsHelp(string? word) => word is "-h" or "-help" or "--help";
+
+    private static int ShowHelp(Command command, CliContext cli)
+    {
+        cli.Out.Write(HelpWriter.For(command, Catalogue.AliasesOf(command.Name)));
+        return 0;
     }
 
     private static async Task<int> GuardAsync(
@@ -135,11 +149,7 @@ internal static class Pbm
     private static int Help(IReadOnlyList<string> words, CliContext cli)
     {
         if (words.Count > 0 && Catalogue.Find(words).Entry is { } entry)
-        {
-            var command = entry.Make(cli.AgentCode);
-            cli.Out.Write(HelpWriter.For(command, Catalogue.AliasesOf(command.Name)));
-            return 0;
-        }
+            return ShowHelp(entry.Make(cli.AgentCode), cli);
 
         if (words.Count == 0)
         {
@@ -159,14 +169,21 @@ internal static class Pbm
     {
         // A group alone, or with a flag such as -h, shows what is in it.
         var words = args.TakeWhile(arg => !arg.StartsWith('-')).ToList();
-        if (words.Count > 0 && Catalogue.Within(words[0]) is { Count: > 0 } within)
+        var group = string.Join(' ', words);
+        if (Catalogue.Within(group) is { Count: > 0 } members)
         {
-            if (words.Count == 1)
-            {
-                cli.Out.Write(HelpWriter.List(words[0], within));
-                return args.Count > 1 && args[1] is "-h" or "-help" or "--help" ? 0 : 1;
-            }
+            cli.Out.Write(HelpWriter.List(group, members));
+            return IsHelp(args.ElementAtOrDefault(words.Count)) ? 0 : 1;
+        }
 
+        if (CommandPointers.Find(words) is { } pointer)
+        {
+            Complain(cli, $"unknown command \"{pointer.Typed}\". {pointer.Advice}");
+            return 1;
+        }
+
+        if (words.Count > 1 && Catalogue.Within(words[0]) is { Count: > 0 } within)
+        {
             var inGroup = NearestName.Find(words[1], within.Select(entry => entry.Name));
             Complain(cli, $"unknown command \"{words[0]} {words[1]}\"" + (inGroup is null ? $"; there are: {string.Join(", ", within.Select(entry => entry.Name))}" : $"; did you mean \"{words[0]} {inGroup}\"?"));
             return 1;

@@ -17,6 +17,8 @@ internal static class StatusCommand
         Name = "status",
         ArgumentNames = "[id]",
         Help = "List jobs, or show the job, allocation, evaluation, deployment or node with the given ID or ID prefix. To list the jobs of all regions, use -region '*'.",
+        JobArgument = JobArgument.AnyId,
+        TakesService = true,
         RunAsync = RunAsync,
     };
 

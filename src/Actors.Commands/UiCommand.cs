@@ -21,10 +21,16 @@ internal static class UiCommand
         ],
         0,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        JobArgument = JobArgument.AnyId,
+        TakesService = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
+        if (invocation.Flags.Has("publish") && invocation.Arguments.Count > 0)
+            throw new UsageException($"-publish takes no ID, found {invocation.Arguments[0]}");
         using var api = new ApiClient(invocation);
         if (invocation.Flags.Text("publish") is { } host) return await WebPageJob.RunAsync(invocation, api, host).ConfigureAwait(false);
         var page = invocation.Arguments.Count == 0 ? "" : await FindAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);

@@ -21,9 +21,14 @@ internal static class WhyCommand
             Output.Json,
             Output.Template,
         ],
+        0,
         1,
-        1,
-        RunAsync);
+        RunAsync)
+    {
+        JobArgument = JobArgument.AnyId,
+        DefaultsToFolderJob = true,
+        TakesService = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {

@@ -5,8 +5,10 @@ using System.Net.Http.Headers;
 using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text.Json;
+using System.Web;
 using Actors.Connection.Answers;
 using Actors.Connection.Operations;
+using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
 using Actors.Contracts.Tracing;
@@ -80,6 +82,9 @@ public abstract class RegionClient : IDisposable
 
     /// <summary>The namespace that requests name unless they have their own; null: the default one.</summary>
     public string? Namespace { get; protected init; }
+
+    /// <summary>The namespace of what the caller has looked up, for changes whose URL has only an ID; null for none.</summary>
+    public string? NamespaceOfSubject { get; set; }
 
     /// <summary>How many requests the agent rejected because the region was busy. They were sent again.</summary>
     public int Rejections => Volatile.Read(ref _rejections);
@@ -185,9 +190,9 @@ public abstract class RegionClient : IDisposable
     /// <summary>Sends a request that changes nothing, and so may be repeated.</summary>
     protected internal virtual Task<Answer> SendReadAsync(Func<Task<Answer>> read, CancellationToken cancellation) => read();
 
-    protected virtual void OnSending(HttpRequestMessage request)
-    {
-    }
+    /// <summary>Called before each request that may change something.</summary>
+    /// <param name="jobNamespace">The namespace of the change, or null for none.</param>
+    protected virtual Task OnChangingAsync(string? jobNamespace, CancellationToken cancellation) => Task.CompletedTask;
 
     protected virtual void OnFirstRejection()
     {
@@ -276,6 +281,20 @@ public abstract class RegionClient : IDisposable
         }
     }
 
+    private string? NamespaceOf(HttpRequestMessage request)
+    {
+        var url = new Uri(Address, request.RequestUri!);
+        return url.AbsolutePath.Split('/') switch
+        {
+            // Commands that only look into a service wake it too.
+            [_, "v1", "job", _, "wake"] => null,
+            [_, "v1", "volume", "host", "create" or "register"] or [_, "v1", "allocation" or "client" or "deployment", ..] => NamespaceOfSubject,
+            [_, "v1", "job" or "jobs" or "var" or "volume" or "service" or "ingress", ..] =>
+                HttpUtility.ParseQueryString(url.Query)["namespace"] ?? JobId.DefaultNamespace,
+            _ => null,
+        };
+    }
+
     private ApiException Refusal(HttpResponseMessage response, byte[] body) => new(response.StatusCode, System.Text.Encoding.UTF8.GetString(body).Trim())
     {
         Code = response.Headers.TryGetValues("X-Actors-Error", out var codes) ? codes.First() : null,
@@ -285,7 +304,8 @@ public abstract class RegionClient : IDisposable
 
     private async Task<HttpResponseMessage> TrySendAsync(HttpRequestMessage request, CancellationTokenSource deadline, TimeSpan limit, CancellationToken cancellation)
     {
-        OnSending(request);
+        if (request.Method != HttpMethod.Get)
+            await OnChangingAsync(NamespaceOf(request), cancellation).ConfigureAwait(false);
 
         // Otherwise HttpClient names a step of its own as the parent, which is not exported.
         if (Tracer.Current is { } trace)

@@ -122,7 +122,7 @@ internal static class QuickstartCommand
         {
             Say(cli, cli.Paint(Paint.Red, "The job did not become healthy"));
             if (allocation.Exists)
-                await Actors.Commands.Pbm.RunAsync(["alloc", "status", "-address", agent.LocalUrl, allocation.Id], cli, stop).ConfigureAwait(false);
+                await Pbm.RunAsync(["alloc", "status", "-address", agent.LocalUrl, allocation.Id], cli, stop).ConfigureAwait(false);
             return code == 0 ? 1 : code;
         }
 

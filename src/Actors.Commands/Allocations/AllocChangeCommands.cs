@@ -38,7 +38,7 @@ internal static class AllocRestartCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
-        var given = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
+        var given = AllocationArgument.NamedTask(invocation);
         var all = invocation.Flags.IsOn("all-tasks");
         if (all && given is not null)
             throw new UsageException("-all-tasks cannot be combined with a task");
@@ -67,7 +67,7 @@ internal static class AllocSignalCommand
     {
         using var api = new ApiClient(invocation);
         var id = await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
-        var given = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
+        var given = AllocationArgument.NamedTask(invocation);
         var task = given is null ? null : await AllocationArgument.TaskAsync(invocation, api, id, given).ConfigureAwait(false);
         await api.Allocations.SignalAsync(id, task, invocation.Flags.Text("s") ?? "SIGKILL", invocation.Cancellation).ConfigureAwait(false);
         return 0;

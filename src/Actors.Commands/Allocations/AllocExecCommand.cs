@@ -25,7 +25,7 @@ internal static class AllocExecCommand
         "alloc exec",
         "<allocation|job [task]|service> <command> [args...]",
         "Run a command in a task and return its exit code. Options must precede the allocation.\n\n"
-            + "\"pbm exec shop db psql\" uses the latest instance of the task db in the job shop. In the folder of the application, omit the job.",
+            + "\"pbm exec shop/db psql\" uses the latest instance of the service db in the job shop. In the folder of the application, omit the job.",
         [
             AllocationArgument.Task,
             AllocationArgument.ByJob,
@@ -37,6 +37,8 @@ internal static class AllocExecCommand
         RunAsync)
     {
         FlagsFirst = true,
+        JobArgument = JobArgument.WholeId,
+        TakesService = true,
     };
 
     public static Command MakeAction() => new(
@@ -89,6 +91,8 @@ internal static class AllocExecCommand
         var (id, named, words) = await ExecTarget.FindAsync(invocation, api).ConfigureAwait(false);
         var task = await AllocationArgument.TaskAsync(invocation, api, id, named).ConfigureAwait(false);
         var isNew = invocation.Flags.IsOn("new");
+        if (!isNew)
+            FlagParser.CheckProgram(words[0]);
         if (isNew && !await api.Allocations.CanRunInNewContainerAsync(invocation.Cancellation).ConfigureAwait(false))
             throw new CommandFailedException("The server would ignore -new, and use the live container. -new needs Actors 0.1.3 or later.");
         return await TalkAsync(invocation, OpenAsync).ConfigureAwait(false);

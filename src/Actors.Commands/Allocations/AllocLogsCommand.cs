@@ -26,7 +26,7 @@ internal static class AllocLogsCommand
     {
         TextStream.Check(invocation.Flags);
         using var api = new ApiClient(invocation);
-        var given = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
+        var given = AllocationArgument.NamedTask(invocation);
         var (id, task, node) = await FindAsync(invocation, api, given).ConfigureAwait(false);
         var log = new TaskLog(id, task, invocation.Flags.IsOn("stderr") ? "stderr" : "stdout", node);
         await TextStream.ShowAsync(invocation, range => api.Allocations.OpenLogAsync(log, range, invocation.Cancellation)).ConfigureAwait(false);

@@ -14,6 +14,16 @@ internal static class AllocationArgument
 
     public static Flag NoShutdownDelay { get; } = Flag.Switch("no-shutdown-delay", "Ignore shutdown_delay and stop the tasks immediately. Requests in progress can fail.");
 
+    /// <summary>The task that the second argument, <c>-task</c> or a service names, or null.</summary>
+    public static string? NamedTask(Invocation invocation)
+    {
+        var argument = invocation.Arguments.ElementAtOrDefault(1);
+        var flag = invocation.Flags.Text(Task.Name);
+        if (argument is not null && flag is not null && argument != flag)
+            throw new UsageException($"found the tasks {flag} and {argument}, expected one");
+        return argument ?? flag ?? invocation.Service?.Task;
+    }
+
     /// <summary>Stops an allocation, as the flags say.</summary>
     public static Task<ApiChange> StopAsync(Invocation invocation, ApiClient api, string id) =>
         api.Allocations.StopAsync(id, invocation.Flags.IsOn(NoShutdownDelay.Name), invocation.Cancellation);

@@ -1,8 +1,7 @@
 using Actors.Commands.CommandLine;
-using Actors.Commands.Deploy;
 using Actors.Commands.Http;
+using Actors.Commands.Targets;
 using Actors.Contracts;
-using Actors.Deploy;
 
 namespace Actors.Commands.Allocations;
 
@@ -10,17 +9,16 @@ namespace Actors.Commands.Allocations;
 /// <param name="Task">Null: the only one of the allocation.</param>
 internal sealed record ExecTarget(string Allocation, string? Task, IReadOnlyList<string> Command)
 {
-    /// <summary>The first argument is an allocation, a job that a task may follow, or a service of the application in the working directory.</summary>
+    /// <summary>The first argument is an allocation, a job that a task may follow, or the job of a service.</summary>
     public static async Task<ExecTarget> FindAsync(Invocation invocation, ApiClient api)
     {
         var (first, task) = (invocation.Arguments[0], invocation.Flags.Text("task"));
         var rest = invocation.Arguments.Skip(1).ToList();
+        if (invocation.Service is { } service)
+            return new ExecTarget(await FindInstanceAsync(invocation, api, service).ConfigureAwait(false), task ?? service.Task, rest);
 
         // Names come before prefixes of IDs, because "db" is both.
-        var isId = first.Length >= 8 && first.All(character => char.IsAsciiHexDigit(character) || character == '-');
-        var named = invocation.Flags.IsOn("job") || isId ? null
-            : await OfJobAsync(invocation, api, first, task, rest).ConfigureAwait(false)
-                ?? await OfServiceAsync(invocation, api, first, rest).ConfigureAwait(false);
+        var named = invocation.Flags.IsOn("job") || Lookup.IsId(first) ? null : await OfJobAsync(invocation, api, first, task, rest).ConfigureAwait(false);
         return named ?? new ExecTarget(await AllocationArgument.ResolveAsync(invocation, api).ConfigureAwait(false), task, rest);
     }
 
@@ -38,33 +36,24 @@ internal sealed record ExecTarget(string Allocation, string? Task, IReadOnlyList
             : new ExecTarget(AllocationArgument.LatestWith(all, task), task, rest);
     }
 
-    private static async Task<ExecTarget?> OfServiceAsync(Invocation invocation, ApiClient api, string name, List<string> rest)
+    private static async Task<string> FindInstanceAsync(Invocation invocation, ApiClient api, JobService service)
     {
-        try
-        {
-            if (App.Find(invocation.Cli.WorkingDirectory) is not { Kind: not AppKind.JobFile } app)
-                return null;
-            var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-            var job = settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false));
-            var all = await AllocationsAsync(invocation, api, job, settings.Namespace(invocation), [name]).ConfigureAwait(false);
-            return FindTask(all.SelectMany(AllocationArgument.TasksOf), name) is { } task ? new(AllocationArgument.LatestWith(all, task), task, rest) : null;
-        }
-        catch (DeployException)
-        {
-            // The folder has no application.
-            return null;
-        }
+        var job = invocation.Arguments[0];
+        var all = await AllocationsAsync(invocation, api, job, api.Namespace, [service.Group]).ConfigureAwait(false);
+        return all.Find(allocation => allocation.TaskGroup == service.Group)?.Id
+            ?? throw new CommandFailedException($"{job}/{service.Group} has no instance. To see why: pbm why {Output.JobArgument(api.Namespace ?? "", job)}");
     }
 
     // Compose services with dots have tasks with dashes.
     private static string? FindTask(IEnumerable<string> tasks, string name) => tasks.FirstOrDefault(task => task == name || task == name.Replace('.', '-'));
 
-    /// <param name="names">What may be the name of the task.</param>
+    /// <param name="names">What may be the name of the task or its group.</param>
     private static async Task<List<ApiAllocation>> AllocationsAsync(Invocation invocation, ApiClient api, string id, string? jobNamespace, string[] names)
     {
         var job = (id, jobNamespace ?? JobId.DefaultNamespace);
         var all = await ListAsync().ConfigureAwait(false);
-        var running = all.Where(allocation => allocation.ClientStatus == "running").SelectMany(AllocationArgument.TasksOf).ToList();
+        var running = all.Where(allocation => allocation.ClientStatus == "running")
+            .SelectMany(allocation => AllocationArgument.TasksOf(allocation).Append(allocation.TaskGroup)).ToList();
         if (names.Any(name => FindTask(running, name) is not null))
             return all;
         var hasWoken = await SleepingGroups.WakeAsync(invocation, api, job, [.. names.Select(name => name.Replace('.', '-'))]).ConfigureAwait(false);

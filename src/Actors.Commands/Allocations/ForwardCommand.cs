@@ -13,26 +13,30 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
 {
     private readonly TextWriter _errors = TextWriter.Synchronized(invocation.Cli.Error);
 
+    private string Name => group is null ? job : $"{job}/{group}";
+
     public static Command Make() => new(
         "forward",
-        "<job>[/<group>] [<local port>:]<port>",
+        "<job|service> [<local port>:]<port>",
         "Reach a service from this machine without publishing it, until Ctrl-C. Each connection to the local port leads to a running instance.\n\n"
             + "The port is a number or a label. With the local port 0, a free one is chosen. The token needs the capability alloc-forward.\n\n"
             + "  pbm forward shop/db 15432:5432",
         [],
         2,
         2,
-        RunAsync);
+        RunAsync)
+    {
+        TakesService = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         var (local, port) = ParsePorts(invocation.Arguments[1]);
-        var names = invocation.Arguments[0].Split('/', 2);
         using var api = new ApiClient(invocation);
-        var (job, jobNamespace) = await Lookup.JobAsync(api, names[0], invocation.Cancellation).ConfigureAwait(false);
+        var (job, jobNamespace) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var right = Requirement.InNamespace(jobNamespace, Capabilities.AllocForward);
         await DeployRights.CheckAsync(api, [right], [], invocation.Cancellation).ConfigureAwait(false);
-        await new ForwardCommand(invocation, api, job, jobNamespace, names.ElementAtOrDefault(1), port).ListenAsync(local).ConfigureAwait(false);
+        await new ForwardCommand(invocation, api, job, jobNamespace, invocation.Service?.Group, port).ListenAsync(local).ConfigureAwait(false);
         return 0;
     }
 
@@ -51,7 +55,7 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         try
         {
             listener.Start();
-            Output.Say(invocation.Cli, $"Forwarding {listener.LocalEndpoint} to port {port} of {invocation.Arguments[0]}. Ctrl-C ends it.");
+            Output.Say(invocation.Cli, $"Forwarding {listener.LocalEndpoint} to port {port} of {Name}. Ctrl-C ends it.");
             while (true)
             {
                 connections.Add(ForwardAsync(await listener.AcceptSocketAsync(invocation.Cancellation).ConfigureAwait(false)));
@@ -102,7 +106,7 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         if (instances.Count == 0 && mayWake && await SleepingGroups.WakeAsync(invocation, api, (job, jobNamespace), [group ?? ""]).ConfigureAwait(false))
             return await ChooseInstanceAsync(mayWake: false).ConfigureAwait(false);
         if (instances.Count == 0)
-            throw new CommandFailedException($"No instance of {invocation.Arguments[0]} is running. See: pbm status {Output.JobArgument(jobNamespace, job)}");
+            throw new CommandFailedException($"No instance of {Name} is running. See: pbm status {Output.JobArgument(jobNamespace, job)}");
 
         var ports = new List<(string Allocation, string Group, string Label, string Number)>();
         foreach (var id in instances.Select(instance => instance.Id))
@@ -116,7 +120,7 @@ internal sealed class ForwardCommand(Invocation invocation, ApiClient api, strin
         return ports.Where(held => held.Label == port || held.Number == port).DistinctBy(held => held.Group).ToList() switch
         {
             [var found] => (found.Allocation, found.Label),
-            [] => throw new CommandFailedException($"{invocation.Arguments[0]} has no port {port}. Its ports: {known}."),
+            [] => throw new CommandFailedException($"{Name} has no port {port}. Its ports: {known}."),
             _ => throw new CommandFailedException($"Several groups have port {port}. Name one of them: {known}."),
         };
     }

@@ -129,11 +129,12 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
     // The instances that run; when none does, the last of each name.
     private List<Source> Sources(ApiList<ApiAllocation> allocations)
     {
-        var all = allocations.OrderByDescending(allocation => allocation.CreateIndex).ToList();
+        var all = allocations.Where(allocation => invocation.Service is null || invocation.Service.Group == allocation.TaskGroup)
+            .OrderByDescending(allocation => allocation.CreateIndex).ToList();
         var running = all.Where(allocation => allocation.ClientStatus == "running").ToList();
         var shown = running.Count > 0 ? running : all.DistinctBy(allocation => allocation.Name).ToList();
         var names = shown.CountBy(Instance).ToDictionary(StringComparer.Ordinal);
-        var task = invocation.Arguments.Count == 2 ? invocation.Arguments[1] : invocation.Flags.Text("task");
+        var task = AllocationArgument.NamedTask(invocation);
         string[] types = invocation.Flags.IsOn("stderr") ? ["stderr"] : invocation.Flags.IsOn("stdout") ? ["stdout"] : ["stdout", "stderr"];
         return
         [

@@ -36,14 +36,16 @@ internal static partial class LogHistory
             throw new UsageException("-until and -f cannot be combined");
         if (flags.IsOn(LogSearch.Access) && flags.IsOn("f"))
             throw new UsageException("-access and -f cannot be combined");
+        if (flags.IsOn(LogSearch.Access) && invocation.Service is not null)
+            throw new UsageException($"-access shows the requests of a whole job. Name {job}, and select a host or path with -search");
         if (flags.Has("c"))
             throw new UsageException("-c cannot be combined with -since, -until, -search and -timestamps. Use -n");
         var limit = flags.Number("n", otherwise: flags.IsOn("tail") ? 10 : LogSearch.MaxLines, least: 0, most: LogSearch.MaxLines);
-        var task = invocation.Arguments.ElementAtOrDefault(1) ?? flags.Text("task");
+        var task = AllocationArgument.NamedTask(invocation);
         var type = Array.Find([LogSearch.Access, "stderr", "stdout"], flags.IsOn);
         var query = new LogQuery(task, type, ReadTime(invocation, "since"), ReadTime(invocation, "until"), flags.Text("search"), limit);
         var found = await api.Jobs.SearchLogsAsync(job, query, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
-        var lines = found.Lines.ToList();
+        var lines = found.Lines.Where(line => IsOfService(invocation, line.Instance)).ToList();
         var names = lines.ConvertAll(line => NameOf(line.Instance, line.Allocation, line.Task));
         var width = names.Select(name => name.Length).DefaultIfEmpty().Max();
         foreach (var (line, name) in lines.Zip(names))
@@ -55,6 +57,10 @@ internal static partial class LogHistory
         foreach (var reason in found.Missing)
             cli.Error.WriteLine(reason);
     }
+
+    // The region searches by task, and several groups can have a task of one name.
+    private static bool IsOfService(Invocation invocation, string instance) =>
+        invocation.Service is null || instance.StartsWith($"{invocation.Service.Group}[", StringComparison.Ordinal);
 
     private static string NameOf(string instance, string allocation, string task) =>
         $"{instance} {Output.Id(allocation, whole: false)}{(task.Length == 0 || instance.StartsWith(task + "[", StringComparison.Ordinal) ? "" : "/" + task)}";

@@ -9,11 +9,14 @@ internal static class LogsCommand
     public static Command Make() => AllocLogsCommand.Make() with
     {
         Name = "logs",
-        ArgumentNames = "[job|allocation] [task]",
+        ArgumentNames = "[job|service|allocation] [task]",
         Help = "Show the latest output of all instances of a job, with the name of the instance on each line. With -f, also show new output and new instances. For a periodic or parameterized job, the latest run is shown.\n\n"
             + "With -since, -until, -search or -timestamps, the lines of all instances and runs are shown in the order of time, also of those that have ended.\n\n"
             + "In the folder of an application, the default is its job. For an allocation, show the output of a task, like \"pbm alloc logs\".",
         Flags = [.. AllocLogsCommand.Make().Flags, .. LogHistory.Flags],
+        MinArguments = 0,
+        DefaultsToFolderJob = true,
+        TakesService = true,
         RunAsync = RunAsync,
     };
 
@@ -28,6 +31,12 @@ internal static class LogsCommand
                 var (job, place) = await Lookup.JobAsync(api, written, invocation.Cancellation).ConfigureAwait(false);
                 await LogHistory.ShowAsync(invocation, api, job, place).ConfigureAwait(false);
                 return invocation.Flags.IsOn("f") ? await new JobLogs(invocation, api, job, place).ShowAsync().ConfigureAwait(false) : 0;
+            }
+
+            if (invocation.Service is not null)
+            {
+                var (job, jobNamespace) = await Lookup.JobAsync(api, written, invocation.Cancellation).ConfigureAwait(false);
+                return await new JobLogs(invocation, api, job, jobNamespace).ShowAsync().ConfigureAwait(false);
             }
 
             if (!invocation.Flags.IsOn("job")

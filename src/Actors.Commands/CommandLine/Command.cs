@@ -1,3 +1,4 @@
+using Actors.Commands.Targets;
 using Actors.Commands.Terminal;
 using Actors.Connection;
 
@@ -35,6 +36,7 @@ internal sealed record Command(
         new("context", FlagKind.Text, "Saved servers, CA and token to use without -address. Default: the current context.", "name", ContextStore.ContextVariable),
         new("region", FlagKind.Text, "Region to send the request to. Default: the region of the agent.", "region", "NOMAD_REGION"),
         new("namespace", FlagKind.Text, "Namespace. Default: \"default\". Lists accept \"*\" for all namespaces.", "namespace", "NOMAD_NAMESPACE"),
+        Flag.Text("env", "name", "Environment in deploy.hcl, such as production. It sets the context, the namespace and the job."),
         new("token", FlagKind.Text, "Secret ID of an access token.", "token", "NOMAD_TOKEN"),
         new("ca-cert", FlagKind.Text, "CA certificate of the agent (PEM file). Default: the CAs that this machine trusts.", "path", "NOMAD_CACERT"),
         new("ca-path", FlagKind.Text, "Directory with CA certificates (PEM files).", "path", "NOMAD_CAPATH"),
@@ -47,10 +49,34 @@ internal sealed record Command(
     /// <summary>Its flags stand before its first argument: what comes after that belongs to somebody else.</summary>
     public bool FlagsFirst { get; init; }
 
+    public JobArgument JobArgument { get; init; }
+
+    /// <summary>With only <see cref="MinArguments"/> arguments, the job of the current folder is put before them.</summary>
+    public bool DefaultsToFolderJob { get; init; }
+
+    /// <summary>A service can stand in the place of the job. The command gets the job, and <see cref="Invocation.Service"/>.</summary>
+    public bool TakesService { get; init; }
+
+    /// <summary>Its argument is a job file, which it sends as written.</summary>
+    public bool SubmitsJobFile { get; init; }
+
+    /// <summary>Its file can name a namespace, so it calls <see cref="Invocation.CheckNamespaceOfFile"/> before its first request.</summary>
+    public bool ReadsNamespaceFromFile { get; init; }
+
     /// <summary>The flags that every command (and, if it talks to an agent, every such command) has.</summary>
     public IReadOnlyList<Flag> GeneralFlags => TalksToAgent ? [.. Agent, .. Everywhere] : Everywhere;
 
     public IReadOnlyList<Flag> AllFlags => [.. Flags, .. GeneralFlags];
+}
+
+/// <summary>How the first argument of a command names a job, if it does.</summary>
+internal enum JobArgument
+{
+    IdOrPrefix,
+    WholeId,
+
+    /// <summary>It can also be a node, an allocation or the like.</summary>
+    AnyId,
 }
 
 /// <summary>One run of a command.</summary>
@@ -61,6 +87,20 @@ internal sealed record Invocation(Command Command, ParsedFlags Flags, IReadOnlyL
 {
     /// <summary>The saved region that the command talks to, or null.</summary>
     public RegionContext? Context { get; init; }
+
+    /// <summary>The current folder, or null if it does not apply.</summary>
+    public AppFolder? Folder { get; init; }
+
+    /// <summary>The service that the first argument named, or null.</summary>
+    public JobService? Service { get; init; }
+
+    /// <summary>Takes the namespace in the command's file, or null for none. Throws if the current folder means another target.</summary>
+    public Action<string?> CheckNamespaceOfFile { get; init; } = _ => { };
+
+    public bool LacksJob => Command.DefaultsToFolderJob && Arguments.Count == Command.MinArguments;
+
+    /// <summary>The invocation before its target was resolved, or null if it has none.</summary>
+    public Invocation? AsWritten { get; init; }
 
     /// <summary>A flag's text, or that of its environment variable, or that of the context, or null. An empty variable counts as not set.</summary>
     public string? Setting(string flag)

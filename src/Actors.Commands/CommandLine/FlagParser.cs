@@ -57,6 +57,14 @@ internal static class FlagParser
         return (new ParsedFlags(values), arguments);
     }
 
+    /// <param name="word">The word that a command would run as a program, or null.</param>
+    /// <exception cref="UsageException">It is an option.</exception>
+    public static void CheckProgram(string? word)
+    {
+        if (word is not (null or "--") && LooksLikeFlag(word))
+            throw new UsageException($"found {word}, expected a program to run. Options of pbm must precede the arguments");
+    }
+
     // A lone dash is standard input, and -3 is a number: neither is a flag.
     private static bool LooksLikeFlag(string arg) => arg.Length > 1 && arg[0] == '-' && !char.IsAsciiDigit(arg[1]);
 

@@ -22,16 +22,21 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
         var files = takesFile ? 1 : 0;
         return new Command(
             $"db {verb}",
-            takesFile ? "[job] <file>" : "[job]",
+            takesFile ? "[job|service] <file>" : "[job|service]",
             $"{help}\n\nWithout a job, it is that of the current folder.",
-            [Flag.Text("service", "name", "Service that runs PostgreSQL. Required only if the job has several."), .. flags, ProjectJob.Environment],
+            [Flag.Text("service", "name", "Service that runs PostgreSQL. Required only if the job has several."), .. flags],
             files,
             files + 1,
             async invocation =>
             {
-                using var job = await ProjectJob.FindAsync(invocation with { Arguments = [.. invocation.Arguments.SkipLast(files)] }).ConfigureAwait(false);
+                using var job = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
                 return await run(await OpenAsync(invocation, job).ConfigureAwait(false)).ConfigureAwait(false);
-            });
+            })
+        {
+            JobArgument = JobArgument.WholeId,
+            DefaultsToFolderJob = true,
+            TakesService = true,
+        };
     }
 
     /// <returns>What the command wrote.</returns>
@@ -68,7 +73,8 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
         if (servers.Count == 0)
             throw new CommandFailedException($"Job \"{job.Id}\" has no PostgreSQL with a volume. For other databases, use: pbm exec {job.Argument} <service>");
         var wanted = invocation.Flags.Text("service");
-        if (servers.Where(candidate => wanted is null || candidate.Task.Name == wanted).ToList() is not [var server])
+        var chosen = servers.Where(candidate => invocation.Service?.Contains(candidate.Group, candidate.Task.Name) != false);
+        if (chosen.Where(candidate => wanted is null || candidate.Task.Name == wanted).ToList() is not [var server])
             throw new UsageException($"Choose a database with -service: {string.Join(", ", servers.Select(candidate => candidate.Task.Name))}");
         await SleepingGroups.WakeAsync(invocation, job.Api, (job.Id, job.Namespace), [server.Group]).ConfigureAwait(false);
         var running = await data.FindAsync(server).ConfigureAwait(false)

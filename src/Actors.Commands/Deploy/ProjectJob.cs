@@ -2,22 +2,19 @@ using System.Diagnostics;
 using System.Net;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
-using Actors.Deploy;
+using Actors.Contracts;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Verifying;
-using Actors.JobSpec;
 
 namespace Actors.Commands.Deploy;
 
-/// <summary>The job that a command names, or else that of the application in the current folder, with a client of its region.</summary>
+/// <summary>The job that a command works on, with a client of its region.</summary>
 internal sealed class ProjectJob(Invocation invocation, ApiClient api, string id, string jobNamespace) : IDisposable
 {
     /// <summary>Long enough for an election, or for the restart of the only server.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);
 
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
-
-    public static Flag Environment { get; } = Flag.Text("env", "name", $"Environment in {DeployFile.Name}, such as production.");
 
     public ApiClient Api => api;
 
@@ -28,31 +25,34 @@ internal sealed class ProjectJob(Invocation invocation, ApiClient api, string id
     /// <summary>The job as other commands take it.</summary>
     public string Argument => Output.JobArgument(jobNamespace, id);
 
+    /// <summary>Finds the job of the first argument. A command that asks for a confirmation shows its context and namespace first.</summary>
     /// <exception cref="CommandFailedException">There is no such job.</exception>
-    public static async Task<ProjectJob> FindAsync(Invocation invocation)
+    public static async Task<ProjectJob> FindAsync(Invocation invocation, bool isOnlyRead = false)
     {
-        if (invocation.Arguments is not [var name, ..])
-            return await OfFolderAsync(invocation).ConfigureAwait(false);
-        if (invocation.Flags.Has(Environment.Name))
-            throw new UsageException("-env cannot be combined with a job. Leave out the job, or use -namespace");
         var api = new ApiClient(invocation);
-        var (id, jobNamespace) = await Lookup.JobAsync(api, name, invocation.Cancellation).ConfigureAwait(false);
-        return id == name
-            ? new ProjectJob(invocation, api, id, jobNamespace)
-            : throw new CommandFailedException($"Only job \"{id}\" matches. Write its full ID.");
+        try
+        {
+            var (id, jobNamespace) = invocation.AsWritten?.LacksJob == true
+                ? await FindOfFolderAsync(invocation, api).ConfigureAwait(false)
+                : await Lookup.WholeJobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
+            if (!isOnlyRead && invocation.Command.Flags.Contains(Confirmation.Yes))
+                await api.ShowTargetAsync(jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+            return new ProjectJob(invocation, api, id, jobNamespace);
+        }
+        catch
+        {
+            api.Dispose();
+            throw;
+        }
     }
 
-    /// <exception cref="CommandFailedException">The region does not have the job.</exception>
-    private static async Task<ProjectJob> OfFolderAsync(Invocation invocation)
+    private static async Task<(string Id, string Namespace)> FindOfFolderAsync(Invocation invocation, ApiClient api)
     {
-        var app = App.Find(invocation.Cli.WorkingDirectory);
-        var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-        invocation = settings.ChooseContext(invocation);
-        var (id, jobNamespace) = await settings.JobOfAsync(invocation, app).ConfigureAwait(false);
-        var api = new ApiClient(invocation);
+        var id = invocation.Arguments[0];
+        var jobNamespace = api.Namespace ?? JobId.DefaultNamespace;
         if (await api.Jobs.FindAsync(id, jobNamespace, invocation.Cancellation).ConfigureAwait(false) is not null)
-            return new ProjectJob(invocation, api, id, jobNamespace);
-        api.Dispose();
+            return (id, jobNamespace);
+        var settings = invocation.Folder!.Settings;
         var advice = settings.Environment is null && settings.Values.Environments.Count > 0
             ? $" Name its environment with -env: {string.Join(", ", settings.Values.Environments.Keys)}"
             : "";

@@ -21,7 +21,6 @@ internal static class UpCommand
         "[folder|file]",
         $"Build an application on this machine, upload its images to the region, show what would change, and run it until it is healthy. No registry is needed.\n\nThe folder contains a job file, a compose file, a Dockerfile, or a .NET solution or project; the first of these is used. Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. If the nodes have no container engine, .NET services run with the driver exec.\n\nThe exit code is 0 if this version runs, is healthy and its addresses answer, 1 after an error or a failed or cancelled deployment, and 2 if an allocation could not be placed.",
         [
-            ProjectJob.Environment,
             Flag.Switch("yes", "Skip the confirmation."),
             Flag.Switch("force", "Deploy even if somebody else does meanwhile, this commit was undone, or NOMAD_ADDR contradicts the file's context."),
             Flag.Switch("skip-backup", "Make no backup before the migrations."),
@@ -46,7 +45,8 @@ internal static class UpCommand
     {
         var app = ComposeProject.FindApp(invocation);
         var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-        invocation = settings.ChooseContext(invocation);
+        invocation = invocation.ChooseContext(settings.Values.Context);
+        settings.CheckAddress(invocation);
         using var api = new ApiClient(invocation);
         CheckFlags(invocation, app);
         if (invocation.Flags.Has("ci"))

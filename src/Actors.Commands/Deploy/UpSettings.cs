@@ -14,10 +14,11 @@ namespace Actors.Commands.Deploy;
 /// <summary>Reads <c>deploy.hcl</c>, and combines it with the command line.</summary>
 internal static partial class UpSettings
 {
+    /// <param name="app">Null: only the settings of the current folder are known.</param>
     /// <exception cref="CommandFailedException">The file is invalid, or does not have the environment.</exception>
-    public static async Task<AppSettings> ReadAsync(Invocation invocation, App app)
+    public static async Task<AppSettings> ReadAsync(Invocation invocation, App? app)
     {
-        var path = Path.Combine(app.Folder, DeployFile.Name);
+        var path = Path.Combine(app?.Folder ?? invocation.Cli.WorkingDirectory, DeployFile.Name);
         var name = invocation.Flags.Text("env");
         if (!File.Exists(path))
             return name is null ? new(new DeploySettings(), null, false) : await WithoutFileAsync(invocation, app, name, path).ConfigureAwait(false);
@@ -29,9 +30,9 @@ internal static partial class UpSettings
             throw new CommandFailedException($"{path} is invalid");
         if (name is null)
             return new AppSettings(settings, null, false);
-        if (!settings.Environments.TryGetValue(name, out var environment))
+        if (!settings.Environments.ContainsKey(name))
             throw new CommandFailedException($"{path} has no environment \"{name}\"{Suggest(name, [.. settings.Environments.Keys])}");
-        return new AppSettings(settings.In(environment), name, environment.Namespace.Length > 0 || environment.Name.Length > 0);
+        return AppSettings.Of(settings, name);
     }
 
     /// <summary>The name of the job that an application has without settings.</summary>
@@ -42,29 +43,24 @@ internal static partial class UpSettings
         _ => app.Name,
     };
 
-    /// <summary>The invocation with the context that the settings name.</summary>
-    /// <exception cref="CommandFailedException">An address leads elsewhere.</exception>
-    public static Invocation ChooseContext(this AppSettings settings, Invocation invocation)
+    /// <summary>A sentence if the address of the command line is not in the context that the settings name, or null.</summary>
+    public static string? FindAddressProblem(this AppSettings settings, Invocation invocation)
     {
         var name = settings.Values.Context;
-        var chosen = invocation.ChooseContext(name);
-        if (name.Length == 0 || invocation.Flags.IsOn("force") || invocation.Variable(AgentConnection.AddressVariable) is not { Length: > 0 } address)
-            return chosen;
+        if (name.Length == 0 || invocation.Variable(AgentConnection.AddressVariable) is not { Length: > 0 } address)
+            return null;
         if (new ContextStore(invocation.Variable).Find(name) is not { } context || context.HasServer(address))
-            return chosen;
-        var further = invocation.Command.AllFlags.Any(flag => flag.Name == "force") ? " If that is what you want, use -force." : "";
-        throw new CommandFailedException(
-            $"{DeployFile.Name} names the context {name}, but the address {address} is none of its servers. Nothing was changed. "
-            + $"Leave out -address, and unset NOMAD_ADDR.{further}");
+            return null;
+        return $"{DeployFile.Name} names the context {name}, but the address {address} is none of its servers.";
     }
 
-    /// <summary>The ID and the namespace of the job that <c>pbm up</c> deploys.</summary>
-    public static async Task<(string Id, string Namespace)> JobOfAsync(this AppSettings settings, Invocation invocation, App app)
+    /// <exception cref="CommandFailedException">An address leads to another region than the settings.</exception>
+    public static void CheckAddress(this AppSettings settings, Invocation invocation)
     {
-        if (app.Kind != AppKind.JobFile)
-            return (settings.JobId(await NameAsync(invocation, app).ConfigureAwait(false)), settings.Namespace(invocation) ?? JobId.DefaultNamespace);
-        var job = (await settings.LoadJobAsync(invocation, app).ConfigureAwait(false)).Job;
-        return (job.Id, job.Namespace);
+        if (invocation.Flags.IsOn("force") || settings.FindAddressProblem(invocation) is not { } problem)
+            return;
+        var further = invocation.Command.AllFlags.Any(flag => flag.Name == "force") ? " If that is what you want, use -force." : "";
+        throw new CommandFailedException($"{problem} Nothing was changed. Leave out -address, and unset NOMAD_ADDR.{further}");
     }
 
     /// <summary>The namespace that the command line or the settings name, or null.</summary>
@@ -86,20 +82,25 @@ internal static partial class UpSettings
         Detaches = invocation.Flags.IsOn("detach"),
     };
 
-    /// <summary>A job file with the settings and its namespace. Variables of the command line win over those of the settings.</summary>
-    public static async Task<LoadedJob> LoadJobAsync(this AppSettings settings, Invocation invocation, App app)
+    /// <summary>Adds the settings' values for the variables of a job file. Those of the command line win.</summary>
+    public static Invocation AddVariables(this AppSettings settings, Invocation invocation)
     {
         var variables = settings.Values.Variables.Select(variable => $"{variable.Key}={variable.Value}");
-        var flags = invocation.Flags.With("var", [.. variables, .. invocation.Flags.List("var")]);
-        var loaded = await JobSource.LoadAsync(invocation with { Flags = flags }, app.Path).ConfigureAwait(false);
+        return invocation with { Flags = invocation.Flags.With("var", [.. variables, .. invocation.Flags.List("var")]) };
+    }
+
+    /// <summary>A job file with the settings and its namespace.</summary>
+    public static async Task<LoadedJob> LoadJobAsync(this AppSettings settings, Invocation invocation, App app)
+    {
+        var loaded = await JobSource.LoadAsync(settings.AddVariables(invocation), app.Path).ConfigureAwait(false);
         var jobNamespace = settings.Namespace(invocation) ?? (loaded.Job.Namespace.Length > 0 ? loaded.Job.Namespace : JobId.DefaultNamespace);
         return loaded with { Job = settings.Apply(loaded.Job with { Namespace = jobNamespace }, text => Output.Note(invocation.Cli, text)) };
     }
 
     // A job file that has environments itself gets the name.
-    private static async Task<AppSettings> WithoutFileAsync(Invocation invocation, App app, string name, string path)
+    private static async Task<AppSettings> WithoutFileAsync(Invocation invocation, App? app, string name, string path)
     {
-        if (app.Kind == AppKind.JobFile && EnvironmentVariable().IsMatch(await JobSource.ReadAsync(invocation, app.Path).ConfigureAwait(false)))
+        if (app?.Kind == AppKind.JobFile && EnvironmentVariable().IsMatch(await JobSource.ReadAsync(invocation, app.Path).ConfigureAwait(false)))
             return new AppSettings(new DeploySettings { Variables = EquatableMap.Of(("environment", name)) }, name, true);
         throw new CommandFailedException(
             $"-env {name}: {path} does not exist. Create it with this content: environment \"{name}\" {{ namespace = \"{name}\" }}");

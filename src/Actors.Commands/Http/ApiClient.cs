@@ -2,15 +2,19 @@ using System.Net.Sockets;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Terminal;
 using Actors.Connection;
+using Actors.Contracts;
 
 namespace Actors.Commands.Http;
 
 /// <summary>The client of a command. Its failures are <see cref="CommandFailedException"/>, and their advice names flags.</summary>
 internal sealed class ApiClient : RegionClient
 {
+    private static readonly TimeSpan NamespaceListTimeout = TimeSpan.FromSeconds(2);
+
     private readonly TextWriter? _notices;
     private readonly RegionContext? _context;
     private bool _hasNamedContext;
+    private string? _shownNamespace;
 
     /// <summary>A client of the agent that a command's flags, environment or context name.</summary>
     /// <param name="region">The region to ask; null: the one that the flags and environment name; "": the agent's own.</param>
@@ -21,6 +25,7 @@ internal sealed class ApiClient : RegionClient
         Region = region is "" ? null : region ?? invocation.Setting("region");
         Namespace = invocation.Setting("namespace");
         (_notices, _context) = (invocation.Cli.Error, invocation.Context);
+        JobOfFolder = invocation.Folder?.Job;
         UseTokenOf(invocation.Cli);
         if (Connection.HasOwnAuthority)
             invocation.Cli.OnOwnAuthority?.Invoke();
@@ -40,6 +45,22 @@ internal sealed class ApiClient : RegionClient
 
     public string? ContextName => _context?.Name;
 
+    /// <summary>The job of the current folder, or null if none applies.</summary>
+    public string? JobOfFolder { get; }
+
+    /// <summary>Prints the context of a change once, and its namespace unless the region has no other.</summary>
+    public async Task ShowTargetAsync(string? jobNamespace, CancellationToken cancellation)
+    {
+        if (_notices is null)
+            return;
+        if (_context is not null && !Interlocked.Exchange(ref _hasNamedContext, true))
+            _notices.WriteLine($"Context  {_context.Name}");
+        if (string.IsNullOrEmpty(jobNamespace) || Interlocked.Exchange(ref _shownNamespace, jobNamespace) == jobNamespace)
+            return;
+        if (jobNamespace != JobId.DefaultNamespace || await HasOtherNamespacesAsync(cancellation).ConfigureAwait(false))
+            _notices.WriteLine($"Namespace  {jobNamespace}");
+    }
+
     /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
     public void UseTokenOf(CliContext cli) => UseMachineToken(cli.TokenFile);
 
@@ -48,11 +69,7 @@ internal sealed class ApiClient : RegionClient
 
     protected override void OnFirstRejection() => _notices?.WriteLine("The region is busy. Retrying until it accepts new work.");
 
-    protected override void OnSending(HttpRequestMessage request)
-    {
-        if (_context is not null && request.Method != HttpMethod.Get && !Interlocked.Exchange(ref _hasNamedContext, true))
-            _notices?.WriteLine($"Context  {_context.Name}");
-    }
+    protected override Task OnChangingAsync(string? jobNamespace, CancellationToken cancellation) => ShowTargetAsync(jobNamespace, cancellation);
 
     protected override Exception Failure(string message, Exception? cause = null) => new CommandFailedException(message, 1, cause);
 
@@ -71,6 +88,21 @@ internal sealed class ApiClient : RegionClient
         _ =>
             $"cannot reach an agent at {Address} ({ReasonOf(e)}). Set its address with -address or NOMAD_ADDR, or start one with \"pbm agent -dev\"",
     };
+
+    private async Task<bool> HasOtherNamespacesAsync(CancellationToken cancellation)
+    {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        timeout.CancelAfter(NamespaceListTimeout);
+        try
+        {
+            return (await OtherNamespaces.ListAsync(this, timeout.Token).ConfigureAwait(false)).Any(name => name != JobId.DefaultNamespace);
+        }
+        catch (Exception e) when (e is CommandFailedException or OperationCanceledException && !cancellation.IsCancellationRequested)
+        {
+            // The change itself reports what is wrong with the region.
+            return false;
+        }
+    }
 
     private static string ReasonOf(HttpRequestException e) => e.InnerException is SocketException socket ? socket.Message : e.Message;
 }

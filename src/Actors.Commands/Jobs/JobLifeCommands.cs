@@ -129,9 +129,9 @@ internal static class JobStartCommand
     {
         using var api = new ApiClient(invocation);
         var code = 0;
-        foreach (var argument in invocation.Arguments)
+        foreach (var (id, ns) in await Lookup.JobsAsync(api, invocation.Arguments, invocation.Cancellation).ConfigureAwait(false))
         {
-            var ended = await StartAsync(invocation, api, argument).ConfigureAwait(false);
+            var ended = await StartAsync(invocation, api, id, ns).ConfigureAwait(false);
             code = code == 0 ? ended : code;
         }
 
@@ -139,9 +139,8 @@ internal static class JobStartCommand
     }
 
     // The latest version that was not stopped: going back to it starts the job, and keeps its text.
-    private static async Task<int> StartAsync(Invocation invocation, ApiClient api, string argument)
+    private static async Task<int> StartAsync(Invocation invocation, ApiClient api, string id, string ns)
     {
-        var (id, ns) = await Lookup.JobAsync(api, argument, invocation.Cancellation).ConfigureAwait(false);
         var versions = (await api.Jobs.GetVersionsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false)).Versions.ToList();
         if (versions.Count > 0 && !versions[0].Stop)
             throw new CommandFailedException($"job \"{id}\" is not stopped: it is {versions[0].Status}");
@@ -158,12 +157,15 @@ internal static class JobPromoteCommand
 {
     public static Command Make() => new(
         "job promote",
-        "<job>",
+        "<job|service>",
         "Promote the canaries of a job's latest deployment.",
         [DeploymentChange.Detach, Output.Verbose, Flag.List("group", "group", "Group. Can be repeated. Default: all groups.")],
         1,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        TakesService = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
@@ -171,7 +173,8 @@ internal static class JobPromoteCommand
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var deployment = await api.Jobs.FindLatestDeploymentAsync(id, ns, invocation.Cancellation).ConfigureAwait(false)
             ?? throw new CommandFailedException($"job \"{id}\" has no deployment to promote");
-        var change = await api.Deployments.PromoteAsync(deployment.Id, invocation.Flags.List("group"), invocation.Cancellation).ConfigureAwait(false);
+        var groups = invocation.Service is { } service ? [service.RequireGroup()] : invocation.Flags.List("group");
+        var change = await api.Deployments.PromoteAsync(deployment.Id, groups, invocation.Cancellation).ConfigureAwait(false);
         return await FollowUp.RunAsync(invocation, api, change, $"Deployment {deployment.Id} promoted").ConfigureAwait(false);
     }
 }

@@ -22,11 +22,16 @@ internal static class JobPlanCommand
         ],
         1,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        SubmitsJobFile = true,
+        ReadsNamespaceFromFile = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         var loaded = await JobSource.LoadAsync(invocation, invocation.Arguments[0], JobSource.ReportErrorsAsync).ConfigureAwait(false);
+        invocation.CheckNamespaceOfFile(loaded.NamespaceOf(invocation));
         try
         {
             return await PlanAsync(invocation, loaded).ConfigureAwait(false);

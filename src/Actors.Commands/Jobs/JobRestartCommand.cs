@@ -10,7 +10,7 @@ internal static class JobRestartCommand
 {
     public static Command Make() => new(
         "job restart",
-        "<job>",
+        "<job|service>",
         "Restart the running allocations of a job in batches. Tasks restart on the same node, unless -reschedule is set.",
         [
             Flag.Switch("yes", "No effect: there is no confirmation."),
@@ -26,7 +26,10 @@ internal static class JobRestartCommand
         ],
         1,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        TakesService = true,
+    };
 
     /// <summary>How many allocations a batch has.</summary>
     /// <param name="written">A number, or a share of all.</param>
@@ -54,7 +57,7 @@ internal static class JobRestartCommand
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
         var all = await api.Jobs.ListAllocationsAsync(id, ns, invocation.Cancellation).ConfigureAwait(false);
-        var groups = flags.List("group");
+        var groups = invocation.Service is { } service ? [flags.IsOn("reschedule") ? service.RequireGroup() : service.Group] : flags.List("group");
         var running = all
             .Where(allocation => allocation.ClientStatus == "running" && allocation.DesiredStatus == "run"
                 && (groups.Count == 0 || groups.Contains(allocation.TaskGroup)))
@@ -98,7 +101,8 @@ internal static class JobRestartCommand
             return;
         }
 
-        foreach (var task in invocation.Flags.List("task").DefaultIfEmpty())
+        var ofService = invocation.Service is { IsWholeGroup: false } service ? service.Task : null;
+        foreach (var task in invocation.Flags.List("task").DefaultIfEmpty(ofService))
             await api.Allocations.RestartAsync(allocation, task, invocation.Flags.IsOn("all-tasks"), invocation.Cancellation).ConfigureAwait(false);
     }
 }

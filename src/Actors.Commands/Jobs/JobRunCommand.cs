@@ -24,7 +24,11 @@ internal static class JobRunCommand
         ],
         1,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        SubmitsJobFile = true,
+        ReadsNamespaceFromFile = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
@@ -36,6 +40,8 @@ internal static class JobRunCommand
                 await invocation.Cli.Out.WriteLineAsync(loaded.ToJson()).ConfigureAwait(false);
                 return 0;
             }
+
+            invocation.CheckNamespaceOfFile(loaded.NamespaceOf(invocation));
 
             // What follows the submission is asked of the same region.
             using var api = new ApiClient(invocation, loaded.RegionOf(invocation));

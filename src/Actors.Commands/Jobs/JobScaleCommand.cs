@@ -12,21 +12,27 @@ internal static class JobScaleCommand
 {
     public static Command Make() => new(
         "job scale",
-        "<job> [group] <count>",
+        "<job [group]|service> <count>",
         "Change the number of allocations of a group. The group can be omitted if the job has only one.",
         [Deployments.DeploymentChange.Detach, Output.Verbose, Confirmation.Yes],
         2,
         3,
-        RunAsync);
+        RunAsync)
+    {
+        TakesService = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         var written = invocation.Arguments[^1];
         if (!int.TryParse(written, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var count) || count < 0)
             throw new UsageException($"found count \"{written}\", expected a whole number, 0 or more");
+        if (invocation.Service is not null && invocation.Arguments.Count == 3)
+            throw new UsageException($"found the groups {invocation.Service.Group} and {invocation.Arguments[1]}, expected one");
         using var api = new ApiClient(invocation);
         var (id, ns) = await Lookup.JobAsync(api, invocation.Arguments[0], invocation.Cancellation).ConfigureAwait(false);
-        var group = invocation.Arguments.Count == 3 ? invocation.Arguments[1] : await OnlyGroupAsync(invocation, api, id, ns).ConfigureAwait(false);
+        var named = invocation.Arguments.Count == 3 ? invocation.Arguments[1] : invocation.Service?.RequireGroup();
+        var group = named ?? await OnlyGroupAsync(invocation, api, id, ns).ConfigureAwait(false);
         var sharing = count > 1 ? await FindSharingAsync(invocation, api, id, ns, group, count).ConfigureAwait(false) : null;
         if (sharing is not null)
             Warn(invocation, sharing);

@@ -1,9 +1,12 @@
 using System.Collections;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Terminal;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
+using Actors.Deploy;
 using Actors.Deploy.Deploying;
 using Actors.Drivers.Config;
 using Actors.JobSpec;
@@ -59,7 +62,7 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
 }
 
 /// <summary>Reads job files, and shows what is wrong with them.</summary>
-internal static class JobSource
+internal static partial class JobSource
 {
     private const long MaxBytes = 16 * 1024 * 1024;
 
@@ -90,8 +93,13 @@ internal static class JobSource
         if (invocation.Flags.IsOn("hcl1"))
             throw new UsageException("-hcl1 is not supported. Most HCL1 files are valid HCL2: try it without the option");
         var text = await ReadAsync(invocation, path).ConfigureAwait(false);
+        if (App.FindKind(path) is not (null or AppKind.JobFile) && !IsJobText(text))
+            throw new CommandFailedException($"{path} is no job file. To build it and see the plan before anything runs, use: pbm up {ShellWord.Quote(path)}");
         return await ParseAsync(invocation, path == "-" ? "stdin" : path, text, report, checksDrivers).ConfigureAwait(false);
     }
+
+    /// <summary>Whether a text is meant to be a job file, whatever the name of its file.</summary>
+    public static bool IsJobText(string text) => JobStart().IsMatch(text);
 
     /// <summary>Checks a job file's text.</summary>
     public static Task<LoadedJob> ParseAsync(Invocation invocation, string name, string text) => ParseAsync(invocation, name, text, ReportAsync, checksDrivers: false);
@@ -169,6 +177,9 @@ internal static class JobSource
         // At once: what waiting takes is compiled when it is first done, and a short command would wait for that.
         return TextFile.Read(full, path, hasComments);
     }
+
+    [GeneratedRegex("""\A\uFEFF?\s*\{|^\uFEFF?[ \t]*job[ \t]*("|[ \t][\w-]+[ \t]*\{)""", RegexOptions.Multiline)]
+    private static partial Regex JobStart();
 
     private static Dictionary<string, string> Variables(IReadOnlyList<string> given)
     {

@@ -65,12 +65,16 @@ internal static class JobStopCommand
             NoShutdownDelay = invocation.Flags.IsOn("no-shutdown-delay"),
             EvalPriority = invocation.Flags.Number("eval-priority"),
         };
-        var code = 0;
-        foreach (var prefix in invocation.Arguments)
+        var jobs = await Lookup.JobsAsync(api, invocation.Arguments, invocation.Cancellation).ConfigureAwait(false);
+        foreach (var (id, _) in jobs.Where(job => !invocation.Arguments.Contains(job.Id)))
         {
-            var (id, ns) = await Lookup.JobAsync(api, prefix, invocation.Cancellation).ConfigureAwait(false);
-            if (id != prefix && !invocation.Flags.IsOn("yes") && !Asked(invocation, id))
+            if (!invocation.Flags.IsOn("yes") && !Asked(invocation, id))
                 return 0;
+        }
+
+        var code = 0;
+        foreach (var (id, ns) in jobs)
+        {
             var change = await api.Jobs.StopAsync(id, request, ns, invocation.Cancellation).ConfigureAwait(false);
             var hasEnded = invocation.Flags.IsOn("detach") || await WaitForTasksAsync(invocation, api, id, ns).ConfigureAwait(false);
             var done = hasEnded

@@ -1,4 +1,5 @@
 using Actors.Commands.CommandLine;
+using Actors.Commands.Deploy;
 using Actors.Commands.Terminal;
 using Actors.JobSpec;
 
@@ -10,7 +11,7 @@ internal static class JobValidateCommand
     public static Command Make() => new(
         "job validate",
         "<path>",
-        "Validate a job file: syntax, fields, task configuration and consistency. No agent is needed.\n\nWith -json, all errors and warnings are printed as one JSON document. The exit code is 0 if the file is valid, otherwise 1.",
+        "Validate a job file: syntax, fields, task configuration and consistency. It also takes a compose file or deploy.hcl. No agent is needed.\n\nWith -json, all errors and warnings are printed as one JSON document. The exit code is 0 if the file is valid, otherwise 1.",
         JobSource.Flags,
         1,
         1,
@@ -19,6 +20,8 @@ internal static class JobValidateCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
+        if (await AppFileCheck.TryRunAsync(invocation, invocation.Arguments[0]).ConfigureAwait(false))
+            return 0;
         if (invocation.Flags.IsOn("json"))
         {
             _ = await JobSource.LoadAsync(

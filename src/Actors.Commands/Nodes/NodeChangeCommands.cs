@@ -142,6 +142,8 @@ internal static class NodeArgument
     /// <summary>The id of the node named by the argument, or of the agent's own with <c>-self</c>.</summary>
     public static async Task<string> ResolveAsync(Invocation invocation, ApiClient api)
     {
+        if (invocation.Flags.IsOn("self") && invocation.Arguments.Count > 0)
+            throw new UsageException($"found -self and the node {invocation.Arguments[0]}, expected one of them");
         if (invocation.Flags.IsOn("self"))
             return await NodeStatusCommand.SelfAsync(api, invocation.Cancellation).ConfigureAwait(false);
         return invocation.Arguments.Count == 1

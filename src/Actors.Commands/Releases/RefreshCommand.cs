@@ -3,6 +3,7 @@ using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Databases;
 using Actors.Commands.Deploy;
+using Actors.Commands.Targets;
 using Actors.Commands.Volumes;
 using Actors.Deploy.Deploying;
 
@@ -19,30 +20,41 @@ internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, P
         + "The copy keeps its own secrets: PostgreSQL gets the password of the copy, and the migrations of the copy run. "
         + "The replaced files are kept for 7 days.",
         [
-            Flag.Text("from", "name", "Environment that has the data. With a job as the argument: the job that has it. Required."),
+            Flag.Text("from", "name", "Environment that has the data. With a job as the argument and no -env: the job that has it. Required."),
             Flag.Text("from-namespace", "name", "Namespace of that job. Default: that of the other one."),
             Flag.Text("at", "time", "Copy the backup that was the newest at this age or time in UTC. Default: make a backup now."),
-            ProjectJob.Environment,
             Confirmation.Yes,
         ],
         0,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        JobArgument = JobArgument.WholeId,
+        DefaultsToFolderJob = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
         var from = invocation.Flags.Text("from") ?? throw new UsageException("-from is required");
         using var target = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
-        var sourceFlags = invocation.Arguments.Count == 0
-            ? invocation.Flags.With("env", [from])
-            : invocation.Flags.With("namespace", [invocation.Flags.Text("from-namespace") ?? target.Namespace]);
-        using var source = await ProjectJob.FindAsync(invocation with { Flags = sourceFlags, Arguments = [.. invocation.Arguments.Select(_ => from)] })
-            .ConfigureAwait(false);
+        using var source = await ProjectJob.FindAsync(await ResolveSourceAsync(invocation, from, target), isOnlyRead: true);
         if (source.Api.ContextName != target.Api.ContextName)
             throw new CommandFailedException($"{from} is in another region. Use pbm volume export and pbm volume import.");
         if (source.Argument == target.Argument)
             throw new UsageException($"-from: {from} is the job that would get the data. Name that one with -env");
         return await new RefreshCommand(invocation, source, target).RunAsync().ConfigureAwait(false);
+    }
+
+    private static async Task<Invocation> ResolveSourceAsync(Invocation invocation, string from, ProjectJob target)
+    {
+        var written = invocation.AsWritten!;
+        var fromNamespace = invocation.Flags.Text("from-namespace");
+        if (!written.LacksJob && !written.Flags.Has("env"))
+            return invocation with { Flags = invocation.Flags.With("namespace", [fromNamespace ?? target.Namespace]), Arguments = [from] };
+        if (fromNamespace is not null || target.Id != invocation.Folder?.Job)
+            throw new UsageException($"-from names the environment {from} of this folder. To copy between other jobs, name the job and leave out -env");
+        var source = written with { Flags = written.Flags.With("env", [from]), Arguments = [] };
+        return await TargetResolver.ResolveAsync(source.Command.Name, source with { AsWritten = source });
     }
 
     private async Task<int> RunAsync()

@@ -15,12 +15,15 @@ internal static class RemoveCommand
         + "Without a job, it is that of the current folder.\n\nThe volumes get a last backup. For 7 days, -restore brings them and the variables back.",
         [
             Flag.Switch("restore", "Restore the volumes and variables of a job that was removed. Then deploy it again."),
-            ProjectJob.Environment,
             Confirmation.Yes,
         ],
         0,
         1,
-        invocation => invocation.Flags.IsOn("restore") ? RestoreAsync(invocation) : RemoveAsync(invocation));
+        invocation => invocation.Flags.IsOn("restore") ? RestoreAsync(invocation) : RemoveAsync(invocation))
+    {
+        JobArgument = JobArgument.WholeId,
+        DefaultsToFolderJob = true,
+    };
 
     private static async Task<int> RemoveAsync(Invocation invocation)
     {
@@ -72,8 +75,7 @@ internal static class RemoveCommand
 
     private static async Task<int> RestoreAsync(Invocation invocation)
     {
-        if (invocation.Arguments is not [var id])
-            throw new UsageException("-restore needs the ID of the job");
+        var id = invocation.Arguments[0];
         using var api = new ApiClient(invocation);
         var parts = await api.Releases.RestorePartsAsync(id, null, invocation.Cancellation).ConfigureAwait(false);
         foreach (var path in parts.Variables)

@@ -18,12 +18,15 @@ internal static class UndoCommand
             Flag.Switch("keep-data", "Leave the data as it is."),
             Flag.Switch("secrets", "Give changed secrets their earlier values."),
             Flag.Switch("detach", "Exit as soon as the region has accepted it."),
-            ProjectJob.Environment,
             Confirmation.Yes,
         ],
         0,
         1,
-        RunAsync);
+        RunAsync)
+    {
+        JobArgument = JobArgument.WholeId,
+        DefaultsToFolderJob = true,
+    };
 
     private static async Task<int> RunAsync(Invocation invocation)
     {

@@ -16,7 +16,10 @@ internal static class VarCommands
         [CheckIndex, Flag.Switch("force", "Replace an existing variable."), Flag.Text("in", "format", "Format of the file: hcl or json. Default: detected automatically."), .. VariableView.Flags, Output.Verbose],
         1,
         int.MaxValue,
-        PutAsync);
+        PutAsync)
+    {
+        ReadsNamespaceFromFile = true,
+    };
 
     public static Command MakeGet() => new(
         "var get",
@@ -34,6 +37,7 @@ internal static class VarCommands
     private static async Task<int> PutAsync(Invocation invocation)
     {
         var spec = await VariableSpec.ReadAsync(invocation).ConfigureAwait(false);
+        invocation.CheckNamespaceOfFile(spec.Namespace);
         using var api = new ApiClient(invocation);
         long? index = invocation.Flags.IsOn("force") ? null : invocation.Flags.Number("check-index") ?? (long)spec.ModifyIndex;
         var jobNamespace = invocation.Setting("namespace") ?? spec.Namespace;

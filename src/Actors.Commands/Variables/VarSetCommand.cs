@@ -25,7 +25,7 @@ internal static class VarSetCommand
         "var import",
         "[path] <file>",
         "Set items of a variable from a file with NAME=value lines, such as .env. Other items are kept. Default path: the variable of the job that \"pbm up\" runs from the current directory.\n\n  pbm var import nomad/jobs/web .env",
-        [Flag.Text("env", "name", "Environment of \"pbm up\", if no path is given.")],
+        [],
         1,
         2,
         ImportAsync);

@@ -1,6 +1,7 @@
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Jobs;
+using Actors.Contracts;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec;
 
@@ -52,6 +53,7 @@ internal sealed record VolumeApplyCommands(string Verb, string Past, string Help
             waits &= known.State != "pending";
         }
 
+        api.NamespaceOfSubject = volume.Namespace.Length > 0 ? volume.Namespace : api.Namespace ?? JobId.DefaultNamespace;
         var made = this == Register
             ? await api.Volumes.RegisterAsync(volume, invocation.Cancellation).ConfigureAwait(false)
             : await api.Volumes.CreateAsync(volume, invocation.Cancellation).ConfigureAwait(false);

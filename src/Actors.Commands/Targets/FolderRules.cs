@@ -1,0 +1,50 @@
+using Actors.Commands.CommandLine;
+
+namespace Actors.Commands.Targets;
+
+/// <summary>What a command does without <c>-env</c> when the current folder means another namespace or context than the command line.</summary>
+internal enum FolderRule
+{
+    /// <summary>Does nothing, and names both. Scripts may rely on the one, and people may mean the other.</summary>
+    Refuse,
+
+    /// <summary>Uses those of the folder.</summary>
+    Follow,
+
+    /// <summary>Uses the folder's namespace, and refuses if the contexts differ.</summary>
+    FollowNamespace,
+
+    /// <summary>Uses those of the command line, as Nomad does, and prints a warning.</summary>
+    Warn,
+
+    /// <summary>The command takes its folder as an argument.</summary>
+    OwnFolder,
+}
+
+/// <summary>The exceptions to the safe defaults: a command that is not named here belongs to a namespace, and refuses a conflict.</summary>
+internal static class FolderRules
+{
+    /// <param name="name">The name by which the command was called: <c>stop</c> and <c>job stop</c> differ.</param>
+    public static FolderRule Of(string name, Invocation invocation) => GroupOf(name) switch
+    {
+        "up" => FolderRule.OwnFolder,
+        "job" or "alloc" or "mcp" => FolderRule.Warn,
+        "status" or "why" or "logs" or "doctor" or "ui" or "top" or "exec" or "forward" or "volume" or "db" => FolderRule.Follow,
+        _ when invocation.LacksJob => FolderRule.Follow,
+        _ when name == "var import" && invocation.Arguments.Count == 1 => FolderRule.FollowNamespace,
+        _ => FolderRule.Refuse,
+    };
+
+    /// <summary>False for commands about the whole region, and for those that take an ID that is unique in it.</summary>
+    public static bool UsesNamespace(string name, Invocation invocation) => GroupOf(name) switch
+    {
+        _ when name == "operator api" => !invocation.Arguments[0].Contains("namespace=", StringComparison.Ordinal),
+        _ when name is "follow add" or "bench jobs" or "alloc exec" || invocation.Flags.Has("job") => true,
+        "machine" or "node" or "server" or "agent" or "monitor" or "alert" or "operator" or "system" or "bench" => false,
+        "context" or "login" or "acl" or "namespace" or "quota" or "follow" => false,
+        "alloc" or "fs" or "deployment" or "eval" => invocation.Arguments.Count == 0,
+        _ => true,
+    };
+
+    private static string GroupOf(string name) => name.Split(' ', '-')[0];
+}

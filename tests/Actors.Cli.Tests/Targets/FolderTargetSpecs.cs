@@ -1,0 +1,158 @@
+namespace Actors.Cli.Tests.Targets;
+
+public sealed class FolderTargetSpecs : TwoRegions
+{
+    [Theory]
+    [InlineData("stop shop")]
+    [InlineData("undo -yes shop")]
+    [InlineData("remove -yes shop")]
+    [InlineData("var set nomad/jobs/shop key=value")]
+    [InlineData("var put nomad/jobs/shop key=value")]
+    [InlineData("run job.hcl")]
+    public async Task A_command_that_would_leave_the_namespace_of_the_folder_names_both(string line)
+    {
+        Write("deploy.hcl", "name = \"shop\"\nnamespace = \"staging\"");
+        Write("job.hcl", JobFile(""));
+
+        var run = await RunAsync(line);
+
+        Assert.Empty(Prod.Asked);
+        Assert.Equal(1, run.ExitCode);
+        Assert.Contains("names the namespace staging, but the command would use the namespace default", run.Error);
+    }
+
+    [Theory]
+    [InlineData("stop -detach -namespace default shop", "")]
+    [InlineData("stop -detach shop", "elsewhere")]
+    [InlineData("job stop -detach shop", "")]
+    [InlineData("run -detach job.hcl", "")]
+    public async Task Scripts_that_name_their_namespace_or_run_elsewhere_keep_their_target(string line, string subfolder)
+    {
+        Write("deploy.hcl", StagingByDefault);
+        Write("job.hcl", JobFile("namespace = \"default\""));
+
+        await RunAsync(line, subfolder);
+
+        Assert.Empty(Test.Asked);
+        Assert.Contains("namespace=default", Assert.Single(Changes));
+    }
+
+    [Fact]
+    public async Task On_a_terminal_a_namespace_does_not_choose_the_region()
+    {
+        Write("deploy.hcl", StagingByDefault);
+
+        Assert.Contains("-context test", (await RunAsync("stop -namespace staging shop", terminal: TextReader.Null)).Error);
+        Assert.Empty(Changes);
+    }
+
+    [Theory]
+    [InlineData("NOMAD_NAMESPACE", "default")]
+    [InlineData("ACTORS_CONTEXT", "prod")]
+    [InlineData("NOMAD_ADDR", null)]
+    public async Task A_variable_that_contradicts_the_environment_stops_nothing(string variable, string? value)
+    {
+        Variables[variable] = value ?? Prod.Address;
+
+        var run = await RunAsync("stop -env staging shop");
+
+        Assert.Contains($" {Variables[variable]}", run.Error);
+        Assert.Contains("Nothing was changed", run.Error);
+        Assert.Empty(Changes);
+    }
+
+    [Theory]
+    [InlineData("var set -env preview nomad/jobs/shop/web key=value", "shop-preview")]
+    [InlineData("volume delete -yes -env preview shop--data", "shop-preview")]
+    [InlineData("action -env preview -job shop reset", "shop-preview")]
+    [InlineData("run -env preview job.hcl", "pbm up -env preview")]
+    public async Task An_environment_does_not_reach_what_belongs_to_another(string line, string expected)
+    {
+        Assert.Contains(expected, (await RunAsync(line)).Error);
+        Assert.Empty(Prod.Asked);
+    }
+
+    [Fact]
+    public async Task The_job_of_the_folder_is_no_prefix_of_another()
+    {
+        Prod.Answers("/v1/jobs", """[{"ID":"shop-preview"}]""");
+
+        await RunAsync("stop -yes shop");
+
+        Assert.Empty(Changes);
+    }
+
+    [Fact]
+    public async Task The_namespace_of_a_job_file_counts_only_for_its_job()
+    {
+        Write("own/shop.nomad.hcl", JobFile("namespace = \"staging\""));
+
+        Assert.Contains("The job file in this folder names the namespace staging", (await RunAsync("stop shop", "own")).Error);
+        Assert.Contains("No job(s)", (await RunAsync("stop other", "own")).Error);
+    }
+
+    [Theory]
+    [InlineData("deploy.hcl", "stop -detach shop", 0)]
+    [InlineData("deploy.hcl", "stop -detach -namespace default shop", 1)]
+    [InlineData("deploy.hcl", "job stop -detach shop", 1)]
+    [InlineData("compose.yaml", "stop -detach shop", 1)]
+    public async Task A_broken_file_stops_only_commands_that_depend_on_it(string file, string line, int changes)
+    {
+        Write(file, "broken: [{");
+
+        await RunAsync(line);
+
+        Assert.Equal(changes, Changes.Count());
+    }
+
+    [Fact]
+    public async Task A_job_file_may_have_the_name_of_the_settings()
+    {
+        Write("deploy.hcl", JobFile(""));
+
+        await RunAsync("run -detach deploy.hcl");
+
+        Assert.Single(Changes);
+    }
+
+    [Fact]
+    public async Task The_flags_of_a_command_do_not_choose_the_compose_file()
+    {
+        await RunAsync("logs -f");
+
+        Assert.Contains("GET /v1/jobs?prefix=shop", Prod.Asked);
+    }
+
+    [Theory]
+    [InlineData("refresh -env staging -from production")]
+    [InlineData("refresh -env staging -from production shop")]
+    public async Task The_source_of_a_refresh_has_the_context_of_its_own_environment(string line) =>
+        Assert.Contains("production is in another region", (await RunAsync(line)).Error);
+
+    [Theory]
+    [InlineData("stop -detach shop")]
+    [InlineData("undo shop")]
+    [InlineData("job restart shop")]
+    [InlineData("var set nomad/jobs/shop key=value")]
+    public async Task A_change_prints_its_namespace_unless_there_is_only_one(string line)
+    {
+        AddInstances(Prod);
+        Prod.Answers("/v1/namespaces", """[{"Name":"default"}]""");
+        Assert.DoesNotContain("Namespace", (await RunAsync(line)).Error);
+
+        Prod.Answers("/v1/namespaces", """[{"Name":"default"},{"Name":"staging"}]""");
+        Assert.StartsWith("Context  prod\nNamespace  default\n", (await RunAsync(line)).Error);
+    }
+
+    private static string JobFile(string setting) => $$"""
+        job "shop" {
+          {{setting}}
+          group "web" {
+            task "web" {
+              driver = "raw_exec"
+              config { command = "true" }
+            }
+          }
+        }
+        """;
+}
