@@ -1,12 +1,21 @@
 #!/usr/bin/env bash
-# record-api.sh [PROJECT ...]: adds the public members of the published packages to what releases have promised (PublicAPI.Shipped.txt).
+# record-api.sh [PROJECT ...]: adds the public members of the published libraries to what releases have promised (PublicAPI.Shipped.txt).
 set -euo pipefail
 cd "$(dirname "$0")/../../src"
-[ $# -gt 0 ] || set -- Actors.Contracts Actors.Drivers Actors.Plugins Actors.Sdk
+[ $# -gt 0 ] || set -- $(grep -l '<IsPackable>true' */*.csproj | xargs grep -L '<PackAsTool>true' | xargs dirname)
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 for project; do
-  dotnet build "$project" -c Release --nologo -v quiet -p:BuildProjectReferences=false --no-incremental \
+  # The analyzer reports only members that neither list has, so the unshipped ones move first.
+  python3 - "$project" <<'PYTHON'
+import pathlib, sys
+shipped, unshipped = (pathlib.Path(sys.argv[1], f'PublicAPI.{name}.txt') for name in ('Shipped', 'Unshipped'))
+lines = {line for file in (shipped, unshipped) if file.exists() for line in file.read_text().splitlines() if line}
+members = [line for line in lines if not line.startswith(('#', '*REMOVED*')) and '*REMOVED*' + line not in lines]
+shipped.write_text('\n'.join(['#nullable enable', *sorted(members)]) + '\n')
+unshipped.write_text('')
+PYTHON
+  dotnet build "$project" -c Release --nologo -v quiet -p:BuildProjectReferences=false \
     -p:RunAnalyzers=true -p:RecordPublicApi=true "-p:ErrorLog=$work/$project.sarif%2Cversion=2.1" >"$work/log" || { grep error "$work/log"; exit 1; }
   python3 - "$project" "$work/$project.sarif" <<'PYTHON'
 import json, os, re, sys
