@@ -92,6 +92,43 @@ public sealed class JobLifeTests : IAsyncLifetime
         Assert.Equal(JsonValueKind.Null, (await _api.GetJsonAsync("/v1/job/team%2Fapi/versions")).GetProperty("Versions")[0].GetProperty("VersionTag").ValueKind);
     }
 
+    [Theory]
+    [InlineData("build", "PUT")]
+    [InlineData("team/build", "POST")]
+    public async Task A_job_whose_ID_ends_like_a_route_is_registered_or_refused(string other, string method)
+    {
+        const string Prefix = "/v1/job/{id}/";
+        await _api.PutJsonAsync("/v1/jobs", Job("\"ParameterizedJob\": {}", type: "batch", id: other));
+        var patterns = _api.Routes.Select(route => route.RoutePattern.RawText!).Where(pattern => pattern.StartsWith(Prefix, StringComparison.Ordinal));
+        var accepted = new List<string>();
+
+        foreach (var id in patterns.Distinct().Select(pattern => $"{other}/{pattern[Prefix.Length..].Replace("{tag}", "one")}"))
+        {
+            using var request = new HttpRequestMessage(new HttpMethod(method), $"/v1/job/{id}");
+            request.Content = new StringContent(Job("\"Priority\": 50", id: id));
+            using var response = await _api.Http.SendAsync(request);
+            Assert.InRange((int)response.StatusCode, 200, 499);
+            if (response.IsSuccessStatusCode) accepted.Add(id);
+        }
+
+        var registered = (await _api.GetJsonAsync("/v1/jobs")).EnumerateArray().Select(job => job.GetProperty("ID").GetString()!);
+        Assert.Equal(accepted.Append(other).Order(), registered.Order());
+        Assert.All((string[])["release", "prefetch", "database-check", "undo", "parts", "wake"], end => Assert.Contains($"{other}/{end}", accepted));
+    }
+
+    [Fact]
+    public async Task A_job_whose_ID_ends_like_a_route_is_read_and_its_deletion_removes_no_other_job()
+    {
+        await _api.PutJsonAsync("/v1/jobs", Job("\"Priority\": 50", id: "build/parts"));
+        Assert.Equal("build/parts", (await _api.GetJsonAsync("/v1/job/build/parts")).GetProperty("ID").GetString());
+        await _api.PutJsonAsync("/v1/jobs", Job("\"Priority\": 50", id: "build"));
+
+        using var refused = await _api.Http.DeleteAsync("/v1/job/build/parts");
+
+        Assert.Contains("/v1/job/build%2Fparts", await refused.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+        Assert.Equal(2, (await _api.GetJsonAsync("/v1/jobs")).GetArrayLength());
+    }
+
     [Fact]
     public async Task The_text_that_a_job_was_made_from_is_given_back_by_version()
     {

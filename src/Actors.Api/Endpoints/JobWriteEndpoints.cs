@@ -225,6 +225,7 @@ internal static class JobWriteEndpoints
         var piece = new byte[4096];
         while (payload.Length <= DispatchJob.MaxPayload && await request.Http.Request.Body.ReadAsync(piece, request.Aborted) is var read and > 0)
             payload.Write(piece, 0, read);
+        JobPathConflict.CheckPayload(request, payload.ToArray());
         await DispatchAsync(request, new JobDispatchRequest { Payload = Convert.ToBase64String(payload.ToArray()) });
     }
 

@@ -60,8 +60,11 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         known.AddRange(methods);
         if (pattern.StartsWith(JobPath, StringComparison.Ordinal))
         {
+            var suffix = pattern[(JobPath.Length + "{id}".Length)..];
+            if (suffix.Length > 0)
+                handler = OrWholeId(suffix, handler);
             foreach (var method in methods)
-                _jobRoutes.Add((pattern[(JobPath.Length + "{id}".Length)..], method, handler, NeedOf(method, pattern)));
+                _jobRoutes.Add((suffix, method, handler, NeedOf(method, pattern)));
         }
 
         var first = true;
@@ -140,6 +143,21 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
         request.Http.Response.Headers.Allow = allowed;
         throw new ApiException(405, "Invalid method");
     }
+
+    /// <summary>Leaves a request to the routes of <c>/v1/job/{id}</c> if the suffix is a part of the ID.</summary>
+    private ApiHandler OrWholeId(string suffix, ApiHandler handler) => async request =>
+    {
+        var wholeId = Uri.UnescapeDataString(BelowJobs(request.Http));
+        if (!await new JobPathConflict(request, suffix, wholeId).MeansWholeIdAsync())
+        {
+            await handler(request);
+            return;
+        }
+
+        var route = _jobRoutes.Find(candidate => candidate.Suffix.Length == 0 && candidate.Method == request.Http.Request.Method);
+        var whole = new ApiRequest(request.Http, _region, options, _admission, _time) { Id = wholeId, Body = request.Body };
+        await _access.RunAsync(whole, route.Need, route.Handler);
+    };
 
     // A path below /v1/job/ with slashes in the id: the longest known end wins.
     private async Task DispatchJobAsync(ApiRequest request)

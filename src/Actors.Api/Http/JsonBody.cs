@@ -51,12 +51,14 @@ internal static partial class JsonBody
         }
     }
 
-    /// <summary>The body's bytes.</summary>
+    /// <summary>The body's bytes. They can be read again.</summary>
     /// <exception cref="ApiException">413 when it is too large; 415 for an encoding other than gzip.</exception>
     public static async Task<ReadOnlyMemory<byte>> ReadBodyAsync(this ApiRequest request, int limit, string what)
     {
         var http = request.Http;
         var tooLarge = $"the request body is larger than {limit} bytes, the limit for {what}";
+        if (!request.Body.IsEmpty)
+            return request.Body.Length > limit ? throw new ApiException(413, tooLarge) : request.Body;
         if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } feature)
             feature.MaxRequestBodySize = limit;
         if (http.Request.ContentLength > limit)
