@@ -5,6 +5,7 @@ using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Server;
+using Actors.State;
 
 namespace Actors.Api.Endpoints;
 
@@ -88,8 +89,11 @@ internal static class LogSearchEndpoints
 
         string? Text(string name) => request.Parameter(name) is { Length: > 0 } value ? value : null;
 
-        DateTimeOffset? Time(string name) => Text(name) is not { } value ? null
-            : DateTimeOffset.TryParse(value, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time) ? time
-            : throw ApiException.BadRequest($"{name} must be a time such as 2026-03-01T12:00:00Z, found \"{value}\"");
+        DateTimeOffset? Time(string name)
+        {
+            if (Text(name) is not { } value) return null;
+            var reading = TimeReader.Read(value, request.Time.GetUtcNow(), TimeZoneInfo.Utc);
+            return reading.Time ?? throw ApiException.BadRequest($"{name}: {reading.Problem}");
+        }
     }
 }

@@ -1,18 +1,14 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 
 namespace Actors.Commands.Allocations;
 
 /// <summary>The logs of all instances that a job has had, in the order of time.</summary>
-internal static partial class LogHistory
+internal static class LogHistory
 {
-    private static readonly string[] TimeFormats = ["yyyy-MM-ddK", "yyyy-MM-dd'T'HH:mmK", "yyyy-MM-dd'T'HH:mm:ss.FFFFFFFK"];
-
     public static IReadOnlyList<Flag> Flags { get; } =
     [
         Flag.Text("since", "time", "Show lines from this time on: an age such as 90m or 2d, 9:00 of today, or 2026-03-01T14:30."),
@@ -43,7 +39,7 @@ internal static partial class LogHistory
         var limit = flags.Number("n", otherwise: flags.IsOn("tail") ? 10 : LogSearch.MaxLines, least: 0, most: LogSearch.MaxLines);
         var task = AllocationArgument.NamedTask(invocation);
         var type = Array.Find([LogSearch.Access, "stderr", "stdout"], flags.IsOn);
-        var query = new LogQuery(task, type, ReadTime(invocation, "since"), ReadTime(invocation, "until"), flags.Text("search"), limit);
+        var query = new LogQuery(task, type, invocation.ReadStart("since"), invocation.ReadTime("until"), flags.Text("search"), limit);
         var found = await api.Jobs.SearchLogsAsync(job, query, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         var lines = found.Lines.Where(line => IsOfService(invocation, line.Instance)).ToList();
         var names = lines.ConvertAll(line => NameOf(line.Instance, line.Allocation, line.Task));
@@ -64,25 +60,4 @@ internal static partial class LogHistory
 
     private static string NameOf(string instance, string allocation, string task) =>
         $"{instance} {Output.Id(allocation, whole: false)}{(task.Length == 0 || instance.StartsWith(task + "[", StringComparison.Ordinal) ? "" : "/" + task)}";
-
-    private static DateTimeOffset? ReadTime(Invocation invocation, string flag)
-    {
-        if (invocation.Flags.Text(flag) is not { } text)
-            return null;
-        var clock = invocation.Cli.Time;
-        var inHours = Days().Replace(text, days => $"{24 * int.Parse(days.Groups[1].ValueSpan, CultureInfo.InvariantCulture)}h");
-        if (GoDuration.TryParse(inHours, out var age))
-            return clock.GetUtcNow() - age;
-        var padded = SingleHour().Replace(text.Replace(' ', 'T'), "0$0");
-        var full = padded.IndexOf(':') == 2 ? $"{clock.GetLocalNow():yyyy-MM-dd}T{padded}" : padded;
-        if (!DateTime.TryParseExact(full, TimeFormats, CultureInfo.InvariantCulture, DateTimeStyles.AdjustToUniversal, out var time) || time.Year < 1970)
-            throw new UsageException($"-{flag}: found \"{text}\", expected an age such as 90m or 2d, or a time such as 14:30 or 2026-03-01T14:30");
-        return new DateTimeOffset(time, time.Kind == DateTimeKind.Utc ? TimeSpan.Zero : clock.LocalTimeZone.GetUtcOffset(time));
-    }
-
-    [GeneratedRegex("^([0-9]{1,4})d")]
-    private static partial Regex Days();
-
-    [GeneratedRegex("(?<=^|T)[0-9]:")]
-    private static partial Regex SingleHour();
 }

@@ -22,7 +22,7 @@ internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, P
         [
             Flag.Text("from", "name", "Environment that has the data. With a job as the argument and no -env: the job that has it. Required."),
             Flag.Text("from-namespace", "name", "Namespace of that job. Default: that of the other one."),
-            Flag.Text("at", "time", "Copy the backup that was the newest at this age or time in UTC. Default: make a backup now."),
+            Flag.Text("at", "time", "Copy the backup that was the newest at this age or time. Default: make a backup now."),
             Confirmation.Yes,
         ],
         0,
@@ -93,7 +93,7 @@ internal sealed class RefreshCommand(Invocation invocation, ProjectJob source, P
     // All backups come first, so that one that fails changes nothing.
     private async Task CopyAsync(List<(ApiVolume From, ApiVolume To)> volumes)
     {
-        var at = invocation.Flags.Text("at");
+        var at = invocation.ReadRestorePoint("at");
         foreach (var (from, _) in at is null ? volumes : [])
             await new VolumeSession(invocation, source.Api, from).RunAsync(VolumeDataRequest.Backup).ConfigureAwait(false);
         var restores = volumes.ConvertAll(pair =>

@@ -7,7 +7,7 @@ namespace Actors.Commands.Volumes;
 /// <summary><c>pbm volume backup</c>, <c>verify</c>, <c>move</c>, <c>cancel</c> and <c>repository</c>.</summary>
 internal static class VolumeOperationCommands
 {
-    public static readonly Flag At = Flag.Text("at", "point", "ID of a backup, an age such as 2h, or a time in UTC. Default: the newest backup.");
+    public static readonly Flag At = Flag.Text("at", "point", "ID of a backup, an age such as 2h, or a time such as 14:02Z. Default: the newest backup.");
 
     public static Command MakeBackup() => VolumeSession.Make(
         "backup",
@@ -21,7 +21,7 @@ internal static class VolumeOperationCommands
         "<volume>",
         "Restore a backup to a temporary directory, on another node if there is one, and compare the hashes of its files.",
         [At, VolumeSession.Detach],
-        session => session.RunAsync(VolumeDataRequest.Verify with { At = session.Invocation.Flags.Text("at") }));
+        session => session.RunAsync(VolumeDataRequest.Verify with { At = session.Invocation.ReadRestorePoint("at") }));
 
     public static Command MakeMove() => VolumeSession.Make(
         "move",

@@ -15,7 +15,7 @@ internal static class VolumeRestoreCommands
         + "Switch the old machine off first.",
         [
             VolumeOperationCommands.At,
-            Flag.Text("to", "time", "Return PostgreSQL to this second from its archive: a time in UTC such as 14:02:31, or an age such as 5m."),
+            Flag.Text("to", "time", "Return PostgreSQL to this second from its archive: a time such as 14:02:31Z, or an age such as 5m."),
             Flag.Text("copy", "number", "Take this copy instead of a backup. pbm volume status lists the copies that nodes have."),
             Flag.Text("node", "node", "Node that gets the data. Default: the volume's node, or a suitable one."),
             Flag.Text("as", "name", "Create a new volume with this name and without backups, and leave the original as it is."),
@@ -80,9 +80,10 @@ internal static class VolumeRestoreCommands
     // Servers of earlier releases ignore the time, and would take the newest backup.
     private static async Task<ApiVolumePlan> PlanAsync(VolumeSession session, VolumeDataRequest request)
     {
-        var flags = session.Invocation.Flags;
-        var plan = await session.RequestAsync(request with { At = flags.Text("at"), To = flags.Text("to"), IsDryRun = true }).ConfigureAwait(false);
-        return flags.Has("to") && plan.To.Length == 0
+        var invocation = session.Invocation;
+        request = request with { At = invocation.ReadRestorePoint("at"), To = invocation.ReadRestorePoint("to"), IsDryRun = true };
+        var plan = await session.RequestAsync(request).ConfigureAwait(false);
+        return invocation.Flags.Has("to") && plan.To.Length == 0
             ? throw new CommandFailedException($"Volume {session.Name} has no archive, or the servers run an earlier release. Choose a backup with -at.")
             : plan;
     }
@@ -93,7 +94,7 @@ internal static class VolumeRestoreCommands
         var node = await session.FindNodeAsync().ConfigureAwait(false);
         var inPlace = VolumeDataRequest.Restore with { IsMachineOff = true };
         var to = invocation.Flags.Has("to") ? (await PlanAsync(session, inPlace).ConfigureAwait(false)).To : null;
-        var request = VolumeDataRequest.RestoreAs(name) with { NodeId = node, At = invocation.Flags.Text("at"), To = to };
+        var request = VolumeDataRequest.RestoreAs(name) with { NodeId = node, At = invocation.ReadRestorePoint("at"), To = to };
         var begun = await session.RequestAsync(request).ConfigureAwait(false);
         session.Describe(begun);
         invocation.Cli.Out.WriteLine($"Volume {name} is not backed up. To change that, give it a backup block: pbm volume create -id {name} <file>");

@@ -1,5 +1,3 @@
-using System.Globalization;
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
@@ -110,20 +108,13 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
     private (IReadOnlyList<HostVolume> Volumes, string Problem) WithTime(HostVolume volume, VolumeOperation operation, DateTimeOffset now)
     {
         var source = Source ?? volume;
-        if (ReadTime(To, now) is not { } to || to > now)
-            return ([], $"Expected an age such as 5m, or a past time in UTC such as 14:02:31, but found \"{To}\". It is now {VolumeTexts.Time(now, null)}");
+        var reading = TimeReader.Read(To, now, TimeZoneInfo.Utc);
+        if (reading.Time is not { } to) return ([], $"Cannot read the time: {reading.Problem}");
+        if (to > now) return ([], $"Expected a past time, but found {VolumeTexts.Time(to, null)}. It is now {VolumeTexts.Time(now, null)}");
         if (source.BaseFor(to) is { } backup) return ([volume.With(operation with { Backup = backup, Replay = new WalReplay(to) })], "");
         return source.RestorableTimes() is [var first, ..]
             ? ([], $"Volume {source.Name} can be restored to times from {VolumeTexts.Time(first.From, now)} on. For earlier backups, use -at")
             : ([], $"Volume {source.Name} has no backup with an archive of PostgreSQL. Choose a backup with -at");
-    }
-
-    private static DateTimeOffset? ReadTime(string text, DateTimeOffset now)
-    {
-        if (GoDuration.TryParse(text, out var age)) return age < now - DateTimeOffset.UnixEpoch ? now - age : null;
-        if (TimeOnly.TryParseExact(text, ["H:mm", "H:mm:ss.FFFFFF"], CultureInfo.InvariantCulture, DateTimeStyles.None, out var time))
-            return new DateTimeOffset(DateOnly.FromDateTime(now.UtcDateTime), time, TimeSpan.Zero);
-        return DateTimeOffset.TryParse(text, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var moment) ? moment : null;
     }
 
     /// <param name="needed">The volumes that must have a copy too. Other companions are restored if they have one.</param>
@@ -160,15 +151,16 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
         $"Volume {member.Name} is used together with {volume.Name}, but has no {part} of that time. To leave it as it is, use -only";
 
     private string NoSuchBackup(HostVolume volume) =>
-        $"Volume {volume.Name} has no backup for \"{At}\". Expected an ID, an age such as 2h, or a time in UTC such as 2026-03-01T14:00. "
+        $"Volume {volume.Name} has no backup for \"{At}\". Expected an ID, an age such as 2h, or a time such as 2026-03-01T14:00Z. "
         + $"To list the backups: pbm volume status {VolumeTexts.Argument(volume)}";
 
     private VolumeBackup? FindBackup(HostVolume volume, DateTimeOffset now)
     {
         var backups = volume.Data?.Backups ?? [];
         if (At.Length is 0 or >= 8 && backups.FirstOrDefault(backup => backup.Id.StartsWith(At, StringComparison.Ordinal)) is { } named) return named;
-        if (GoDuration.TryParse(At, out var age)) return backups.FirstOrDefault(backup => now - backup.At >= age);
-        return DateTimeOffset.TryParse(At, CultureInfo.InvariantCulture, DateTimeStyles.AssumeUniversal, out var time)
+        var reading = TimeReader.Read(At, now, TimeZoneInfo.Utc);
+        if (reading.IsAge) return backups.FirstOrDefault(backup => backup.At <= reading.Time);
+        return reading.Time is { } time
             ? backups.FirstOrDefault(backup => backup.At.ToUnixTimeSeconds() <= time.ToUnixTimeSeconds())
             : null;
     }
