@@ -43,9 +43,12 @@ internal static class Output
 
         if (template is null)
             return false;
-        invocation.Cli.Out.WriteLine(GoTemplate.Parse(template).Render(body));
+        invocation.Cli.Out.WriteLine(Render(template, body));
         return true;
     }
+
+    /// <summary>Formats an answer with a Go template, which finds fields only in JSON.</summary>
+    public static string Render(string template, JsonElement body) => GoTemplate.Parse(template).Render(body);
 
     public static bool TryRaw(Invocation invocation, ApiValue value) => TryRaw(invocation, value.Json);
 

@@ -1,7 +1,6 @@
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
-using Actors.Templates;
 
 namespace Actors.Commands.Jobs;
 
@@ -53,7 +52,7 @@ internal static class JobPlanCommand
         if (invocation.Flags.IsOn("json-output"))
             await invocation.Cli.Out.WriteLineAsync(plan.Json.Indented()).ConfigureAwait(false);
         else if (invocation.Flags.Text("t") is { } template)
-            await invocation.Cli.Out.WriteLineAsync(GoTemplate.Parse(template).Render(plan)).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync(Output.Render(template, plan.Json)).ConfigureAwait(false);
         else
             Show(invocation, plan, withDiff, loaded);
         return changes;

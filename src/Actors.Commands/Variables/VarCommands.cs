@@ -30,7 +30,14 @@ internal static class VarCommands
         1,
         GetAsync);
 
-    public static Command MakeList() => new("var list", "[prefix]", "List variables, or only those whose path starts with a prefix.", [Output.Json, Output.Template, Flag.Text("out", "format", "Output format: table, json or terse (only paths).")], 0, 1, ListAsync);
+    public static Command MakeList() => new(
+        "var list",
+        "[prefix]",
+        "List variables, or only those whose path starts with a prefix.",
+        [Output.Json, Output.Template, Flag.Text("out", "format", "Output format: table, json, go-template or terse (only paths)."), VariableView.Template],
+        0,
+        1,
+        ListAsync);
 
     public static Command MakePurge() => new("var purge", "<path>", "Delete a variable.", [CheckIndex], 1, 1, PurgeAsync);
 
@@ -79,14 +86,15 @@ internal static class VarCommands
         var variables = await api.Variables.ListAsync(invocation.Arguments.FirstOrDefault(), invocation.Cancellation).ConfigureAwait(false);
         if (Output.TryRaw(invocation, variables)) return 0;
         var all = variables.ToList();
-        await invocation.Cli.Out.WriteLineAsync(invocation.Flags.Text("out") switch
+        await invocation.Cli.Out.WriteLineAsync(VariableView.FormatOf(invocation, "table") switch
         {
             "json" => variables.Json.Indented(),
+            "go-template" => VariableView.Render(invocation, variables),
             "terse" => string.Join('\n', all.Select(variable => variable.Path)),
-            null or "table" when all.Count == 0 => "No variables found",
-            null or "table" => Columns.Table([["Namespace", "Path", "Last Updated"], .. all
+            "table" when all.Count == 0 => "No variables found",
+            "table" => Columns.Table([["Namespace", "Path", "Last Updated"], .. all
                 .Select(variable => Output.Row(variable.Namespace, variable.Path, Times.Show(variable.ModifyTime, invocation.Cli.Time)))]),
-            var other => throw new UsageException($"-out: found \"{other}\", expected table, json or terse"),
+            var other => throw new UsageException($"-out: found \"{other}\", expected table, json, go-template or terse"),
         }).ConfigureAwait(false);
         return 0;
     }

@@ -1,35 +1,40 @@
 using System.Text;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Terminal;
-using Actors.Templates;
 
 namespace Actors.Commands.Variables;
 
 /// <summary>Prints variables in the formats of Nomad's tools.</summary>
 internal static class VariableView
 {
+    public static Flag Template { get; } = Flag.Text("template", "template", "Go template for -out go-template.");
+
     public static Flag[] Flags { get; } =
     [
         Flag.Text("out", "format", "Output format: table, json, hcl, go-template or none. Default: table on a terminal, otherwise json."),
-        Flag.Text("template", "template", "Go template for -out go-template."),
+        Template,
     ];
 
     /// <param name="forPeople">The format on a terminal.</param>
     public static async Task WriteAsync(Invocation invocation, ApiVariable variable, string forPeople)
     {
-        var template = invocation.Flags.Text("template");
-        var format = invocation.Flags.Text("out") ?? (template is not null ? "go-template" : invocation.Cli.IsTerminal ? forPeople : "json");
-        var text = format switch
+        var text = FormatOf(invocation, invocation.Cli.IsTerminal ? forPeople : "json") switch
         {
             "none" => null,
             "json" => variable.Json.Indented(),
             "hcl" => Hcl(variable),
             "table" => Table(invocation, variable),
-            "go-template" => GoTemplate.Parse(template ?? throw new UsageException("-out go-template needs -template")).Render(variable),
-            _ => throw new UsageException($"-out: found \"{format}\", expected table, json, hcl, go-template or none"),
+            "go-template" => Render(invocation, variable),
+            var format => throw new UsageException($"-out: found \"{format}\", expected table, json, hcl, go-template or none"),
         };
         if (text is not null) await invocation.Cli.Out.WriteLineAsync(text).ConfigureAwait(false);
     }
+
+    public static string FormatOf(Invocation invocation, string otherwise) =>
+        invocation.Flags.Text("out") ?? (invocation.Flags.Has(Template.Name) ? "go-template" : otherwise);
+
+    public static string Render(Invocation invocation, ApiValue answer) =>
+        Output.Render(invocation.Flags.Text(Template.Name) ?? throw new UsageException("-out go-template needs -template"), answer.Json);
 
     private static string Table(Invocation invocation, ApiVariable variable)
     {
