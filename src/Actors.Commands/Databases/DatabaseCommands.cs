@@ -1,8 +1,8 @@
 using System.IO.Pipelines;
 using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
+using Actors.Commands.Terminal;
 using Actors.Deploy.Databases;
-using Actors.Machine;
 
 namespace Actors.Commands.Databases;
 
@@ -13,17 +13,22 @@ internal static class DatabaseCommands
         "shell",
         takesFile: false,
         "Open psql in the PostgreSQL of a job, as its superuser. It also reads statements from standard input.",
-        [DatabaseSession.DatabaseFlag, Flag.List("c", "sql", "Run this statement and exit.")],
+        [DatabaseSession.DatabaseFlag, Flag.List("c", "sql", "Run this statement and exit. COPY … FROM STDIN reads its rows from standard input.")],
         ShellAsync);
 
     public static Command MakeDump() => DatabaseSession.Make(
-        "dump", takesFile: true, "Save a database in a new archive of pg_dump, while it is in use.", [DatabaseSession.DatabaseFlag], DumpAsync);
+        "dump",
+        takesFile: true,
+        "Save a database in a new archive of pg_dump, while it is in use. The file - is standard output.",
+        [DatabaseSession.DatabaseFlag],
+        DumpAsync);
 
     public static Command MakeLoad() => DatabaseSession.Make(
         "load",
         takesFile: true,
         "Replace a database by a dump: an archive of pg_dump -Fc or SQL text, also gzipped. The dump is loaded beside the database, which stays in use "
-        + "until all of it has arrived. Then the other services start again. The earlier database is kept under another name.",
+        + "until all of it has arrived. Then the other services start again. The earlier database is kept under another name.\n\n"
+        + $"The file - is standard input. A pipe is first copied into a temporary file of up to {InputFile.MaxGigabytes} GB.",
         [DatabaseSession.DatabaseFlag, Confirmation.Yes],
         LoadAsync);
 
@@ -32,34 +37,29 @@ internal static class DatabaseCommands
         var invocation = session.Invocation;
         string[] arguments = [.. invocation.Flags.List("c").SelectMany(statement => (string[])["-c", statement])];
         var command = PostgresCommands.Shell(await session.ChooseDatabaseAsync().ConfigureAwait(false), arguments);
-        var takesInput = arguments.Length == 0;
+
+        // Other statements leave standard input to the script that runs pbm, as with psql.
+        var takesInput = arguments.Length == 0 || arguments.Any(PostgresCommands.ReadsInput);
         return await AllocExecCommand.JoinAsync(invocation, session.Job.Api, session.Allocation.Id, session.Name, command, takesInput).ConfigureAwait(false);
     }
 
     private static async Task<int> DumpAsync(DatabaseSession session)
     {
-        if (Path.Exists(session.File)) throw new CommandFailedException($"{session.File} exists already. Choose another name.");
+        var cli = session.Invocation.Cli;
         var database = await session.ChooseDatabaseAsync().ConfigureAwait(false);
-        try
+        var file = await OutputFile.WriteAsync(cli, session.File, async target =>
         {
-            using var target = new AtomicFile(session.File, AtomicFileOptions.OwnerOnly);
-            var streams = new ExecStreams(Input: null, target.Content);
-            var (code, said) = await ExchangeAsync(session, PostgresCommands.Dump(database), streams).ConfigureAwait(false);
-            if (code != 0) throw new CommandFailedException($"Cannot dump {database}: {said.Trim()}");
-            target.Commit();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandFailedException($"Cannot write {session.File}: {e.Message}", 1, e);
-        }
-
-        session.Invocation.Cli.Out.WriteLine($"Saved database {database} of {session.Name} in {session.File}");
+            var (code, output) = await ExchangeAsync(session, PostgresCommands.Dump(database), new ExecStreams(Input: null, target));
+            if (code != 0) throw new CommandFailedException($"Cannot dump {database}: {output.Trim()}");
+        });
+        if (file is not null) cli.Out.WriteLine($"Saved database {database} of {session.Name} in {file}");
         return 0;
     }
 
     private static async Task<int> LoadAsync(DatabaseSession session)
     {
-        var dump = DumpFile.Inspect(session.File);
+        using var input = await InputFile.OpenAsync(session.Invocation.Cli, session.File, session.Invocation.Cancellation);
+        var dump = DumpFile.Inspect(input.FullPath, input.Name);
         var database = await session.ChooseDatabaseAsync().ConfigureAwait(false);
         Confirmation.Demand(session.Invocation, $"Replace the database {database} of {session.Job.Id} in the namespace {session.Job.Namespace}?");
 
@@ -76,7 +76,7 @@ internal static class DatabaseCommands
 
     private static async Task FillAsync(DatabaseSession session, string database, DumpFile dump)
     {
-        Output.Say(session.Invocation.Cli, $"Loading {Path.GetFileName(dump.Path)} into the new database {database}");
+        Output.Say(session.Invocation.Cli, $"Loading {Path.GetFileName(dump.Name)} into the new database {database}");
         var pipe = new Pipe();
         var sending = SendAsync(dump, pipe.Writer, session.Invocation.Cancellation);
         var command = dump.IsArchive ? PostgresCommands.LoadArchive(database) : PostgresCommands.LoadText(database);
@@ -91,7 +91,7 @@ internal static class DatabaseCommands
 
         var (dropped, _) = await ExchangeAsync(session, PostgresCommands.Drop(database), new ExecStreams(null, null)).ConfigureAwait(false);
         var reason = problem ?? (said.Trim().Length > 0 ? said.Trim() : "it ends in the middle of a statement");
-        throw new CommandFailedException($"Cannot load {dump.Path}: {reason}\nNothing was changed.{(dropped == 0 ? "" : $" Drop the database {database}.")}");
+        throw new CommandFailedException($"Cannot load {dump.Name}: {reason}\nNothing was changed.{(dropped == 0 ? "" : $" Drop the database {database}.")}");
     }
 
     /// <returns>Why the file could not be read, or null.</returns>

@@ -13,8 +13,8 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
 
     public string Name => Server.Task.Name;
 
-    /// <summary>The last argument, as a path.</summary>
-    public string File => Invocation.Cli.FullPath(Invocation.Arguments[^1]);
+    /// <summary>The last argument: a path, or <c>-</c>.</summary>
+    public string File => Invocation.Arguments[^1];
 
     /// <param name="takesFile">Its last argument is a file.</param>
     public static Command Make(string verb, bool takesFile, string help, IReadOnlyList<Flag> flags, Func<DatabaseSession, Task<int>> run)

@@ -54,10 +54,11 @@ internal static class JobDispatchCommand
             return await StandardInput.ReadBytesAsync(invocation, Contracts.Jobs.DispatchJob.MaxPayload).ConfigureAwait(false);
         try
         {
-            var length = new FileInfo(path).Length;
-            return length <= Contracts.Jobs.DispatchJob.MaxPayload
-                ? await File.ReadAllBytesAsync(path, invocation.Cancellation).ConfigureAwait(false)
-                : throw new CommandFailedException($"the payload {path} has {length} bytes; at most {Contracts.Jobs.DispatchJob.MaxPayload} are accepted");
+            await using var file = File.OpenRead(invocation.Cli.FullPath(path));
+            using var payload = new MemoryStream();
+            if (await StandardInput.TryCopyAsync(file, payload, Contracts.Jobs.DispatchJob.MaxPayload, invocation.Cancellation)) return payload.ToArray();
+            var length = file is { CanSeek: true, Length: > 0 } ? $"{file.Length}" : "too many";
+            throw new CommandFailedException($"the payload {path} has {length} bytes; at most {Contracts.Jobs.DispatchJob.MaxPayload} are accepted");
         }
         catch (IOException e)
         {

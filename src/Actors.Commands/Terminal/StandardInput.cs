@@ -16,16 +16,26 @@ internal static class StandardInput
     {
         await using var input = invocation.Cli.OpenInput();
         using var all = new MemoryStream();
+        return await TryCopyAsync(input, all, maxBytes, invocation.Cancellation)
+            ? all.ToArray()
+            : throw new CommandFailedException($"standard input is larger than {maxBytes} bytes, the limit for this command");
+    }
+
+    /// <summary>Copies standard input, or another stream that may have no end.</summary>
+    /// <returns>False if it is larger than the limit.</returns>
+    public static async Task<bool> TryCopyAsync(Stream input, Stream target, long maxBytes, CancellationToken cancellation)
+    {
         var buffer = new byte[64 * 1024];
+        var length = 0L;
 
         // The console's stream does not end a read that is cancelled.
-        while (await input.ReadAsync(buffer, invocation.Cancellation).AsTask().WaitAsync(invocation.Cancellation).ConfigureAwait(false) is > 0 and var read)
+        while (await input.ReadAsync(buffer, cancellation).AsTask().WaitAsync(cancellation) is > 0 and var read)
         {
-            if (all.Length + read > maxBytes)
-                throw new CommandFailedException($"standard input is larger than {maxBytes} bytes, the limit for this command");
-            all.Write(buffer, 0, read);
+            length += read;
+            if (length > maxBytes) return false;
+            target.Write(buffer, 0, read);
         }
 
-        return all.ToArray();
+        return true;
     }
 }

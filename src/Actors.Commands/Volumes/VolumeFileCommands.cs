@@ -1,5 +1,5 @@
 using Actors.Commands.CommandLine;
-using Actors.Machine;
+using Actors.Commands.Terminal;
 
 namespace Actors.Commands.Volumes;
 
@@ -20,22 +20,12 @@ internal static class VolumeFileCommands
     private static async Task ExportAsync(VolumeSession session)
     {
         var invocation = session.Invocation;
-        var file = invocation.Cli.FullPath(invocation.Arguments[1]);
-        if (Path.Exists(file)) throw new CommandFailedException($"{file} exists already. Choose another name.");
-        try
+        var file = await OutputFile.WriteAsync(invocation.Cli, invocation.Arguments[1], async target =>
         {
-            using var target = new AtomicFile(file, AtomicFileOptions.OwnerOnly);
-            await using var archive = await session.Api.Volumes.ExportAsync(session.Volume, invocation.Cancellation).ConfigureAwait(false);
-            await archive.CopyToAsync(target.Content, invocation.Cancellation).ConfigureAwait(false);
-            if (Path.Exists(file)) throw new IOException("another program has created it meanwhile");
-            target.Commit();
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            throw new CommandFailedException($"Cannot export volume {session.Name} to {file}: {e.GetBaseException().Message}", 1, e);
-        }
-
-        invocation.Cli.Out.WriteLine($"Exported volume {session.Name} to {file}");
+            await using var archive = await session.Api.Volumes.ExportAsync(session.Volume, invocation.Cancellation);
+            await archive.CopyToAsync(target, invocation.Cancellation);
+        });
+        if (file is not null) invocation.Cli.Out.WriteLine($"Exported volume {session.Name} to {file}");
     }
 
     private static async Task ImportAsync(VolumeSession session)

@@ -6,30 +6,35 @@ using System.Text.RegularExpressions;
 namespace Actors.Deploy.Databases;
 
 /// <summary>A dump of one database of PostgreSQL: an archive of <c>pg_dump -Fc</c> or SQL text, either of them also gzipped.</summary>
+/// <param name="Name">What messages call it.</param>
 /// <param name="Roles">Those that the text names as owners or in grants.</param>
-public sealed partial record DumpFile(string Path, bool IsArchive, IReadOnlyList<string> Roles)
+public sealed partial record DumpFile(string Path, string Name, bool IsArchive, IReadOnlyList<string> Roles)
 {
     private const string Header = "-- PostgreSQL database dump";
     private const string Trailer = Header + " complete";
 
+    // A COPY that names 1,600 columns, the most that a table has, is shorter.
+    private const int MaxLineLength = 256 * 1024;
+
     /// <summary>Reads all of a text, so that a damaged file changes nothing.</summary>
     /// <exception cref="DeployException">The file cannot be read, or is no whole dump of one database.</exception>
-    public static DumpFile Inspect(string path)
+    public static DumpFile Inspect(string path, string? name = null)
     {
+        name ??= path;
         try
         {
             using (var start = Open(path))
             {
-                if (StartsWith(start, "PGDMP"u8)) return new DumpFile(path, IsArchive: true, []);
+                if (StartsWith(start, "PGDMP"u8)) return new DumpFile(path, name, IsArchive: true, []);
             }
 
-            if (!HasWholeLength(path)) throw new DeployException($"{path} is no whole gzip file of one part. Unpack it first.");
+            if (!HasWholeLength(path)) throw new DeployException($"{name} is no whole gzip file of one part. Unpack it first.");
             using var text = new StreamReader(Open(path));
-            return new DumpFile(path, IsArchive: false, ReadRoles(path, text));
+            return new DumpFile(path, name, IsArchive: false, ReadRoles(name, text));
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or InvalidDataException)
         {
-            throw new DeployException($"Cannot read {path}: {e.Message}", e);
+            throw new DeployException($"Cannot read {name}: {e.Message}", e);
         }
     }
 
@@ -79,17 +84,15 @@ public sealed partial record DumpFile(string Path, bool IsArchive, IReadOnlyList
         return stream.ReadAtLeast(start, start.Length, throwOnEndOfStream: false) == start.Length && start.SequenceEqual(expected);
     }
 
-    private static List<string> ReadRoles(string path, StreamReader text)
+    private static List<string> ReadRoles(string name, StreamReader text)
     {
         var roles = new HashSet<string>(StringComparer.Ordinal);
         var isOpen = false;
         var isInRows = false;
         var hasContent = false;
-        while (text.ReadLine() is { } line)
+        foreach (var line in ReadLineStarts(name, text))
         {
             hasContent |= line.Trim().Length > 0;
-            if (line.Contains('\0', StringComparison.Ordinal))
-                throw new DeployException($"{path} is neither SQL text nor an archive of pg_dump -Fc.");
             if (isInRows)
             {
                 isInRows = line != "\\.";
@@ -97,15 +100,40 @@ public sealed partial record DumpFile(string Path, bool IsArchive, IReadOnlyList
             }
 
             if (line.StartsWith("\\connect ", StringComparison.Ordinal) || line.StartsWith("\\c ", StringComparison.Ordinal))
-                throw new DeployException($"{path} changes to other databases. Make a dump of one database: pg_dump -Fc -f <file> <database>");
+                throw new DeployException($"{name} changes to other databases. Make a dump of one database: pg_dump -Fc -f <file> <database>");
             isOpen = line == Header || (isOpen && line != Trailer);
             isInRows = line.StartsWith("COPY ", StringComparison.Ordinal) && line.EndsWith(" FROM stdin;", StringComparison.Ordinal);
-            foreach (var role in RoleOfStatement().Match(line).Groups["role"].Captures.Select(found => found.Value).Where(name => name != "PUBLIC"))
+            foreach (var role in RoleOfStatement().Match(line).Groups["role"].Captures.Select(found => found.Value).Where(found => found != "PUBLIC"))
                 roles.Add(role[0] == '"' ? role[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal) : role.ToLowerInvariant());
         }
 
-        if (!hasContent) throw new DeployException($"{path} is empty.");
-        return isOpen || isInRows ? throw new DeployException($"{path} ends in the middle of the dump. Make it again.") : [.. roles];
+        if (!hasContent) throw new DeployException($"{name} is empty.");
+        return isOpen || isInRows ? throw new DeployException($"{name} ends in the middle of the dump. Make it again.") : [.. roles];
+    }
+
+    // A row can have gigabytes, and a device may never end its line.
+    private static IEnumerable<string> ReadLineStarts(string name, StreamReader text)
+    {
+        var line = new StringBuilder();
+        var buffer = new char[64 * 1024];
+        while (text.Read(buffer) is > 0 and var read)
+        {
+            var rest = buffer.AsMemory(0, read);
+            if (rest.Span.Contains('\0')) throw new DeployException($"{name} is neither SQL text nor an archive of pg_dump -Fc.");
+            while (rest.Span.IndexOfAny('\r', '\n') is >= 0 and var end)
+            {
+                Append(rest[..end]);
+                yield return line.ToString();
+                line.Clear();
+                rest = rest[(end + 1)..];
+            }
+
+            Append(rest);
+        }
+
+        yield return line.ToString();
+
+        void Append(Memory<char> part) => line.Append(part.Span[..Math.Min(part.Length, MaxLineLength - line.Length)]);
     }
 
     // Windows PowerShell writes this encoding for "pg_dump > file".

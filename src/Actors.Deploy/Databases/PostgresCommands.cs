@@ -1,9 +1,10 @@
+using System.Text.RegularExpressions;
 using Actors.Contracts.Databases;
 
 namespace Actors.Deploy.Databases;
 
 /// <summary>What runs in the container of a database. Names are arguments, which <c>psql</c> quotes.</summary>
-public static class PostgresCommands
+public static partial class PostgresCommands
 {
     /// <summary>The last line of a load that has read all of its input.</summary>
     public const string Loaded = "actors: loaded";
@@ -56,6 +57,9 @@ public static class PostgresCommands
     public static IReadOnlyList<string> Shell(string database, IEnumerable<string> arguments) =>
         PostgresTasks.Command("export PGDATABASE=\"$1\"; shift; exec psql \"$@\"", [database, .. arguments]);
 
+    /// <summary>Whether <c>psql -c</c> reads standard input for a statement.</summary>
+    public static bool ReadsInput(string statement) => CopyFromInput().IsMatch(statement);
+
     public static IReadOnlyList<string> Dump(string database) => PostgresTasks.Command("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
 
     /// <summary>Creates an empty database, and the roles that the server lacks. They cannot log in.</summary>
@@ -76,4 +80,7 @@ public static class PostgresCommands
 
     /// <summary>Does nothing if the first name is unknown, or the second is taken.</summary>
     public static IReadOnlyList<string> Rename(string from, string to) => PostgresTasks.Command(RenameScript, from, to);
+
+    [GeneratedRegex(@"\bcopy\b.*\bfrom\s+(p?stdin\b|'/dev/stdin')", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
+    private static partial Regex CopyFromInput();
 }

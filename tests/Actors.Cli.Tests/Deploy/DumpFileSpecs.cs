@@ -65,6 +65,20 @@ public sealed class DumpFileSpecs : IDisposable
         Assert.Throws<DeployException>(() => DumpFile.Inspect(Write(Compress(statements)[..^2000])));
     }
 
+    [Fact]
+    public void A_device_without_an_end_is_refused() =>
+        Assert.Contains("neither SQL text", Assert.Throws<DeployException>(() => DumpFile.Inspect("/dev/zero")).Message, StringComparison.Ordinal);
+
+    [Fact]
+    public void Only_the_start_of_a_long_row_is_kept_in_memory()
+    {
+        var path = Write(Encoding.UTF8.GetBytes(Dump.Replace("Grüße", new string('x', 20_000_000)).ReplaceLineEndings("\r\n")));
+        var before = GC.GetAllocatedBytesForCurrentThread();
+
+        Assert.Contains("reports", DumpFile.Inspect(path).Roles);
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 5_000_000);
+    }
+
     private static byte[] Compress(string text)
     {
         using var packed = new MemoryStream();
