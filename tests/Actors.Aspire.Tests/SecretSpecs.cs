@@ -1,6 +1,8 @@
 using System.Text.Json;
 using Actors.Aspire.Deploying;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Jobs;
 using Actors.Templates;
 
 namespace Actors.Aspire.Tests;
@@ -66,13 +68,31 @@ public sealed class SecretSpecs : TestApp
         Assert.Equal(new Dictionary<string, string> { ["cache_password"] = "first machine", ["cache_password_uri"] = "first%20machine", ["key"] = "new", ["other"] = "by hand" }, items);
     }
 
+    [Fact]
+    public async Task A_secret_that_was_set_in_the_region_wins_over_a_parameter_also_in_URIs()
+    {
+        AddProject("web").WithReference(Builder.AddRedis("cache", password: Builder.AddParameter("key", "of production", secret: true)));
+        var stored = new Dictionary<string, string> { ["key"] = "of staging" };
+        var values = await new SecretParameters().ReadAsync((await MapAsync()).Items, stored, CancellationToken.None);
+        var region = new RegionSecrets(new Region(stored), "shop", "staging", "aspire deploy");
+
+        var plan = await region.PlanAsync(await JobVariable.ReadSecretsAsync(region, deployed: null, "nomad/jobs/shop", values), []);
+
+        Assert.Equal([("key_uri", "of%20staging")], plan.Changes.Select(secret => (secret.Key, secret.Value)));
+    }
+
     private static Dictionary<string, string> Render(JobTask task, Dictionary<string, string> items) =>
         GoTemplate.Parse(task.Templates[0].Data).Render(new Dictionary<string, object?>(), new Region(items), missing: null)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries).Select(line => line.Split('=', 2)).ToDictionary(line => line[0], line => JsonSerializer.Deserialize<string>(line[1])!);
 
-    private sealed class Region(Dictionary<string, string> items) : ITemplateFunctions
+    private sealed class Region(Dictionary<string, string> items) : ITemplateFunctions, IRegionVariables
     {
         public IReadOnlyCollection<string> Names => ["nomadVar"];
+
+        public Task<StoredItems?> ReadAsync(string path, string? otherNamespace = null) =>
+            Task.FromResult<StoredItems?>(path == "nomad/jobs/shop" ? new(items, 1) : new(new Dictionary<string, string>(), 0));
+
+        public Task<WriteOutcome> WriteAsync(string path, StoredItems next) => Task.FromResult(WriteOutcome.Forbidden);
 
         public object? Call(string name, IReadOnlyList<object?> arguments, int line) =>
             arguments is ["nomad/jobs/shop"] ? items.ToDictionary(item => item.Key, item => (object?)item.Value) : null;

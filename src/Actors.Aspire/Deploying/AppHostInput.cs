@@ -56,21 +56,11 @@ internal sealed class AppHostInput(DeployTarget target, AppJob app, IReadOnlyLis
             // Other names come from PublishAsActorsGroup, and are the operator's volumes.
             CreatesVolume = name => name.StartsWith($"{app.Settings.Name}-", StringComparison.Ordinal),
             Backups = mapped.Backups,
-            Secrets = await ReadSecretsAsync().ConfigureAwait(false),
+            Secrets = await JobVariable.ReadSecretsAsync(Target.Secrets, Target.JobBefore, app.Settings.VariablePath, values).ConfigureAwait(false),
         };
     }
 
     private IResource ResourceOf(string name) => app.Built.First(resource => resource.Name == name);
-
-    // An item that is escaped for URIs depends on the value that the region keeps.
-    private async Task<IReadOnlyList<AppSecret>> ReadSecretsAsync()
-    {
-        if (values.Count == 0)
-            return [];
-        var path = app.Settings.VariablePath;
-        var items = JobVariable.Merge(await Target.Secrets.ReadAsync(path).ConfigureAwait(false), values);
-        return [.. items.OrderBy(item => item.Key, StringComparer.Ordinal).Select(item => new AppSecret(path, item.Key, item.Value, IsGiven: true))];
-    }
 
     private async Task<Dictionary<string, LocalService>> BuildProjectsAsync()
     {

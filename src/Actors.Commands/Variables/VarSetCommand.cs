@@ -82,9 +82,14 @@ internal static class VarSetCommand
                 throw new CommandFailedException($"variable \"{path}\" has no item \"{key}\"; there are: {string.Join(", ", all.Keys)}");
             try
             {
-                await api.Variables.WriteAsync(path, all, index, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
+                // No variable can be empty.
+                if (all.Count == 0)
+                    await api.Variables.DeleteAsync(path, index, invocation.Cancellation, jobNamespace).ConfigureAwait(false);
+                else
+                    await api.Variables.WriteAsync(path, all, index, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
                 var changes = string.Join(", ", [.. items.Keys.Order(StringComparer.Ordinal).Select(key => "set " + key), .. removed.Select(key => "removed " + key)]);
                 await invocation.Cli.Out.WriteLineAsync($"Variable \"{path}\": {changes}. It has {all.Count} item{(all.Count == 1 ? "" : "s")}.").ConfigureAwait(false);
+                await SecretAdvice.ShowAsync(invocation, api, path, jobNamespace, [.. items.Keys]);
                 return 0;
             }
             catch (ApiException e) when (e.IsConflict)

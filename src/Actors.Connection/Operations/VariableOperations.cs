@@ -22,8 +22,8 @@ public sealed class VariableOperations(RegionClient client) : ApiArea(client)
             .ReadAsync<ApiVariable>(cancellation);
 
     /// <exception cref="ApiException"><see cref="ApiException.IsConflict"/>: it has another index, or is locked.</exception>
-    public Task DeleteAsync(string path, long? expectedIndex, CancellationToken cancellation) =>
-        Delete($"/v1/var/{path:path}").With("cas", expectedIndex).SendAsync(cancellation);
+    public Task DeleteAsync(string path, long? expectedIndex, CancellationToken cancellation, string? jobNamespace = null) =>
+        Delete($"/v1/var/{path:path}").In(jobNamespace).With("cas", expectedIndex).SendAsync(cancellation);
 
     /// <param name="delay">How long nobody gets the lock after it was lost.</param>
     /// <exception cref="ApiException"><see cref="ApiException.IsConflict"/>: somebody holds the lock.</exception>

@@ -23,11 +23,14 @@ public sealed class ComposeFile
         ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
     private readonly string? _project;
+    private readonly Func<IReadOnlyDictionary<string, string>, ComposeFile> _readAgain;
 
-    private ComposeFile(string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions options)
+    private ComposeFile(
+        string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions options, IReadOnlyDictionary<string, string> secrets)
     {
+        _readAgain = others => new ComposeFile(path, read, variable, options, others);
         var home = GetDirectoryName(Path = path)!;
-        Loader = new ComposeLoader(home, read);
+        Loader = new ComposeLoader(home, read) { Secrets = new EnvironmentSecrets(secrets) };
         Variables = Loader.ReadVariables(Outer, home, options.EnvFiles);
         var paths = options.Files.Count > 0 ? options.Files : FindFiles(path);
         Folder = GetDirectoryName(paths[0])!;
@@ -80,7 +83,7 @@ public sealed class ComposeFile
     /// <param name="variable">Finds an environment variable.</param>
     /// <exception cref="DeployException">A file is missing or no YAML, or <c>.env</c> is invalid.</exception>
     public static ComposeFile Read(string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions? options = null) =>
-        new(path, read, variable, options ?? new ComposeOptions([], []));
+        new(path, ReadOnce(read), variable, options ?? new ComposeOptions([], []), new Dictionary<string, string>());
 
     /// <summary>The files that <c>COMPOSE_FILE</c> names for a folder.</summary>
     public static IReadOnlyList<string> ListedFor(string folder, Func<string, string> read, Func<string, string?> variable, IReadOnlyList<string> envFiles)
@@ -92,6 +95,16 @@ public sealed class ComposeFile
     /// <inheritdoc cref="ComposeSource.Render" />
     public string Render(Diagnostic problem, bool colour) =>
         (Loader.Documents.FirstOrDefault(document => document.Source.Name == problem.Span?.File) ?? Root).Source.Render(problem, colour);
+
+    /// <summary>The same project for an environment whose variable has these items.</summary>
+    internal ComposeFile WithSecrets(IReadOnlyDictionary<string, string> items) => items.Count == 0 ? this : _readAgain(items);
+
+    // An env file may be a pipe.
+    private static Func<string, string> ReadOnce(Func<string, string> read)
+    {
+        var texts = new Dictionary<string, string>(StringComparer.Ordinal);
+        return path => texts.TryGetValue(path, out var text) ? text : texts[path] = read(path);
+    }
 
     private List<string> FindFiles(string path)
     {

@@ -39,7 +39,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         await ReadRegionAsync().ConfigureAwait(false);
         await CheckFormerNameAsync(file.FormerName, file.Name).ConfigureAwait(false);
         await CheckNameAsync().ConfigureAwait(false);
-        Read();
+        await ReadWithSecretsAsync().ConfigureAwait(false);
         foreach (var path in _result.Secrets.Select(secret => secret.Path).Distinct())
             await Target.Secrets.ReadAsync(path).ConfigureAwait(false);
         RefuseErrors(FindProblems());
@@ -83,7 +83,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
             User.ShowNote($"{same.Key.File}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key.Message}.");
         var document = await User.ParseJobAsync(JobFileName, Write(_result.Job)).ConfigureAwait(false);
         User.CheckSaving(JobFileName);
-        return new Release(document) { Backups = _result.Backups, Secrets = _result.Secrets };
+        return new Release(document) { Backups = _result.Backups, Secrets = _result.Secrets, ComposeNames = file.Loader.Secrets.Asked };
     }
 
     // The versions of the secrets are known only when they are stored.
@@ -100,6 +100,28 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         problems.OrderBy(problem => problem.Span?.File, StringComparer.Ordinal).ThenBy(problem => problem.Span?.Offset);
 
     private void Read() => _result = ComposeJob.Create(file, _known);
+
+    private async Task ReadWithSecretsAsync()
+    {
+        var path = JobSecrets.PathOf(Target.JobId);
+        if (await Target.Variables.ReadAsync(path).ConfigureAwait(false) is { } stored)
+            file = file.WithSecrets(stored.Items);
+        else if (_result.Secrets.Count > 0)
+            User.ShowNote($"The token may not read the variable {path}, so the secrets that were set there are not used.");
+        Read();
+        if (_result.Secrets.Count > 0)
+            await Target.Secrets.ReadRecordAsync(Target.JobBefore).ConfigureAwait(false);
+
+        var secrets = file.Loader.Secrets;
+        if (secrets.Unexpanded.FirstOrDefault() is { } name)
+        {
+            throw new DeployException($"{name} in the variable {path} contains ${{…}}, which is not replaced there. Nothing was started. "
+                + $"Set its whole value: {Target.Secrets.CommandToSet(path, [name])}");
+        }
+
+        if (secrets.Replaced.Count > 0)
+            User.ShowNote(Target.Secrets.DescribeOverride(path, secrets.Replaced));
+    }
 
     private string Write(Job job) => JobHcl.Write(ComposeJob.WithSecretVersions(_result with { Job = job }, Target.Secrets.VersionsOf(_result.Secrets)));
 

@@ -8,6 +8,9 @@ namespace Actors.Deploy.Compose;
 /// <summary>Reads a compose file into the model of an application, and returns its job.</summary>
 public static class ComposeJob
 {
+    /// <summary>The key in the <c>meta</c> of a task that has secrets.</summary>
+    public const string SecretsVersion = "secrets_version";
+
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>Reads the files of the project, and changes nothing. The same files and the same target give the same job.</summary>
@@ -67,7 +70,7 @@ public static class ComposeJob
         TaskGroups = result.Job.TaskGroups.Map(group => group with
         {
             Tasks = group.Tasks.Map(task => result.Secrets.FirstOrDefault(secret => secret.Task == task.Name) is { } own
-                ? task with { Meta = task.Meta.SetItem("secrets_version", versions[own.Path].ToString(CultureInfo.InvariantCulture)) }
+                ? task with { Meta = task.Meta.SetItem(SecretsVersion, versions[own.Path].ToString(CultureInfo.InvariantCulture)) }
                 : task),
         }),
     };

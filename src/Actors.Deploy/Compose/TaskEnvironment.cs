@@ -113,16 +113,17 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     {
         _declared = new(StringComparer.Ordinal);
         var pairs = reader.Pairs(service["environment"]).ToList();
+        var loader = reader.File.Loader;
         var written = pairs.ToLookup(pair => pair.Name, pair => pair.Value);
         foreach (var item in reader.Items(service["env_file"]))
         {
-            var variables = new ComposeVariables(name => item.Source.Variables.Find(name) ?? written[name].LastOrDefault(), reader.File.Loader.Budget)
+            var variables = new ComposeVariables(name => item.Source.Variables.Find(name) ?? written[name].LastOrDefault(), loader.Budget, loader.Secrets)
             {
                 Earlier = name => _declared.GetValueOrDefault(name).Value,
             };
             ReadEnvFile(item, variables);
             foreach (var (name, value) in variables.Own)
-                _declared[name] = (value, item);
+                _declared[name] = (variables.Choose(name, value)!, item);
         }
 
         foreach (var (name, given, place) in pairs)
@@ -189,7 +190,7 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
     {
         var problem = value.Origin switch
         {
-            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: $"provide it here, or store it in the region: pbm var set {ShellWord.Quote(path)} {ShellWord.Quote(key)}=<value>"),
+            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: $"provide it here, or store it in the region: pbm var set {ShellWord.InNamespace(target.Namespace, path)} {ShellWord.Quote(key)}=<value>"),
             ValueOrigin.Unset => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.UnsetVariable, value.Problem, place.Span),
             _ => null,
         };

@@ -45,6 +45,9 @@ public sealed record Release(JobDocument Document)
     public IReadOnlyDictionary<string, BackupSettings> Backups { get; init; } = new Dictionary<string, BackupSettings>();
 
     public IReadOnlyList<AppSecret> Secrets { get; init; } = [];
+
+    /// <summary>The items of the job's variable that its compose files would take, or null for other inputs.</summary>
+    public IReadOnlyCollection<string>? ComposeNames { get; init; }
 }
 
 /// <summary>A job with the text that it was read from, which the region keeps.</summary>

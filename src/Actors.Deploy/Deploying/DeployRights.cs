@@ -7,6 +7,7 @@ using Actors.Deploy.Jobs;
 using Actors.Deploy.Source;
 using Actors.JobSpec;
 using Actors.State.Access;
+using Actors.State.Variables;
 
 namespace Actors.Deploy.Deploying;
 
@@ -44,7 +45,14 @@ public sealed class DeployRights(DeployTarget target)
     {
         var paths = planned.Secrets.Select(secret => secret.Path).ToList();
         var volumes = MessageRequirements.OfVolumes(planned.Job).SelectMany(mount => (Requirement[])[mount, CreateVolumes]);
-        return CheckAsync([Submit, ReadNodes, ListVolumes, .. Variables(paths, Capabilities.Read)], [.. volumes, .. Variables(paths, Capabilities.Write)]);
+        List<Requirement> likely = [.. volumes, .. Variables(paths, Capabilities.Write)];
+        if (paths.Count > 0)
+        {
+            var record = DeployedSecrets.PathOf(target.JobId);
+            likely.AddRange([.. Variables([JobSecrets.PathOf(target.JobId), record], Capabilities.Read), .. Variables([record], Capabilities.Write)]);
+        }
+
+        return CheckAsync([Submit, ReadNodes, ListVolumes, .. Variables(paths, Capabilities.Read)], likely);
     }
 
     internal Task CheckChangesAsync(ComposeResult planned)

@@ -31,7 +31,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             var plan = await PlanAsync(release).ConfigureAwait(false);
             if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
                 return await DeclineAsync(plan).ConfigureAwait(false);
-            await PrepareAsync(plan).ConfigureAwait(false);
+            await PrepareAsync(plan, release).ConfigureAwait(false);
             var registration = await (_upgrade?.RunAsync(() => RegisterAsync(plan, origin)) ?? RegisterAsync(plan, origin)).ConfigureAwait(false);
             var result = await VerifyAsync(plan, registration).ConfigureAwait(false);
             if (result.Rollout == RolloutEnd.Succeeded)
@@ -81,6 +81,8 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         await _releases.CheckStandbysAsync(release.Document.Job).ConfigureAwait(false);
         var volumes = await _target.Volumes.PlanAsync(release.Document.Job, release.CreatesVolume).ConfigureAwait(false);
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
+        foreach (var note in await _target.Secrets.ReviewAsync(release, _target.JobBefore).ConfigureAwait(false))
+            user.ShowNote(note);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
         job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
@@ -101,7 +103,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     }
 
     // No volume may lack its password. Other secrets come last, because the version that runs reads them too.
-    private async Task PrepareAsync(DeploymentPlan plan)
+    private async Task PrepareAsync(DeploymentPlan plan, Release release)
     {
         // The question may have been open for long.
         await _guard.CheckAsync().ConfigureAwait(false);
@@ -112,6 +114,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         await _target.Volumes.CreateAsync(plan.Volumes, user).ConfigureAwait(false);
         await _target.Volumes.ConfigureAsync(plan.Backups, user).ConfigureAwait(false);
         await _target.Secrets.StoreAsync(isPassword[false], user.ShowStoredSecrets).ConfigureAwait(false);
+        await _target.Secrets.StoreRecordAsync(release, user.ShowNote).ConfigureAwait(false);
         await _keyRings.StoreAsync().ConfigureAwait(false);
     }
 

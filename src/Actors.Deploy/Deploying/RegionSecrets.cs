@@ -1,16 +1,22 @@
+using Actors.Connection.Answers;
 using Actors.Contracts;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.State.Variables;
 
 namespace Actors.Deploy.Deploying;
 
 /// <summary>An item of a region's variable.</summary>
-/// <param name="IsGiven">The user has given the value. Only such a value replaces the one that the region has.</param>
+/// <param name="IsGiven">The user has given the value. Only such a value replaces the one that a deployment has stored.</param>
 public record AppSecret(string Path, string Key, string Value, bool IsGiven)
 {
     /// <summary>The volume of the database whose password it is, or null. A database keeps the password of its first start.</summary>
     public string? Volume { get; init; }
+
+    /// <summary>The value is computed from another item, and follows that whoever has set it.</summary>
+    public bool IsDerived { get; init; }
 
     public sealed override string ToString() => $"{Path} {Key}";
 }
@@ -22,26 +28,35 @@ public sealed record SecretPlan(IReadOnlyList<AppSecret> Changes, IReadOnlyList<
 
 /// <summary>
 /// Compares the secrets of an application with the region's variables, and stores those that differ. A machine that lacks a secret, as CI does
-/// without <c>.env</c>, leaves the region's value alone. Items are never removed, because earlier versions of the job may need them.
+/// without <c>.env</c>, leaves the region's value alone. So does every deployment if a person has set the value in the region.
+/// Items are never removed, because earlier versions of the job may need them.
 /// </summary>
 /// <param name="command">What the user runs to try again.</param>
 public sealed class RegionSecrets(IRegionVariables variables, string jobId, string jobNamespace, string command)
 {
     private readonly Dictionary<string, StoredItems> _stored = new(StringComparer.Ordinal);
 
+    /// <summary>The variables before this deployment has changed any.</summary>
+    private readonly Dictionary<string, StoredItems> _original = new(StringComparer.Ordinal);
+    private readonly string _recordPath = DeployedSecrets.PathOf(jobId);
+    private StoredItems? _record;
+    private bool _isRecordForbidden;
+    private ulong _registeredAt;
+
+    private string RecordRights => $"The token needs \"read\" and \"write\" for the variable {_recordPath}.";
+
     /// <exception cref="DeployException">The job needs variables that the region does not have: the message names them.</exception>
     public async Task CheckAsync(IReadOnlyList<RequiredVariable> required)
     {
-        var option = jobNamespace == JobId.DefaultNamespace ? "" : $" -namespace {jobNamespace}";
         var commands = new List<string>();
         foreach (var variable in required)
         {
             // Who may run a job need not be able to read its secrets.
             if (await variables.ReadAsync(variable.Path, variable.Namespace).ConfigureAwait(false) is not { } stored)
                 continue;
-            var absent = variable.Keys.Where(key => !stored.Items.ContainsKey(key)).Select(key => $"{ShellWord.Quote(key)}=<value>").ToList();
+            var absent = variable.Keys.Where(key => !stored.Items.ContainsKey(key)).ToList();
             if (absent.Count > 0 || stored.Index == 0)
-                commands.Add($"  pbm var set{option} {ShellWord.Quote(variable.Path)} {string.Join(' ', absent.DefaultIfEmpty("<key>=<value>"))}");
+                commands.Add($"  {CommandToSet(variable.Path, absent)}");
         }
 
         if (commands.Count > 0)
@@ -52,6 +67,69 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
     /// <exception cref="DeployException">The caller may not read it.</exception>
     public async Task<IReadOnlyDictionary<string, string>> ReadAsync(string path) =>
         await TryReadAsync(path).ConfigureAwait(false) ? _stored[path].Items : throw Forbidden(path);
+
+    /// <summary>Reads which values deployments have stored. Inputs that bring values of their own call it before they compare any.</summary>
+    /// <param name="deployed">The job that the region has, or null.</param>
+    public async Task ReadRecordAsync(Job? deployed)
+    {
+        _record = await variables.ReadAsync(_recordPath).ConfigureAwait(false);
+        _isRecordForbidden = _record is null;
+        _registeredAt = deployed?.JobModifyIndex ?? 0;
+    }
+
+    /// <summary>Whether the region has a value that no deployment has stored. A deployment that brings the same value takes it over.</summary>
+    public bool IsSetByHand(AppSecret secret)
+    {
+        var variable = _original.GetValueOrDefault(secret.Path);
+        if (_record is null || secret.IsDerived || variable?.Items.GetValueOrDefault(secret.Key) is not { Length: > 0 } value)
+            return false;
+        if (secret.IsGiven && value == secret.Value)
+            return false;
+        if (_record.Index > 0)
+            return !new SecretRecord(_record.Items).HasStored(secret.Path, secret.Key, value);
+
+        // Earlier releases kept no record, but they stored secrets before they registered the job.
+        return variable.Index > _registeredAt;
+    }
+
+    /// <summary>Notes about the values, of this machine or of the region, that will reach no service.</summary>
+    /// <param name="deployed">The job that the region has, or null.</param>
+    public async Task<IReadOnlyList<string>> ReviewAsync(Release release, Job? deployed)
+    {
+        var differing = release.Secrets.Where(secret => secret.IsGiven && Has(secret.Path, secret.Key) && Differs(secret)).ToList();
+        var overridden = differing.Where(IsSetByHand).GroupBy(secret => secret.Path, secret => secret.Key);
+        var notes = overridden.Select(keys => DescribeOverride(keys.Key, [.. keys])).ToList();
+        if (_isRecordForbidden && differing.Count > 0)
+            notes.Add($"Secrets are replaced even if somebody has set them in the region. {RecordRights}");
+
+        // Items that only earlier versions read would otherwise be named at every deployment.
+        var path = JobSecrets.PathOf(jobId);
+        var shared = VariableDecisions.ProblemOf(path) is null ? await variables.ReadAsync(path).ConfigureAwait(false) : null;
+        if (shared is null || shared.Index <= (deployed?.JobModifyIndex ?? 0))
+            return notes;
+        if (new SecretReaders(release.Document.Job, path, RecordOf(release)).DescribeUnread(shared.Items.Keys) is { } unread)
+            notes.Add(unread);
+        return notes;
+    }
+
+    /// <summary>Records the secrets after they are stored. If that fails, later deployments keep them, so this one continues.</summary>
+    public async Task StoreRecordAsync(Release release, Action<string> warn)
+    {
+        if (_record is null) return;
+        var items = RecordOf(release).Items;
+        if (!items.Except(_record.Items).Any()) return;
+        const string Problem = "Cannot record the secrets of this deployment, so later ones may not replace them.";
+        try
+        {
+            var outcome = await variables.WriteAsync(_recordPath, _record with { Items = items }).ConfigureAwait(false);
+            if (outcome != WriteOutcome.Written)
+                warn($"{Problem} {(outcome == WriteOutcome.Forbidden ? RecordRights : "Another deployment runs at the same time.")}");
+        }
+        catch (ApiException e)
+        {
+            warn($"{Problem} {e.Message}");
+        }
+    }
 
     /// <summary>Nothing is stored yet. The variables of secrets that are no passwords must have been read.</summary>
     /// <exception cref="DeployException">A database has data but no password, or the caller lacks a right.</exception>
@@ -65,7 +143,7 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
                 changes.Add(password);
         }
 
-        var kept = others.FindAll(secret => !IsChange(secret) && ValueOf(secret.Path, secret.Key) != secret.Value);
+        var kept = others.FindAll(secret => !secret.IsGiven && !IsChange(secret) && Differs(secret));
         return new SecretPlan(changes, changes.FindAll(secret => Has(secret.Path, secret.Key)), kept);
     }
 
@@ -97,17 +175,34 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
 
     internal string? ValueOf(string path, string key) => _stored.GetValueOrDefault(path)?.Items.GetValueOrDefault(key);
 
-    internal bool IsChange(AppSecret secret) => ValueOf(secret.Path, secret.Key) is not { } value || (secret.IsGiven && value != secret.Value);
+    internal bool IsChange(AppSecret secret) => ValueOf(secret.Path, secret.Key) is null || (secret.IsGiven && Differs(secret) && !IsSetByHand(secret));
+
+    internal string DescribeOverride(string path, IReadOnlyCollection<string> keys) =>
+        $"{string.Join(", ", keys)}: what was set in the variable {path} wins over the value of this deployment. "
+        + $"To change it: {CommandToSet(path, keys)}";
+
+    internal string CommandToSet(string path, IEnumerable<string> keys)
+    {
+        var option = jobNamespace == JobId.DefaultNamespace ? "" : $" -namespace {jobNamespace}";
+        var items = keys.Select(key => $"{ShellWord.Quote(key)}=<value>").DefaultIfEmpty("<key>=<value>");
+        return $"pbm var set{option} {ShellWord.Quote(path)} {string.Join(' ', items)}";
+    }
 
     /// <summary>The versions of the variables; for those that will change, another one than they have.</summary>
     internal Dictionary<string, long> VersionsOf(IEnumerable<AppSecret> secrets) => secrets.GroupBy(secret => secret.Path)
         .ToDictionary(items => items.Key, items => (long)_stored[items.Key].Index + (items.Any(IsChange) ? 1 : 0), StringComparer.Ordinal);
+
+    private bool Differs(AppSecret secret) => ValueOf(secret.Path, secret.Key) != secret.Value;
+
+    private SecretRecord RecordOf(Release release) => new SecretRecord(_record?.Items ?? new Dictionary<string, string>())
+        .With(release.Secrets.Select(secret => (secret, IsSetByHand(secret) ? null : ValueOf(secret.Path, secret.Key))), release.ComposeNames);
 
     private async Task<bool> TryReadAsync(string path)
     {
         if (await variables.ReadAsync(path).ConfigureAwait(false) is not { } stored)
             return false;
         _stored[path] = stored;
+        _original.TryAdd(path, stored);
         return true;
     }
 
@@ -120,7 +215,7 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
             return false;
         return isNewVolume ? true : throw new DeployException(
             $"The volume {password.Volume} exists, and its database would refuse a new password. Nothing was started. "
-            + $"Set the one that it has: pbm var set {password.Path} {password.Key}=<value>");
+            + $"Set the one that it has: {CommandToSet(password.Path, [password.Key])}");
     }
 
     private DeployException Forbidden(string path) =>

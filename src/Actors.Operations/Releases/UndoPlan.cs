@@ -4,6 +4,7 @@ using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Variables;
 
 namespace Actors.Operations.Releases;
 
@@ -33,7 +34,8 @@ public sealed class UndoPlan
         Release = record.Latest!;
         Target = Release.IsReplaced ? job.Job : FindPrevious(job, Release);
         Schema = Target is null ? new NewerSchema([], IsCertain: true, Origin: null) : NewerSchema.Than(Target, record, job);
-        _changed = [.. EarlierSecrets().Select(earlier => Changed(earlier, secrets)).Where(changed => changed.Items.Count > 0)];
+        var earlierSecrets = EarlierSecrets().Where(earlier => earlier.Path != DeployedSecrets.PathOf(job.Id.Id));
+        _changed = [.. earlierSecrets.Select(earlier => Changed(earlier, secrets)).Where(changed => changed.Items.Count > 0)];
     }
 
     public JobRelease Release { get; }

@@ -17,6 +17,8 @@ internal sealed class ComposeLoader(string root, Func<string, string> read)
 
     public TextBudget Budget { get; } = new();
 
+    public EnvironmentSecrets Secrets { get; init; } = new(new Dictionary<string, string>());
+
     /// <summary>The full paths of the compose files and of those with their variables.</summary>
     public List<string> Paths { get; } = [];
 
@@ -34,7 +36,7 @@ internal sealed class ComposeLoader(string root, Func<string, string> read)
     /// <param name="files">Full paths; none: <c>.env</c> of the folder, if it exists.</param>
     public ComposeVariables ReadVariables(Func<string, Expanded?> outer, string folder, IReadOnlyList<string> files)
     {
-        var variables = new ComposeVariables(outer, Budget);
+        var variables = new ComposeVariables(outer, Budget, Secrets);
         foreach (var path in files.Count > 0 ? files : new[] { Path.Combine(folder, ".env") }.Where(File.Exists))
         {
             var text = ReadText(path);

@@ -30,7 +30,7 @@ internal sealed record Expanded(string Text, bool IsSecret = false, ValueOrigin 
 
 /// <summary>Replaces <c>$NAME</c>, <c>${NAME}</c> and the forms with <c>-</c>, <c>+</c> and <c>?</c>, as the Compose specification describes.</summary>
 /// <param name="outer">Finds the variables that win over those of a file.</param>
-internal sealed class ComposeVariables(Func<string, Expanded?> outer, TextBudget budget)
+internal sealed class ComposeVariables(Func<string, Expanded?> outer, TextBudget budget, EnvironmentSecrets secrets)
 {
     private const int MaxDepth = 32;
     private const int CostOfVariable = 64;
@@ -44,12 +44,15 @@ internal sealed class ComposeVariables(Func<string, Expanded?> outer, TextBudget
     /// <summary>Finds the variables of the files before this one.</summary>
     public Func<string, Expanded?> Earlier { get; init; } = _ => null;
 
-    public Expanded? Find(string name)
+    public Expanded? Find(string name) => Choose(name, outer(name) ?? _own.GetValueOrDefault(name) ?? Earlier(name));
+
+    /// <summary>The secret of this name in the region, or else the value of this machine.</summary>
+    public Expanded? Choose(string name, Expanded? local)
     {
-        if ((outer(name) ?? _own.GetValueOrDefault(name) ?? Earlier(name)) is not { } value)
-            return null;
-        budget.Add(value.Text.Length);
-        return value with { IsSecret = value.IsSecret || budget.IsExceeded || SecretRules.IsSecret(name, value.Text) };
+        if (local is null)
+            return secrets.Choose(name, null);
+        budget.Add(local.Text.Length);
+        return secrets.Choose(name, local with { IsSecret = local.IsSecret || budget.IsExceeded || SecretRules.IsSecret(name, local.Text) });
     }
 
     /// <summary>Adds the lines of a file such as <c>.env</c>. They may use earlier ones.</summary>

@@ -1,0 +1,30 @@
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Deploy.Deploying;
+using Actors.State.Variables;
+
+namespace Actors.Commands.Variables;
+
+/// <summary>Tells whoever sets items of a job's variable which of them do not reach a service, or not yet.</summary>
+internal static class SecretAdvice
+{
+    public static async Task ShowAsync(Invocation invocation, ApiClient api, string path, string? jobNamespace, IReadOnlyList<string> keys)
+    {
+        if (keys.Count == 0 || path.Split('/') is not ["nomad", "jobs", { Length: > 0 } id, ..]) return;
+        try
+        {
+            // Without a job, its first deployment gives the warning.
+            if ((await api.Jobs.FindAsync(id, jobNamespace, invocation.Cancellation))?.ToJob() is not { } job) return;
+            var (record, _) = await VarSetCommand.ReadAsync(invocation, api, DeployedSecrets.PathOf(id), jobNamespace);
+            var readers = new SecretReaders(job, path, new SecretRecord(record));
+            if (readers.DescribeUnread(keys) is { } unread)
+                invocation.Cli.Error.WriteLine($"Warning: {unread}");
+            if (readers.DescribeWaiting(keys) is { } waiting)
+                invocation.Cli.Error.WriteLine(waiting);
+        }
+        catch (Exception e) when (e is ApiException or CommandFailedException)
+        {
+            // The items are stored. A token may write them without reading the job.
+        }
+    }
+}

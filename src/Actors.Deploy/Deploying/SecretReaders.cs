@@ -1,0 +1,55 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Jobs;
+
+namespace Actors.Deploy.Deploying;
+
+/// <summary>Finds out whether the items of a variable reach the tasks of a job. Where the job does not show that, an item counts as read.</summary>
+public sealed partial class SecretReaders(Job job, string path, SecretRecord record)
+{
+    private readonly List<JobTask> _tasks = [.. job.TaskGroups.SelectMany(group => group.Tasks)];
+
+    private bool IsOfJob => path == JobSecrets.PathOf(job.Id);
+
+    private bool IsCompose => record.ComposeNames is not null || _tasks.Exists(task => task.Meta.ContainsKey(ComposeJob.SecretsVersion));
+
+    /// <returns>A warning about the items that nothing reads, or null if there are none.</returns>
+    public string? DescribeUnread(IEnumerable<string> keys)
+    {
+        var unread = Join(keys.Where(key => !IsComposeVariable(key) && !record.Lists(path, key) && !_tasks.Exists(task => Reads(task, key))));
+        if (unread.Length == 0) return null;
+        var advice = IsCompose && IsOfJob
+            ? "A compose file takes only secrets from there, for ${NAME} and for lines of env_file. For other values, use pbm up -env-file."
+            : "Check the path and the names. In deploy.hcl, a service lists its items under secrets.";
+        return $"No service of job \"{job.Id}\" reads {unread} from the variable {path}. {advice}";
+    }
+
+    /// <returns>A note about the items that arrive only with a deployment, or null if there are none.</returns>
+    public string? DescribeWaiting(IEnumerable<string> keys)
+    {
+        var waiting = Join(keys.Where(key => IsComposeVariable(key) || (IsCompose && !IsOfJob && record.Lists(path, key))));
+        return waiting.Length == 0 ? null : $"To give {waiting} to the running services, deploy again with pbm up.";
+    }
+
+    private static string Join(IEnumerable<string> keys) => string.Join(", ", keys.Order(StringComparer.Ordinal));
+
+    private bool IsComposeVariable(string key) => IsOfJob && IsCompose && (record.ComposeNames?.Contains(key) ?? true);
+
+    private bool Reads(JobTask task, string key) =>
+        task.Secrets.Any(secret => secret.Path == path) || task.Templates.Any(template => Reads(template.Data, key));
+
+    // A template without text comes from a file.
+    private bool Reads(string template, string key)
+    {
+        if (template.Length == 0) return true;
+        var mayReadPath = VariableCall().Matches(template).Any(call => !call.Groups["path"].Success || call.Groups["path"].Value == path);
+        return mayReadPath && (AllItems().IsMatch(template) || Regex.IsMatch(template, $"[.\"`]{Regex.Escape(key)}(?![A-Za-z0-9_])"));
+    }
+
+    [GeneratedRegex("""\bnomadVar\b(\s+"(?<path>[^"@]*))?""")]
+    private static partial Regex VariableCall();
+
+    [GeneratedRegex(@"\brange\b|[\s{]\.\s*[|}]|\.(Tuples|Values)\b|nomadVar\s+\S+\s*\|")]
+    private static partial Regex AllItems();
+}
