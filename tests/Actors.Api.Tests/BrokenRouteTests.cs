@@ -1,4 +1,5 @@
 using Actors.Api.Tests.Hosting;
+using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.State.Nodes;
 
@@ -94,6 +95,23 @@ public sealed class BrokenRouteTests : IAsyncLifetime
 
         Assert.Contains(cause, await ReadAsync("/v1/nodes/doctor"), StringComparison.Ordinal);
         Assert.Contains(cause, await ReadAsync("/v1/nodes/mesh"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_node_that_began_without_strict_containers_names_the_jobs_that_need_privileges()
+    {
+        _shop.Put(With(With(RunningShop.Node, NodeKeys.StrictContainers, NetworkAttributes.FirewallUnset), "driver.docker.privileged.enabled", "false"));
+        await _api.PutJsonAsync("/v1/jobs", """
+            {"Job": {"ID": "device", "TaskGroups": [{"Name": "app", "Tasks": [
+              {"Name": "server", "Driver": "docker", "Config": {"image": "box:1", "devices": [{"host_path": "/dev/null"}]}}]}]}}
+            """);
+        var region = _api.Region;
+        var job = region.State.FindJob(new("default", "device"))!.Job;
+        var evaluation = new EvaluationId(region.NewId());
+        region.Append(Samples.Registered(job, evaluation));
+        region.Append(Samples.Placed(job, evaluation, RunningShop.Node.Id, new DeploymentId(region.NewId()), [new AllocationId(region.NewId())]));
+
+        Assert.Contains("would then need allow_privileged: default/device (devices)", await ReadAsync("/v1/nodes/doctor"), StringComparison.Ordinal);
     }
 
     private static Node With(Node node, string attribute, string value) => node with { Attributes = new Dictionary<string, string>(node.Attributes) { [attribute] = value } };

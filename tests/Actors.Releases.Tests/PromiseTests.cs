@@ -103,6 +103,7 @@ public sealed class PromiseTests
     [InlineData("fb573ba7")]
     [InlineData("7e0c7016")]
     [InlineData("7173723f")]
+    [InlineData("0ac3f821")]
     public async Task Answers_have_all_members_that_they_had_in_a_release(string release)
     {
         await using var region = await StoredRegion.OpenAsync(release);

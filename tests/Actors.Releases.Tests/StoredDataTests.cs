@@ -22,6 +22,11 @@ public sealed class StoredDataTests
     [InlineData("7173723f", "region")]
     [InlineData("7173723f", "snapshot")]
     [InlineData("7173723f", "recovered")]
+    [InlineData("0ac3f821", "single")]
+    [InlineData("0ac3f821", "raft")]
+    [InlineData("0ac3f821", "region")]
+    [InlineData("0ac3f821", "snapshot")]
+    [InlineData("0ac3f821", "recovered")]
     public async Task Data_of_a_release_opens_whole(string release, string form)
     {
         using var folder = new TemporaryFolder();

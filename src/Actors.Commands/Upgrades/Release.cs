@@ -1,6 +1,6 @@
 namespace Actors.Commands.Upgrades;
 
-/// <summary>A release from before builds had numbers. Its agents report 0.1.0, so only its commit identifies it.</summary>
+/// <summary>A release. The agents of all 0.1 releases report 0.1.0, so only the commit identifies those.</summary>
 internal sealed record Release(string Number, string Commit)
 {
     public static Release First { get; } = new("0.1.0", "a76ec8be");
@@ -11,15 +11,17 @@ internal sealed record Release(string Number, string Commit)
 
     public static Release WithVolumes { get; } = new("0.1.3", "7173723f");
 
+    public static Release WithUndo { get; } = new("0.2.1162", "0ac3f821");
+
     /// <summary>The earliest first.</summary>
-    public static Release[] All { get; } = [First, WithRaft, WithImages, WithVolumes];
+    public static Release[] All { get; } = [First, WithRaft, WithImages, WithVolumes, WithUndo];
 
     public static string Numbers => string.Join(", ", All.Select(release => release.Number));
 
-    /// <param name="name">A number or a commit. The number of a later build counts as the last release.</param>
-    public static Release? Find(string name) => Version.TryParse(name, out var number) && number > Version.Parse(All[^1].Number)
-        ? All[^1]
-        : Array.Find(All, release => name == release.Number || name.StartsWith(release.Commit, StringComparison.Ordinal));
+    /// <param name="name">A number or a commit. The number of another build counts as the last release before it.</param>
+    public static Release? Find(string name) => Version.TryParse(name, out var number)
+        ? Array.FindLast(All, release => Version.Parse(release.Number) <= number)
+        : Array.Find(All, release => name.StartsWith(release.Commit, StringComparison.Ordinal));
 
     /// <summary>Finds the release of an agent by what it reports.</summary>
     public static Release? FindReported(string number, string revision) => Find(revision) ?? (number == First.Number ? null : Find(number));

@@ -1,5 +1,6 @@
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
 using Actors.Ingress;
 using Actors.JobSpec;
 using Actors.Templates;
@@ -87,9 +88,12 @@ internal static class UpgradeRules
         new(WithVolumes, "A database is refused a second instance on its volume, and other groups get a warning.",
             "Lower the count and the scaling maximum to 1. If the program can share its files, add meta { single_writer = false } to the group.",
             InGroups((job, group) => VolumeWriters.DescribeSharing(job, group) is not null)),
-        new(WithVolumes, "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
+        new(WithUndo, "Secrets that were set with pbm var or on the web page win over those of .env at the next pbm up.",
+            "Remove outdated items from the variable nomad/jobs/<job>: pbm var set -remove",
+            InTasks(task => task.Meta.ContainsKey(ComposeJob.SecretsVersion))),
+        new(All[^1], "These jobs keep running, but cannot be registered again as they are.", "Correct their files.",
             InJobs(job => JobValidator.Validate(job).Where(found => found.Severity == DiagnosticSeverity.Error).Select(found => found.Message))),
-        new(WithVolumes, "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
+        new(All[^1], "The agent refuses its configuration, or warns of it.", "Correct the files before you restart the agent.",
             region => region.Config.Problems),
     ];
 

@@ -82,6 +82,8 @@ public sealed class UpgradeCheckSpecs
     [InlineData("7e0c7016", "7e0c7016")]
     [InlineData("a76ec8be", "a76ec8be")]
     [InlineData("0.2.1140", "7173723f")]
+    [InlineData("0.2.1162", "0ac3f821")]
+    [InlineData("0.3.1170", "0ac3f821")]
     [InlineData("0.0.9", null)]
     public void A_release_is_named_by_number_or_by_commit(string name, string? commit) => Assert.Equal(commit, Release.Find(name)?.Commit);
 
@@ -98,6 +100,7 @@ public sealed class UpgradeCheckSpecs
     [InlineData("fb573ba7f00d", 2, "job -namespace shop web, task \"t\"")]
     [InlineData("7e0c7016f00d", 0, "None of the checked jobs and settings has a known difference")]
     [InlineData("7173723ff00d", 0, "changes since release 0.1.3")]
+    [InlineData("0ac3f821f00d", 0, "changes since release 0.2.1162")]
     [InlineData("", 2, "The agent names no known release")]
     public async Task Only_changes_since_the_release_of_the_agent_are_shown(string revision, int exitCode, string text)
     {
@@ -118,7 +121,7 @@ public sealed class UpgradeCheckSpecs
     {
         using var folder = new TemporaryFolder();
         await File.WriteAllTextAsync(folder.At("agent.hocon"), configuration);
-        await using var agent = await StartAgentAsync("7e0c7016");
+        await using var agent = await StartAgentAsync(place.StartsWith("agent.hocon", StringComparison.Ordinal) ? "0ac3f821" : "7e0c7016");
 
         var run = await agent.PbmAsync("operator", "upgrade", "check", "-json", "-config", folder.At("agent.hocon"));
 

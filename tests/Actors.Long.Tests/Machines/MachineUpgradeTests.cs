@@ -13,7 +13,7 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
           tls.auto  = true
           acl { enabled = true, token-file = /var/lib/actors/management-token }
           server { enabled = true, bootstrap-expect = 3, join = ["a:4648", "b:4648", "c:4648"] }
-          client { enabled = true, cloud-metadata = "" }
+          client { enabled = true, cloud-metadata = "", strict-containers = false }
         }
         """;
 
@@ -49,7 +49,7 @@ public sealed class MachineUpgradeTests(ITestOutputHelper output) : FreshMachine
         await SteadyVisitors.LoseNothingAsync(Machines, "motd", Output, () =>
             ExpectAsync(0, "✓ Connections between services are encrypted", [.. upgrade, .. Machines.Select(machine => machine.Destination)]));
 
-        var findings = await ExpectAsync(0, "would then need allow_privileged: default/device (devices)", "doctor");
+        var findings = await ExpectAsync(0, "All nodes (3) are ready", "doctor");
         Assert.DoesNotContain("not encrypted", findings, StringComparison.Ordinal);
         var instances = await ExpectAsync(0, "10.212.", "service", "info", "web");
         Assert.DoesNotContain(Machines, machine => instances.Contains(machine.Address, StringComparison.Ordinal));
