@@ -126,6 +126,15 @@ internal sealed class TargetResolver
             return;
         if (_given.Command.SubmitsJobFile)
             throw new UsageException($"This command does not apply the settings of an environment to a job file. Use: pbm up -env {Environment}");
+        var suffix = $"-{_folder.Settings.Tag}";
+        var hasUnknownJob = _folder.Job is null && !_folder.Settings.HasPlace;
+        if (hasUnknownJob && _given.Arguments is [var word, ..] && !word.Contains(suffix, StringComparison.Ordinal) && !Lookup.IsId(word))
+        {
+            throw new CommandFailedException(
+                $"Cannot tell whether {word} belongs to the environment {Environment}, because the application of this folder cannot be read. "
+                + $"Nothing was changed. Set name in {DeployFile.Name}, or leave out -env.");
+        }
+
         if (_folder.OtherJobs.FirstOrDefault(Mentions) is { } other)
         {
             throw new CommandFailedException(

@@ -73,6 +73,16 @@ public sealed class FolderTargetSpecs : TwoRegions
     }
 
     [Fact]
+    public async Task An_environment_whose_job_is_unknown_stops_no_other()
+    {
+        Write("deploy.hcl", "environment \"preview\" {}");
+        Write("compose.yaml", "broken: [{");
+
+        Assert.Contains("Cannot tell whether shop belongs", (await RunAsync("stop -env preview shop")).Error);
+        Assert.Empty(Changes);
+    }
+
+    [Fact]
     public async Task The_job_of_the_folder_is_no_prefix_of_another()
     {
         Prod.Answers("/v1/jobs", """[{"ID":"shop-preview"}]""");
