@@ -27,7 +27,8 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
         if (!own.HasPlace && others.Find(other => !other.HasPlace && other.Tag == own.Tag && other.Values.Context == own.Values.Context) is { } twin)
         {
             throw new DeployException(
-                $"{DeployFile.Name}: the environments {environment} and {twin.Environment} would share the job {own.JobId("<name>")}. Give one of them a name or a namespace.");
+                $"{DeployFile.Name}: the environments {environment} and {twin.Environment} would share the job {own.JobId("<name>")}. "
+                + "Give one of them a name or a namespace.");
         }
 
         return own with { Others = [new AppSettings(file, null, false), .. others] };

@@ -11,7 +11,8 @@ internal static class JobValidateCommand
     public static Command Make() => new(
         "job validate",
         "<path>",
-        "Validate a job file: syntax, fields, task configuration and consistency. It also takes a compose file or deploy.hcl. No agent is needed.\n\nWith -json, all errors and warnings are printed as one JSON document. The exit code is 0 if the file is valid, otherwise 1.",
+        "Validate a job file: syntax, fields, task configuration and consistency. It also takes a compose file or deploy.hcl. No agent is needed.\n\n"
+            + "With -json, all errors and warnings are printed as one JSON document. The exit code is 0 if the file is valid, otherwise 1.",
         JobSource.Flags,
         1,
         1,

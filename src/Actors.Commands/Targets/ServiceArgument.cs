@@ -38,8 +38,8 @@ internal static class ServiceArgument
             ? await Lookup.WholeJobAsync(api, written, invocation.Cancellation)
             : await Lookup.JobAsync(api, written, invocation.Cancellation);
         var job = (await api.Jobs.GetAsync(id, jobNamespace, invocation.Cancellation)).ToJob();
-        var service = Find(job, name)
-            ?? throw new CommandFailedException($"Job \"{id}\" has no service \"{name}\". It has: {string.Join(", ", job.TaskGroups.Select(group => group.Name))}");
+        var service = Find(job, name) ?? throw new CommandFailedException(
+            $"Job \"{id}\" has no service \"{name}\". It has: {string.Join(", ", job.TaskGroups.Select(group => group.Name))}");
         return With(invocation, id, service);
     }
 
@@ -133,7 +133,7 @@ internal static class ServiceArgument
         return tasks.Count <= 1
             ? tasks.FirstOrDefault()
             : throw new CommandFailedException(
-                $"Several groups of job \"{job.Id}\" have a task {name}. Name one of them: {string.Join(", ", tasks.Select(task => $"{job.Id}/{task.Group}"))}");
+                $"Several groups of job \"{job.Id}\" have a task {name}. Name one: {string.Join(", ", tasks.Select(task => $"{job.Id}/{task.Group}"))}");
 
         // Compose services with dots have tasks with dashes.
         bool Matches(string candidate) => candidate == name || candidate == name.Replace('.', '-');

@@ -15,7 +15,8 @@ public sealed class LeaveMajorityJourney
         await using var first = StartServer(0);
         await using var second = StartServer(1);
         await using var third = StartServer(2);
-        await Eventually.DespiteHttpErrors.IsSoAsync(async () => await HasBegunAsync(0) && await HasBegunAsync(1), "the region has begun", RunningAgent.Patience);
+        await Eventually.DespiteHttpErrors.IsSoAsync(
+            async () => await HasBegunAsync(0) && await HasBegunAsync(1), "the region has begun", RunningAgent.Patience);
 
         Assert.Contains("[-force]", await SendAsync(0, "cluster leave -help"));
         Assert.Contains("Unknown word", await SendAsync(0, $"cluster leave akka.tcp://actors@127.0.0.1:{ports[8]}"));
