@@ -39,7 +39,8 @@ internal sealed class TargetResolver
         get
         {
             if (!_usesNamespace) return null;
-            var isAboutApp = _given.LacksJob || Environment is not null || (_folder.Job is { } job && Mentions(job));
+            var impliesJob = _given.LacksJob || _rule == FolderRule.FollowNamespace;
+            var isAboutApp = impliesJob || Environment is not null || (_folder.Job is { } job && Mentions(job));
             return isAboutApp ? NamespaceOfApp : _folder.Namespace;
         }
     }

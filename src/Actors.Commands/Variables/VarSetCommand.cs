@@ -1,6 +1,5 @@
 using Actors.Commands.Access;
 using Actors.Commands.CommandLine;
-using Actors.Commands.Deploy;
 using Actors.Commands.Http;
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
@@ -56,17 +55,18 @@ internal static class VarSetCommand
             var items = EnvFile.Parse(await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false));
             if (items.Count == 0)
                 throw new CommandFailedException($"{file} has no variables");
-            if (invocation.Arguments.Count == 2)
-                return await ChangeAsync(invocation, invocation.Arguments[0], invocation.Setting("namespace"), items, []).ConfigureAwait(false);
-            var app = App.Find(invocation.Cli.WorkingDirectory);
-            var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
-            return await ChangeAsync(invocation, $"nomad/jobs/{settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false))}", settings.Namespace(invocation), items, []).ConfigureAwait(false);
+            var path = invocation.Arguments.Count == 2 ? invocation.Arguments[0] : PathOfFolder(invocation);
+            return await ChangeAsync(invocation, path, invocation.Setting("namespace"), items, []).ConfigureAwait(false);
         }
         catch (DeployException e)
         {
             throw new CommandFailedException($"{file}: {e.Message}", 1, e);
         }
     }
+
+    private static string PathOfFolder(Invocation invocation) => invocation.Folder?.Job is { } job
+        ? $"nomad/jobs/{job}"
+        : throw new UsageException("This folder has no single application that can be read. Name the variable before the file, such as nomad/jobs/web");
 
     // Whoever changes the variable meanwhile loses nothing: the change is made again from what is there then.
     private static async Task<int> ChangeAsync(

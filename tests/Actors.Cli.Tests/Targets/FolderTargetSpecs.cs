@@ -82,6 +82,18 @@ public sealed class FolderTargetSpecs : TwoRegions
         Assert.Empty(Changes);
     }
 
+    [Theory]
+    [InlineData("", "prod", "shop?")]
+    [InlineData("-env preview", "prod", "shop-preview?")]
+    [InlineData("-env staging", "test", "shop?")]
+    public async Task An_import_without_a_path_reaches_the_job_of_the_environment(string flags, string context, string path)
+    {
+        Write("keys.env", "KEY=value");
+
+        Assert.Contains($"Context  {context}", (await RunAsync($"var import {flags} keys.env")).Error);
+        Assert.StartsWith($"PUT /v1/var/nomad/jobs/{path}", Assert.Single(Changes));
+    }
+
     [Fact]
     public async Task The_job_of_the_folder_is_no_prefix_of_another()
     {
