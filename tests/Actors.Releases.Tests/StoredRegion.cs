@@ -7,10 +7,13 @@ namespace Actors.Releases.Tests;
 /// <summary>An agent on a copy of the region that a release stored, which has one thing of every kind.</summary>
 internal sealed class StoredRegion : IAsyncDisposable
 {
+    // The agent restarts dozens of tasks while it builds the description of its API, which took over 30 s on busy cores.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(4);
+
     private readonly TemporaryFolder _folder = new();
     private PbmProcess? _agent;
 
-    private StoredRegion(string address) => Api = new AgentApi(address);
+    private StoredRegion(string address) => Api = new AgentApi(address, timeout: Timeout);
 
     public AgentApi Api { get; }
 
@@ -39,7 +42,7 @@ internal sealed class StoredRegion : IAsyncDisposable
             region._agent = PbmProcess.Start(
                 "agent", "-config", Path.Combine(folder, "agent.hocon"), "-client", "-data-dir", Path.Combine(folder, "single", "data"),
                 "-http-port", $"{port}", "-rpc-port", $"{port + 1}", "-cluster-port", $"{port + 2}", "-raft-port", $"{port + 3}");
-            await region.Api.ReadyAsync(nodes: 1, TimeSpan.FromSeconds(90));
+            await region.Api.ReadyAsync(nodes: 1, Timeout);
             return region;
         }
         catch (TimeoutException e)
