@@ -1,5 +1,9 @@
 using System.ComponentModel;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using System.Text.Json.Serialization.Metadata;
 using Actors.Contracts.Jobs;
+using ModelContextProtocol;
 using ModelContextProtocol.Protocol;
 using ModelContextProtocol.Server;
 
@@ -13,6 +17,11 @@ internal sealed class AssistantTools(CommandRunner commands)
     private const string JobText = "The text of a job file (HCL2 or JSON), not a path. Functions that read files are not available.";
     private const string Variables = "Values of the job file's variables, by name.";
 
+    private static readonly JsonSerializerOptions Json = new(McpJsonUtilities.DefaultOptions)
+    {
+        TypeInfoResolver = JsonTypeInfoResolver.Combine(McpJsonUtilities.DefaultOptions.TypeInfoResolver, ToolParameterJson.Default),
+    };
+
     public IEnumerable<McpServerTool> Create(bool allowsChanges)
     {
         yield return Tool(StatusAsync, "status", "List jobs, or show the job, allocation, evaluation, deployment or node with an ID.");
@@ -25,8 +34,15 @@ internal sealed class AssistantTools(CommandRunner commands)
         yield return Tool(StopAsync, "stop", "Stop a job and its allocations. Its history is kept.", changes: true);
     }
 
-    private static CheckedTool Tool(Delegate method, string name, string description, bool changes = false) =>
-        new(method, new McpServerToolCreateOptions { Name = name, Description = description, ReadOnly = !changes, Destructive = changes, OpenWorld = false });
+    private static CheckedTool Tool(Delegate method, string name, string description, bool changes = false) => new(method, new McpServerToolCreateOptions
+    {
+        Name = name,
+        Description = description,
+        ReadOnly = !changes,
+        Destructive = changes,
+        OpenWorld = false,
+        SerializerOptions = Json,
+    });
 
     private Task<CallToolResult> StatusAsync(
         [Description("An ID or ID prefix. Without it, jobs are listed.")] string id = "",
@@ -81,3 +97,10 @@ internal sealed class AssistantTools(CommandRunner commands)
 
     private static Task<CallToolResult> Refuse(string reason) => Task.FromResult(CommandRunner.Result(reason, isError: true));
 }
+
+/// <summary>The types of the tools' parameters, which the native program cannot describe by reflection.</summary>
+[JsonSerializable(typeof(bool))]
+[JsonSerializable(typeof(int))]
+[JsonSerializable(typeof(long?))]
+[JsonSerializable(typeof(Dictionary<string, string>))]
+internal sealed partial class ToolParameterJson : JsonSerializerContext;
