@@ -8,7 +8,8 @@ internal static class Program
 {
     private const string Missing = """
         Error: This command needs the agent, which this download of pbm lacks.
-        Install the Debian package (apt install ./actors_*.deb), or the whole program with: dotnet tool install -g pbm
+        Install the Debian package (apt install ./actors_*.deb), or the .NET tool from the folder with the packages of a release:
+          dotnet tool install --global Actors.Cli --source <folder>
         """;
 
     public static async Task<int> Main(string[] args)
