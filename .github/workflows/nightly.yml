@@ -28,17 +28,11 @@ jobs:
     steps:
       - name: Install git
         run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76 bzip2
-      # tests/run gets SeaweedFS from conda-forge.
-      - uses: mamba-org/setup-micromamba@v2
       - uses: actions/checkout@v5
         with:
           # The tests of upgrades build the last release.
           fetch-depth: 0
-      - name: Trust the checkout, which belongs to another user than the container's
-        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - uses: actions/setup-dotnet@v5
-        with:
-          dotnet-version: 10.0.x
+      - uses: ./.github/actions/prepare-container
       - run: tests/run -long '${{ matrix.filter }}'
         env:
           ACTORS_MINUTES: ${{ matrix.minutes }}

@@ -10,12 +10,17 @@ permissions:
 
 jobs:
   release:
+    runs-on: ubuntu-latest
     # The native pbm needs a C library that is as new as that of its build.
-    runs-on: ubuntu-22.04
+    container: ubuntu:22.04
     steps:
+      - name: Install the tools of the build
+        run: apt-get update && apt-get install -y --no-install-recommends git gh ca-certificates curl libicu70 gcc libc6-dev xz-utils zip
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
+      - name: Trust the checkout, which belongs to another user than the container's
+        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x

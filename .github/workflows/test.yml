@@ -19,32 +19,33 @@ jobs:
     steps:
       - name: Install git
         run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76 bzip2
-      # tests/run gets Nomad, actionlint and SeaweedFS from conda-forge. With CI=true, a test that lacks its program fails.
-      - uses: mamba-org/setup-micromamba@v2
       - uses: actions/checkout@v5
         with:
           # The test of upgrades builds the last release.
           fetch-depth: 0
-      - name: Trust the checkout, which belongs to another user than the container's
-        run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: ./.github/actions/prepare-container
+      - name: Look for packages with known vulnerabilities
+        run: dotnet restore Actors.sln -p:NuGetAudit=true
+      - run: bash .ci/run
+
+  # README's command, for an ordinary user on a machine that has nothing else.
+  newcomer:
+    runs-on: ubuntu-latest
+    timeout-minutes: 20
+    container:
+      image: debian:trixie
+      options: --init
+    steps:
+      - name: Install git
+        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76
+      - uses: actions/checkout@v5
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      # With cgroup v2, a group that has processes cannot give its controllers to the containers below it.
-      - name: Move the processes of this container out of its root control group
-        run: |
-          cd /sys/fs/cgroup
-          [ -e cgroup.controllers ] || exit 0
-          mkdir -p init
-          for attempt in 1 2 3 4 5; do
-            for process in $(cat cgroup.procs); do echo "$process" >init/cgroup.procs 2>/dev/null || true; done
-            sed 's/[^ ]*/+&/g' cgroup.controllers >cgroup.subtree_control && exit 0
-            echo "Attempt $attempt failed"
-          done
-          exit 1
-      - name: Look for packages with known vulnerabilities
-        run: dotnet restore Actors.sln -p:NuGetAudit=true
-      - run: tests/run
+      - run: |
+          useradd --create-home newcomer
+          chown -R newcomer .
+          runuser -u newcomer -- env -u CI HOME=/home/newcomer tests/run
 
   drivers:
     strategy:
