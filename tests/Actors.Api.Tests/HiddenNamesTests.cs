@@ -8,6 +8,7 @@ using Actors.Contracts.Scheduling;
 using Actors.Ingress;
 using Actors.Server;
 using Actors.Server.Access;
+using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Routing;
 
 namespace Actors.Api.Tests;
@@ -48,6 +49,7 @@ public sealed class HiddenNamesTests : IAsyncLifetime
     public async Task DisposeAsync() => await _api.DisposeAsync();
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task No_answer_names_what_a_caller_may_not_read()
     {
         var leaks = new SortedSet<string>(StringComparer.Ordinal);

@@ -1,11 +1,13 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Aspire.Tests;
 
 /// <summary>The Aspire CLI deploys <c>samples/aspire</c> to an encrypted region of three machines.</summary>
 [Collection(RegionCollection.Name)]
+[Needs(Need.Root, Need.Engine, Need.Programs)]
 public sealed class DeployJourney(BaseImage dotnet, ContainerRegion region, PackedSample sample, ITestOutputHelper log) : IDisposable
 {
     private const string Job = "visits-prod";

@@ -2,6 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using PuppeteerSharp;
 using Xunit.Abstractions;
 
@@ -15,6 +16,7 @@ public sealed class RegionCollection : ICollectionFixture<BaseImage>, ICollectio
 
 /// <summary>Applications from <c>dotnet new</c> run unchanged on several nodes, with <c>pbm up</c> and through Aspire.</summary>
 [Collection(RegionCollection.Name)]
+[Needs(Need.Root, Need.Engine, Need.Programs, Need.Night)]
 public sealed class TemplateJourney(BaseImage dotnet, ContainerRegion region, PackedSample sample, BrowserFixture browser, ITestOutputHelper log)
     : IClassFixture<BrowserFixture>
 {

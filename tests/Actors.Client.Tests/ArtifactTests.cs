@@ -10,6 +10,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.ObjectStore;
+using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -85,6 +86,7 @@ public sealed class ArtifactTests : IAsyncLifetime
     [InlineData("tar.bz2", "bzip2")]
     [InlineData("tar.xz", "xz")]
     [InlineData("tar.zst", "zstd")]
+    [Needs(Need.Programs)]
     public async Task A_tape_archive_is_unpacked_however_it_is_compressed(string ending, string? tool)
     {
         var tar = Tar(("bin/tool", "run", UnixFileMode.UserRead | UnixFileMode.UserExecute), ("readme", "text", UnixFileMode.UserRead));

@@ -9,6 +9,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
@@ -20,6 +21,7 @@ using Xunit;
 namespace Actors.Client.Tests;
 
 /// <summary>Checks of services, which decide whether an allocation is healthy.</summary>
+[Needs(Need.Time)]
 public sealed class CheckTests
 {
     private static readonly ServiceCheck Tcp = new() { Name = "alive", Type = "tcp", Interval = TimeSpan.FromSeconds(1), Timeout = TimeSpan.FromSeconds(30) };

@@ -1,9 +1,10 @@
-using Actors.Machine;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Machine;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
@@ -389,6 +390,7 @@ public sealed class ClientTests
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_client_starts_a_task_within_fifty_milliseconds_of_hearing_of_it()
     {
         await using var client = await TestClient.StartAsync();

@@ -1,11 +1,13 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
 /// <summary><c>pbm alloc restart</c> and <c>pbm alloc signal</c> take effect or are refused with a reason, whatever state the allocation is in.</summary>
+[Needs(Need.Time)]
 public sealed class CommandTests
 {
     private const string NotRunning = "no task of the allocation is running";

@@ -11,6 +11,7 @@ using Actors.Contracts.Services;
 using Actors.Ingress.Dns;
 using Actors.Machine;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Google.Protobuf;
 using Microsoft.Extensions.Logging.Abstractions;
 using Xunit;
@@ -18,6 +19,7 @@ using Xunit;
 namespace Actors.Client.Tests;
 
 /// <summary>The DNS server of a node, asked by the programs that people use: dig and the C library. Needs root for port 53.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class DnsTests : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();

@@ -6,11 +6,13 @@ using Actors.Contracts.Jobs;
 using Actors.Drivers.Config;
 using Actors.Drivers.Mock;
 using Actors.Drivers.Plugins;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
 /// <summary>Plugins as a client's drivers: the sample, as a program of its own, and programs that are none.</summary>
+[Needs(Need.Time)]
 public sealed class DriverPluginsTests : IDisposable
 {
     private static readonly string Sample = Path.Combine(AppContext.BaseDirectory, "script-driver");

@@ -5,6 +5,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Drivers;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -91,6 +92,7 @@ public sealed class EnvironmentTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task The_user_of_a_task_is_looked_up_on_its_node()
     {
         await using var client = await TestClient.StartAsync();

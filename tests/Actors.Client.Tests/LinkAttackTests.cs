@@ -6,6 +6,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Machine;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
@@ -73,6 +74,7 @@ public sealed class LinkAttackTests : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task Chown_of_an_artifact_gives_no_files_of_the_host_away()
     {
         await using var client = await TestClient.StartAsync(o => o with { Artifacts = o.Artifacts with { LocalDirectories = [_root] } });
@@ -95,6 +97,7 @@ public sealed class LinkAttackTests : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task Tasks_of_another_user_do_not_reach_the_files_of_an_allocation()
     {
         await using var client = await TestClient.StartAsync();

@@ -12,11 +12,13 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Services;
 using Actors.Machine;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
 /// <summary>Groups' networks with the machine's own CNI plugins, namespaces and rules. Needs root.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class NetworkTests : IAsyncLifetime
 {
     private const string Bridge = "actorstest0";

@@ -1,4 +1,3 @@
-using Actors.Machine;
 using Actors.Client.Allocations;
 using Actors.Client.Hosting;
 using Actors.Contracts;
@@ -6,6 +5,8 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
+using Actors.Machine;
+using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Hosting.Server;
@@ -18,6 +19,7 @@ using Xunit;
 namespace Actors.Client.Tests;
 
 /// <summary>What surrounds a task on its machine: secrets, disk, the data of its predecessor, logs after its end.</summary>
+[Needs(Need.Root)]
 public sealed class SurroundingsTests
 {
     private const string Forever = "trap 'exit 0' TERM; while :; do sleep 0.02; done";

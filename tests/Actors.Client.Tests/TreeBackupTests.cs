@@ -1,10 +1,12 @@
 using Actors.Client.Volumes.Copying;
 using Actors.Machine;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
 /// <summary>Volumes in a repository of the machine's restic.</summary>
+[Needs(Need.Programs)]
 public sealed class TreeBackupTests : TestTrees
 {
     [Fact]

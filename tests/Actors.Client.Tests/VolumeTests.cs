@@ -9,11 +9,13 @@ using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Client.Tests;
 
 /// <summary>Host volumes that are asked for while the client runs.</summary>
+[Needs(Need.Root)]
 public sealed class VolumeTests
 {
     private static readonly HostVolume Volume = new()

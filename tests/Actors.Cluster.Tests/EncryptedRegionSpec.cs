@@ -2,11 +2,13 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>Three servers and two clients, each on a host of its own, set up as README says.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed partial class EncryptedRegionSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const int Servers = 3;

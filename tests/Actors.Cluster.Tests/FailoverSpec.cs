@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>What a region of three servers promises when its leader dies.</summary>
+[Needs(Need.Programs)]
 public sealed class FailoverSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly ThreeServers _cluster = new();

@@ -1,10 +1,12 @@
 using Actors.Testing;
 using Actors.Testing.Faults;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>Some faults of the replicated log. The long tests have all of them.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class FaultTests(ITestOutputHelper output)
 {
     [Fact]

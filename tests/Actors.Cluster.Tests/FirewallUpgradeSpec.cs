@@ -1,10 +1,12 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Data.Sqlite;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>An upgrade neither closes nor opens a port to machines outside the region. The test is such a machine.</summary>
+[Needs(Need.Root, Need.Programs, Need.Builds)]
 public sealed class FirewallUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Job = """

@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>An encrypted region grows from one server to three with the commands of <c>operations.md</c>.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed partial class GrowingRegionSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new("actors-growing-");

@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>Servers that leave, pause, are cut off or killed: the region continues, and who belongs to it comes back by itself.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class MembershipSpec(ITestOutputHelper output)
 {
     [Fact]
@@ -27,6 +29,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_leader_that_was_paused_for_20_s_answers_no_stale_read_and_joins_again_in_the_same_process()
     {
         await using var region = await RunningRegion.StartAsync(output);
@@ -57,6 +60,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task After_the_network_between_all_servers_was_cut_for_a_minute_they_find_each_other_again()
     {
         await using var region = await RunningRegion.StartAsync(output, onHosts: true);

@@ -1,11 +1,13 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>Three regions with one agent each, on hosts of their own, so that the network between them can be cut.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHelper output) : IClassFixture<RegionsSpec.ThreeRegions>, IDisposable
 {
     private const int Eu = 0, Us = 1, Ap = 2;
@@ -50,6 +52,7 @@ public sealed class RegionsSpec(RegionsSpec.ThreeRegions regions, ITestOutputHel
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_server_that_restarts_while_another_region_is_away_finds_the_rest_and_then_that_region_again()
     {
         await _regions.CutAsync(Ap);

@@ -1,5 +1,6 @@
 using Actors.Testing;
 using Actors.Testing.Faults;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
@@ -18,6 +19,23 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Writes_continue_without_the_leader_and_none_is_lost()
+    {
+        await using var writes = new AcknowledgedWrites(_region, writers: 2);
+        await writes.MoreAsync(10);
+        var leader = await _region.LeaderAsync(askedOf: 0);
+
+        await _region.KillServerAsync(leader);
+        await writes.MoreAsync(10);
+
+        await writes.StopAsync();
+        _region.StartServer(leader);
+        await _region.Servers[leader].ReadyAsync();
+        Assert.Empty(await writes.FindProblemsAsync());
+    }
+
+    [Fact]
+    [Needs(Need.Time)]
     public async Task Acknowledged_writes_survive_kill_9_of_the_leader_of_two_and_of_all_servers()
     {
         await using var writes = new AcknowledgedWrites(_region, writers: 4);
@@ -45,6 +63,7 @@ public sealed class ReplicatedLogSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_server_that_lost_its_disk_gets_everything_back_and_then_counts_for_the_majority()
     {
         await using (var writes = new AcknowledgedWrites(_region, writers: 2))

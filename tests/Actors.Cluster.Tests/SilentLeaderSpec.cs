@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>Servers that neither answer nor refuse: their connections stay open, and what is sent over them gets lost.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0, OnHosts = true };
@@ -44,6 +46,7 @@ public sealed class SilentLeaderSpec(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_server_that_stands_still_again_and_again_remains_a_member()
     {
         // As on a machine that has too much to do: each time it would be removed and start anew, which is even more to do.

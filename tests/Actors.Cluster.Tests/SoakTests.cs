@@ -1,10 +1,12 @@
 using Actors.Testing;
 using Actors.Testing.Soak;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>A short soak test. The long tests have a larger one.</summary>
+[Needs(Need.Root, Need.Programs, Need.Night)]
 public sealed class SoakTests(ITestOutputHelper output)
 {
     [Fact]

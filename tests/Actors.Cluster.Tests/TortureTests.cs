@@ -1,10 +1,12 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Testing.Torture;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
 /// <summary>A client whose agent, engine and tasks are killed at random while its allocations churn. The long tests use all drivers.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class TortureTests(ITestOutputHelper output)
 {
     [Fact]

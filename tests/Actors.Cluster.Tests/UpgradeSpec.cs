@@ -1,9 +1,11 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Testing.Upgrades;
 using Xunit.Abstractions;
 
 namespace Actors.Cluster.Tests;
 
+[Needs(Need.Builds)]
 public sealed class UpgradeSpec(ITestOutputHelper output)
 {
     /// <summary>The long tests also go back to the release, and limit how long writes pause.</summary>

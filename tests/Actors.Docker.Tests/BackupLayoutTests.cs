@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using Actors.Testing.Tiers;
 using Actors.Testing.Volumes;
 using Xunit;
 using Xunit.Abstractions;
@@ -38,7 +39,7 @@ public sealed class BackupLayoutTests(ITestOutputHelper output)
         }
     }
 
-    [CondaFact("weed", "seaweedfs")]
+    [CondaFact("weed")]
     public async Task A_bucket_with_Object_Lock_gives_back_a_volume_and_the_state_of_its_region()
     {
         await using var bucket = new SeaweedBucket();

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Testing.Volumes;
 using Xunit;
 
@@ -9,7 +10,7 @@ namespace Actors.Docker.Tests;
 [Collection(EngineCollection.Name)]
 public sealed class RegistryBucketTests
 {
-    [CondaFact("weed", "seaweedfs")]
+    [CondaFact("weed")]
     public async Task Images_are_kept_in_a_bucket_of_SeaweedFS()
     {
         await using var store = new SeaweedBucket();

@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Docker.DotNet.Models;
 using Xunit;
 
@@ -49,6 +50,7 @@ public sealed class RegistryClusterTests(EngineFixture engine, PodmanFixture pod
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task Podman_and_the_SDK_finish_their_uploads_when_the_leader_is_killed()
     {
         using var folder = new TemporaryFolder();

@@ -2,10 +2,12 @@ using System.Text.Json.Nodes;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Drivers.Exec;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Drivers.Tests;
 
+[Needs(Need.Root, Need.Programs)]
 public sealed class ExecDriverTests : DriverSpecification
 {
     protected override ITaskDriver NewDriver() => new ExecDriver(options: null, TimeProvider.System);
@@ -230,6 +232,7 @@ public sealed class ExecOptionsTests
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_node_without_a_runtime_says_so()
     {
         await using var driver = new ExecDriver(new JsonObject { ["runtime"] = "no-such-runtime" }, TimeProvider.System);

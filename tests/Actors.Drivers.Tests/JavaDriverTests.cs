@@ -1,11 +1,13 @@
 using System.Diagnostics;
 using Actors.Contracts.Collections;
 using Actors.Drivers.Java;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Drivers.Tests;
 
 /// <summary>A Java program that does what a script of the shell says, so that Java's tasks pass the one specification.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class JavaDriverTests : DriverSpecification
 {
     private static readonly Lazy<string> Classes = new(Compile);

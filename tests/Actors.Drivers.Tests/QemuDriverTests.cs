@@ -1,11 +1,13 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
 using Actors.Drivers.Qemu;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Drivers.Tests;
 
 /// <summary>Virtual machines of a few bytes: a boot sector that writes to the serial port, then waits, halts or switches itself off.</summary>
+[Needs(Need.Programs)]
 public sealed class QemuDriverTests : IAsyncLifetime
 {
     private readonly string _root = Directory.CreateTempSubdirectory("actors-qemu-").FullName;

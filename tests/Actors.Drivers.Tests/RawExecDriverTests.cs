@@ -3,6 +3,7 @@ using Actors.Contracts.Collections;
 using Actors.Drivers.RawExec;
 using Actors.Machine;
 using Actors.Machine.Linux;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Drivers.Tests;
@@ -152,6 +153,7 @@ public sealed class RawExecDriverTests : DriverSpecification
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_task_runs_as_its_user_and_can_open_its_output_again_but_not_what_the_agent_keeps_of_it()
     {
         var config = NewTask("id -un; echo again >>/dev/stdout; ls \"$CONTROL\" 2>/dev/null || echo closed");
@@ -164,6 +166,7 @@ public sealed class RawExecDriverTests : DriverSpecification
     }
 
     [Fact]
+    [Needs(Need.Root)]
     public async Task A_user_that_there_is_not_is_refused_by_name()
     {
         var refusal = await Assert.ThrowsAsync<DriverException>(() => Start(Driver(), NewTask("true") with { User = "nobody-of-that-name" }));

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Journey.Fixtures;
 
@@ -35,6 +36,7 @@ public sealed class BaseImage : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        Tier.Require(Need.Engine);
         Agent = await SampleSolution.StartAgentAsync(_folder);
         await RunAsync("bash", "-euc", MakeBase, "bash", _folder.At("base"), Name, CheapRuntime.Assignments);
     }

@@ -1,8 +1,9 @@
+using Actors.Testing.Tiers;
 using PuppeteerSharp;
 
 namespace Actors.Journey.Fixtures;
 
-/// <summary>The browser of the machine. <c>tests/run</c> installs it.</summary>
+/// <summary>The browser of the machine. <c>tests/run -system</c> installs it.</summary>
 public sealed class BrowserFixture : IAsyncLifetime
 {
     /// <summary>Only guards against hanging. On a busy machine, a page can take longer than Puppeteer's default of 30 s.</summary>
@@ -14,7 +15,7 @@ public sealed class BrowserFixture : IAsyncLifetime
 
     public async Task InitializeAsync() => _browser = await Puppeteer.LaunchAsync(new LaunchOptions
     {
-        ExecutablePath = Places.FirstOrDefault(File.Exists) ?? throw new InvalidOperationException("These tests need a browser: apt-get install chromium"),
+        ExecutablePath = FindBrowser(),
         Headless = true,
         Args = ["--no-sandbox", "--disable-gpu"],
         DefaultViewport = new ViewPortOptions { Width = 1360, Height = 900 },
@@ -35,6 +36,12 @@ public sealed class BrowserFixture : IAsyncLifetime
         var tab = new Tab(page);
         await page.GoToAsync(address.ToString());
         return tab;
+    }
+
+    private static string FindBrowser()
+    {
+        Tier.Require(Need.Programs);
+        return Places.FirstOrDefault(File.Exists) ?? throw new InvalidOperationException("These tests need a browser: apt-get install chromium");
     }
 }
 

@@ -121,10 +121,16 @@ public partial class ContainerRegion : IAsyncLifetime
 
         async Task<string> ReadAsync()
         {
-            using var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
-            using var http = new HttpClient(handler) { DefaultRequestHeaders = { { "X-Nomad-Token", User["NOMAD_TOKEN"] } } };
+            using var http = CreateClient();
             return await http.GetStringAsync(new Uri($"https://{Address(attempt++ % Machines)}:4646{route}"));
         }
+    }
+
+    /// <summary>A client for the API of any server, with the management token.</summary>
+    public HttpClient CreateClient()
+    {
+        var handler = new SocketsHttpHandler { UseProxy = false, SslOptions = { RemoteCertificateValidationCallback = (_, _, _, _) => true } };
+        return new HttpClient(handler) { DefaultRequestHeaders = { { "X-Nomad-Token", User["NOMAD_TOKEN"] } } };
     }
 
     public static IEnumerable<int> Others(int machine) => Enumerable.Range(0, Machines).Except([machine]);

@@ -1,14 +1,16 @@
-using Actors.Machine;
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Contracts.Collections;
 using Actors.Drivers;
 using Actors.Drivers.Plugins;
+using Actors.Machine;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Plugins.Tests;
 
 /// <summary>The sample plugin, as a program of its own, passes the specification of all drivers.</summary>
+[Needs(Need.Time)]
 public sealed class PluginDriverTests : DriverSpecification
 {
     private static readonly string Plugin = Path.Combine(AppContext.BaseDirectory, "script-driver");

@@ -7,6 +7,7 @@ using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Actors.Ingress;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -378,6 +379,7 @@ public sealed class HttpTests
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task Whoever_guesses_passwords_keeps_nobody_else_waiting()
     {
         var rule = RuleReader.Read(new Dictionary<string, string> { ["ingress"] = "http://shop.test", ["ingress_auth"] = $"ann:{BCrypt.Net.BCrypt.HashPassword("secret", workFactor: 9)}" });

@@ -8,6 +8,7 @@ using System.Text;
 using Actors.Contracts;
 using Actors.Ingress;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Proxy.Tests;
@@ -46,6 +47,7 @@ public sealed class TcpTests
     }
 
     [Fact]
+    [Needs(Need.Root, Need.Programs)]
     public async Task A_stable_port_is_open_in_other_networks_too()
     {
         await using var proxy = await RunningProxy.StartAsync();
@@ -67,6 +69,7 @@ public sealed class TcpTests
     }
 
     [Fact]
+    [Needs(Need.Root, Need.Programs)]
     public async Task A_group_reaches_services_by_the_ports_that_it_asked_for()
     {
         await using var proxy = await RunningProxy.StartAsync();

@@ -1,11 +1,13 @@
 using Actors.Contracts;
 using Actors.Contracts.Queries;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Sdk.Tests;
 
 /// <summary>A service and an agent that speaks HTTPS only.</summary>
+[Needs(Need.Time)]
 public sealed class EncryptedApiTests : IAsyncLifetime
 {
     private const string Printer = """

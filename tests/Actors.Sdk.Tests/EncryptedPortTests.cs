@@ -7,6 +7,7 @@ using Actors.Contracts;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Serialization;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Akka.Actor;
 using Akka.Configuration;
 using Microsoft.Extensions.DependencyInjection;
@@ -14,6 +15,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Actors.Sdk.Tests;
 
 /// <summary>What callers without a certificate reach at the cluster port of an encrypted server.</summary>
+[Needs(Need.Time)]
 public sealed class EncryptedPortTests : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -5,12 +5,14 @@ using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Queries;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Extensions.DependencyInjection;
 using Xunit.Abstractions;
 
 namespace Actors.Sdk.Tests;
 
 /// <summary>Services and a region of three servers as the README starts it: with its own CA and with access control.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class EncryptedRegionJourney(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Web = """

@@ -1,11 +1,13 @@
 using Actors.Contracts;
 using Actors.Contracts.Queries;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Sdk.Tests;
 
 /// <summary>A service that knows the servers of one region and uses another.</summary>
+[Needs(Need.Time)]
 public sealed class RegionsTests : IAsyncLifetime
 {
     private static readonly string[] Names = ["eu", "us"];

@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit.Abstractions;
 
 namespace Actors.Sdk.Tests;
 
 /// <summary>The sample service against three servers, each in a process of its own.</summary>
+[Needs(Need.Programs)]
 public sealed class SampleServiceTests(ITestOutputHelper output) : IAsyncLifetime
 {
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(2);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Testing.Tiers;
 
 namespace Actors.Testing;
 
@@ -40,6 +41,7 @@ public sealed class OwnClock : IDisposable
     /// <exception cref="InvalidOperationException">The library cannot be compiled.</exception>
     public OwnClock(string folder)
     {
+        Tier.Require(Need.Programs);
         Directory.CreateDirectory(folder);
         var source = Path.Combine(folder, "clock.c");
         File.WriteAllText(source, Source);

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Actors.Testing.Tiers;
 using Npgsql;
 
 namespace Actors.Testing;
@@ -37,6 +38,7 @@ public sealed class PostgresServer : IAsyncDisposable
     /// <exception cref="InvalidOperationException">PostgreSQL is not installed, or did not start; the message has its output.</exception>
     public static async Task<PostgresServer> StartAsync(string? parent = null, string? networkNamespace = null, string address = "127.0.0.1")
     {
+        Tier.Require(Need.Programs);
         var programs = Directory.Exists("/usr/lib/postgresql")
             ? Directory.GetDirectories("/usr/lib/postgresql").Order().Select(v => Path.Combine(v, "bin")).LastOrDefault(b => File.Exists(Path.Combine(b, "initdb")))
             : null;

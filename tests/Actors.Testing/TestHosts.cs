@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Globalization;
+using Actors.Testing.Tiers;
 
 namespace Actors.Testing;
 
@@ -37,6 +38,7 @@ public sealed class TestHosts : IAsyncDisposable
     /// <param name="isPublic">Their addresses are not private ones. They are of the block that is reserved for benchmarks.</param>
     public static async Task<TestHosts> CreateAsync(int count, bool isPublic = false)
     {
+        Tier.Require(Need.Root);
         var hosts = new TestHosts(count, isPublic);
         try
         {

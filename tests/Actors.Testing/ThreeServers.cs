@@ -1,3 +1,5 @@
+using Actors.Testing.Tiers;
+
 namespace Actors.Testing;
 
 /// <summary>Three servers and two clients, each a process of its own: on one PostgreSQL, set up from the files in <c>hocon/</c>, or without a database, as README says.</summary>
@@ -207,6 +209,7 @@ public sealed class ThreeServers
 
     private async Task CreateDiskAsync(int i)
     {
+        Tier.Require(Need.Root);
         var image = _folder.At($"disk-{i}");
         await using (var file = File.Create(image))
             file.SetLength((long)DiskMegabytes << 20);

@@ -3,10 +3,12 @@ using Actors.Contracts;
 using Actors.Server.Following;
 using Actors.Server.Variables;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Tests.Following;
 
+[Needs(Need.Time)]
 public sealed class StatusRecordsTests : IAsyncLifetime
 {
     private const string Name = "prod";

@@ -52,7 +52,7 @@ internal sealed partial class DatabasesBenchmark : IBenchmark
     private static async Task DeployAsync(ContainerRegion region, TemporaryFolder folder)
     {
         var sockets = Enumerable.Range(0, ContainerRegion.Machines).Select(region.Socket);
-        await BaseImage.RunAsync("bash", [Path.Combine(AppContext.BaseDirectory, "postgres-image.sh"), Bank.Programs, folder.At("root"), .. sockets]);
+        await BaseImage.RunAsync("bash", [Path.Combine(AppContext.BaseDirectory, "Scripts", "postgres-image.sh"), Bank.Programs, folder.At("root"), .. sockets]);
         var services = Kinds.Select(kind => $$"""
               {{kind}}:
                 image: postgres:{{Path.GetFileName(Path.GetDirectoryName(Bank.Programs))}}

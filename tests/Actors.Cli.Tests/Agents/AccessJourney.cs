@@ -1,9 +1,11 @@
 using System.Text;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Access control and variables on a real agent, from the first token to a task that reads its variable.</summary>
+[Needs(Need.Time)]
 public sealed class AccessJourney
 {
     private const string Secret = "planted-secret-7f3a";

@@ -2,11 +2,13 @@ using System.Security.Cryptography.X509Certificates;
 using Actors.Agent.Configuration;
 using Actors.Agent.Security;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Tls;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>What programs that an agent starts inherit from it.</summary>
+[Needs(Need.Time)]
 public sealed class AgentEnvironmentSpecs
 {
     [Fact]

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
@@ -33,6 +34,7 @@ public sealed class AgentJourney
     private static readonly TimeSpan Patience = RunningAgent.Patience;
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_job_is_validated_planned_run_shown_and_stopped()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -75,6 +77,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task What_finds_no_room_ends_with_2_and_says_why_by_node()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -90,6 +93,7 @@ public sealed class AgentJourney
     [Theory]
     [InlineData("echo cannot open /etc/shop.conf >&2; exit 3", "Exit code 3: cannot open /etc/shop.conf", "3m")]
     [InlineData("exec sleep 600", "Check \"alive\" failed: connection to ", "5s")]
+    [Needs(Need.Time)]
     public async Task A_failed_deployment_shows_its_root_cause_everywhere(string script, string cause, string deadline)
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -142,6 +146,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task After_kill_9_and_a_restart_everything_is_as_it_was_and_the_task_never_noticed()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -184,6 +189,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_folder_that_another_agent_uses_is_refused_with_its_process()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -194,6 +200,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task It_works_in_a_folder_that_was_deleted()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -224,6 +231,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task An_agent_starts_from_Nomads_configuration_with_40_keys_and_runs_a_job()
     {
         using var folder = new TemporaryFolder("pbm-journey-");
@@ -251,6 +259,7 @@ public sealed class AgentJourney
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task The_files_for_development_start_an_agent_that_stops_when_asked()
     {
         using var folder = new TemporaryFolder("pbm-journey-");

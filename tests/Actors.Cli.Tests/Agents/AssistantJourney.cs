@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Actors.Commands.Mcp;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using ModelContextProtocol;
 using ModelContextProtocol.Client;
 using ModelContextProtocol.Protocol;
@@ -8,6 +9,7 @@ using ModelContextProtocol.Protocol;
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary><c>pbm mcp</c> with the protocol's own client, against an agent with access control.</summary>
+[Needs(Need.Time)]
 public sealed class AssistantJourney : IAsyncLifetime
 {
     private const string Secret = "planted-secret-7f3a";
@@ -33,6 +35,8 @@ public sealed class AssistantJourney : IAsyncLifetime
           }
         }
         """;
+
+    private static readonly string[] McpCommandLine = PbmProcess.CommandLineOf(["mcp"]);
 
     private readonly TemporaryFolder _folder = new("actors-assistant-");
     private readonly int[] _ports = FreePorts.Take(3);
@@ -146,8 +150,8 @@ public sealed class AssistantJourney : IAsyncLifetime
     private Task<McpClient> StartAsync(string token, params string[] flags) => McpClient.CreateAsync(
         new StdioClientTransport(new StdioClientTransportOptions
         {
-            Command = "dotnet",
-            Arguments = ["exec", PbmProcess.Program, "mcp", "-address", $"http://{_api.Address}", "-timeout=5m", .. flags],
+            Command = McpCommandLine[0],
+            Arguments = [.. McpCommandLine[1..], "-address", $"http://{_api.Address}", "-timeout=5m", .. flags],
             EnvironmentVariables = new Dictionary<string, string?> { ["NOMAD_TOKEN"] = token, ["NOMAD_VAR_greeting"] = Secret },
             ShutdownTimeout = TimeSpan.FromMilliseconds(100),
         }),

@@ -6,11 +6,13 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Tls;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>What others on the network may try at an agent's ports.</summary>
+[Needs(Need.Time)]
 public sealed class AttackSpecs : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new("actors-attacks-");

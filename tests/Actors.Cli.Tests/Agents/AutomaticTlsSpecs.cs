@@ -1,6 +1,7 @@
 using Actors.Agent.Configuration;
 using Actors.Agent.Security;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Data.Sqlite;
 
 namespace Actors.Cli.Tests.Agents;
@@ -49,6 +50,7 @@ public sealed class AutomaticTlsSpecs : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_server_with_an_empty_data_folder_does_not_begin_a_region_that_its_database_has()
     {
         var database = _folder.At("region.db");

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
@@ -9,6 +10,7 @@ public sealed class BenchSpecs
     private static readonly TimeSpan Patience = RunningAgent.Patience;
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task Jobs_run_on_simulated_clients_until_they_are_purged_and_Ctrl_C_ends_the_clients_cleanly()
     {
         using var folder = new TemporaryFolder("pbm-bench-");
@@ -46,6 +48,7 @@ public sealed class BenchSpecs
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_file_says_what_the_jobs_are_like()
     {
         using var folder = new TemporaryFolder("pbm-bench-");
@@ -89,6 +92,7 @@ public sealed class BenchSpecs
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task Clients_that_are_never_welcome_end_with_1_and_the_reason()
     {
         var run = await PbmRun.InProcessAsync(["bench", "clients", "-count", "2", "-servers", "127.0.0.1:1", "-for", "300ms"]);

@@ -4,11 +4,13 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Tls;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Automatic certificates from Pebble, the test server of Let's Encrypt. It runs on the first of two hosts, which reach nothing but each other.</summary>
+[Needs(Need.Programs)]
 public sealed class CertificatesJourney : IAsyncLifetime
 {
     private const int ValidSeconds = 9;

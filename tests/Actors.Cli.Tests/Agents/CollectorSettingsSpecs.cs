@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using Actors.Agent.Runtime;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
@@ -13,6 +14,7 @@ public sealed class CollectorSettingsSpecs
     public void What_is_allocated_between_two_collections_is_128_MB_or_a_thirty_second_of_a_small_machines_memory(long memory, string expected) => Assert.Equal(expected, CollectorSettings.Wanted(memory));
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_server_has_them_whatever_its_environment_and_stays_the_process_that_was_started()
     {
         using var folder = new TemporaryFolder("actors-young-");

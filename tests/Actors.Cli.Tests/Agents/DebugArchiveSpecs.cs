@@ -1,7 +1,9 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
+[Needs(Need.Time)]
 public sealed class DebugArchiveSpecs
 {
     private const UnixFileMode OwnersFile = UnixFileMode.UserRead | UnixFileMode.UserWrite;

@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>The services of Nomad's first example files are reached from another node, by name and by a stable port.</summary>
+[Needs(Need.Root, Need.Programs)]
 public sealed class EarlyExamplesJourney
 {
     private const int HttpPort = 4646;

@@ -2,10 +2,12 @@ using System.Net;
 using Actors.Commands;
 using Actors.Commands.Terminal;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>An agent as the Debian package sets it up: from its first start, callers need tokens, and administrators need no setting.</summary>
+[Needs(Need.Root)]
 public sealed class FirstTokenJourney
 {
     [Fact]

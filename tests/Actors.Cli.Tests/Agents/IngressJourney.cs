@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Users of a service notice nothing of what happens to its instances, its nodes and the proxies.</summary>
+[Needs(Need.Programs)]
 public sealed partial class IngressJourney
 {
     private const string Shop = """

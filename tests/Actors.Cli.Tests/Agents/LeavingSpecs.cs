@@ -1,8 +1,10 @@
 using System.Text;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
+[Needs(Need.Time)]
 public sealed class LeavingSpecs
 {
     [Fact]

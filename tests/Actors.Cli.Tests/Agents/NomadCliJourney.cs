@@ -2,12 +2,14 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Nomad's own command line, unchanged, with an encrypted agent and access control.</summary>
+[Needs(Need.Programs)]
 public sealed class NomadCliJourney : IAsyncLifetime
 {
     private const string Job = """
@@ -58,7 +60,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
         _folder.Dispose();
     }
 
-    [NomadFact]
+    [CondaFact("nomad")]
     public async Task It_manages_access_and_variables()
     {
         await BootstrapAsync();
@@ -92,7 +94,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
         await RunAsync("acl", "policy", "delete", "readers");
     }
 
-    [NomadFact]
+    [CondaFact("nomad")]
     public async Task It_signs_in_with_a_signed_token_of_another_system()
     {
         await BootstrapAsync();
@@ -114,7 +116,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
         await FailsAsync("login", "-method", "pipeline", "-login-token", Sign("other"));
     }
 
-    [NomadFact]
+    [CondaFact("nomad")]
     public async Task It_runs_watches_and_stops_jobs()
     {
         await BootstrapAsync();
@@ -147,7 +149,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
         await FailsAsync("job", "status", "greeter");
     }
 
-    [NomadFact]
+    [CondaFact("nomad")]
     public async Task It_saves_the_state_drains_an_empty_node_and_deletes_what_is_gone()
     {
         await BootstrapAsync();
@@ -208,15 +210,5 @@ public sealed class NomadCliJourney : IAsyncLifetime
             ["NOMAD_TOKEN"] = _token,
         });
         return (await nomad.EndAsync(TimeSpan.FromSeconds(90)), nomad.Output);
-    }
-}
-
-/// <summary>A test that needs Nomad's command line. Debian has no package of it, so the test is skipped where it is missing.</summary>
-internal sealed class NomadFactAttribute : FactAttribute
-{
-    public NomadFactAttribute()
-    {
-        if (RequiredPrograms.FindMissing(("nomad", "")) is not null)
-            Skip = "Missing: nomad. To install: micromamba create -p DIR -c conda-forge nomad=1.6.3, with DIR/bin in PATH";
     }
 }

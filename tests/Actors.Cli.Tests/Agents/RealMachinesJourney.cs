@@ -1,11 +1,13 @@
 using System.Security.Cryptography.X509Certificates;
 using System.Text.RegularExpressions;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Tls;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>A client joins over IPv6, is switched off for longer than its certificate lives, and is cloned.</summary>
+[Needs(Need.Time)]
 public sealed class RealMachinesJourney : IDisposable
 {
     private static readonly TimeSpan Patience = RunningAgent.Patience;

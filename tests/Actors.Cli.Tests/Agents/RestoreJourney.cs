@@ -2,10 +2,12 @@ using Actors.Cli.Tests.Following;
 using Actors.Commands.Http;
 using Actors.Deploy.Deploying;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>A backup is restored on a new machine. The old machine, its node and its images are gone.</summary>
+[Needs(Need.Time)]
 public sealed class RestoreJourney
 {
     private const string Job = """

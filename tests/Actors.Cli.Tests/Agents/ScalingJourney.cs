@@ -1,7 +1,9 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
+[Needs(Need.Programs)]
 public sealed class ScalingJourney
 {
     private const string Serve = "echo hello > index.html; exec /bin/busybox httpd -f -p $NOMAD_ADDR_http";

@@ -1,10 +1,12 @@
 using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>Services of a job on a real agent, found by its users.</summary>
+[Needs(Need.Programs)]
 public sealed partial class ServiceJourney
 {
     private const string Shop = """

@@ -1,9 +1,11 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Agents;
 
 /// <summary>A dynamic host volume from the first command to the last, on a real agent.</summary>
+[Needs(Need.Root)]
 public sealed class VolumeJourney
 {
     private const string Writer = """

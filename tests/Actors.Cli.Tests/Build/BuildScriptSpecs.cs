@@ -1,6 +1,7 @@
 using System.Management.Automation;
 using System.Management.Automation.Language;
 using System.Management.Automation.Runspaces;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Build;
 
@@ -49,6 +50,7 @@ public sealed class BuildScriptSpecs
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public void It_really_runs_dotnet()
     {
         using var folder = new Testing.TemporaryFolder("build-");

@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Tls;
 
 namespace Actors.Cli.Tests.Certificates;
 
 /// <summary>A server without nodes orders certificates from authorities that validate nothing.</summary>
+[Needs(Need.Programs)]
 public sealed class AuthorityJourney : IAsyncLifetime
 {
     private const string HmacKey = "zWNDZM6eQGHWpSRTPal5eIUYFTu7EajVIoguysqZ9wG44nMEtx3MUAsUDkMTQ12W-_8";

@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Actors.Cli.Tests.Agents;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -26,6 +27,7 @@ public sealed class ComposeRegion : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        Tier.Require(Need.Engine);
         Nodes = await TwoNodes.CreateAsync();
         _engines = new HostEngines(Nodes.Hosts);
         Directory.CreateDirectory(MachineFolder);

@@ -5,6 +5,7 @@ using Actors.Deploy.Ci;
 using Actors.JobSpec;
 using Actors.State.Access;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -50,7 +51,8 @@ public sealed class GitHubWorkflowSpecs
     [InlineData("https://example.com/group/team/shop.git", null)]
     public void The_repository_is_read_from_the_remote(string remote, string? repository) => Assert.Equal(repository, GitHubAccess.RepositoryOf(remote));
 
-    [ActionlintFact]
+    [CondaFact("actionlint")]
+    [Needs(Need.Programs)]
     public async Task Workflows_pass_actionlint()
     {
         using var folder = new TemporaryFolder("pbm-workflow-");
@@ -58,19 +60,10 @@ public sealed class GitHubWorkflowSpecs
         var full = plain with { NeedsDotnet = true, Download = "https://example.com/pbm-linux-x64.tar.gz", Authority = "-----BEGIN CERTIFICATE-----\r\nAAAA\r\n-----END CERTIFICATE-----" };
         await File.WriteAllTextAsync(folder.At("plain.yml"), plain.Write());
         await File.WriteAllTextAsync(folder.At("full.yml"), full.Write());
-        await using var actionlint = PbmProcess.StartProgram("actionlint", [folder.At("plain.yml"), folder.At("full.yml")]);
+        var ours = Directory.GetFiles(Manual.Repository.At(".github/workflows"));
+        await using var actionlint = PbmProcess.StartProgram("actionlint", [folder.At("plain.yml"), folder.At("full.yml"), .. ours]);
         Assert.True(await actionlint.EndAsync(TimeSpan.FromMinutes(1)) == 0, actionlint.Output);
     }
 
     private static EquatableMap<EquatableList<AccessRule>> RulesOf(GitHubAccess access) => PolicyFile.Parse(access.Rules, "policy.hcl").Rules!.ByKind;
-}
-
-/// <summary>A test that needs actionlint. Debian has no package of it, so the test is skipped where it is missing.</summary>
-internal sealed class ActionlintFactAttribute : FactAttribute
-{
-    public ActionlintFactAttribute()
-    {
-        if (RequiredPrograms.FindMissing(("actionlint", "")) is not null)
-            Skip = "Missing: actionlint. To install: micromamba create -p DIR -c conda-forge actionlint, with DIR/bin in PATH";
-    }
 }

@@ -1,8 +1,10 @@
 using Actors.Cli.Tests.Following;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
+[Needs(Need.Programs)]
 public sealed class UndoJourney(UpVerdictJourney.Region region) : IClassFixture<UpVerdictJourney.Region>
 {
     private const string Commit = """

@@ -1,10 +1,12 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using YamlDotNet.RepresentationModel;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up -ci github</c> in an encrypted region. The scripts of the workflow run as on a runner, against a mock of GitHub.</summary>
+[Needs(Need.Programs)]
 public sealed class UpCiJourney : IAsyncLifetime
 {
     private const string Prepare = """

@@ -2,10 +2,12 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Cli.Tests.Agents;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up</c> with the files in <c>ComposeFiles</c>: they come up on two nodes, or are refused.</summary>
+[Needs(Need.Root, Need.Engine, Need.Programs)]
 public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixture<ComposeRegion>
 {
     [Fact]

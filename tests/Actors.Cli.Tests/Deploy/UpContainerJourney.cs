@@ -1,9 +1,11 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up</c> with a Docker engine: images of the .NET SDK and of a Dockerfile, with a base image that the region stores.</summary>
 [Collection(BaseImage.Collection)]
+[Needs(Need.Root, Need.Engine, Need.Programs)]
 public sealed class UpContainerJourney(BaseImage dotnet)
 {
     [Fact]

@@ -1,8 +1,10 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up</c> takes the sample solution from its source to healthy instances.</summary>
+[Needs(Need.Time)]
 public sealed class UpJourney
 {
     [Fact]

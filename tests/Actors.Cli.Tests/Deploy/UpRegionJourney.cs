@@ -1,9 +1,11 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up</c> on three machines that were set up as README says, each with a container engine.</summary>
 [Collection(BaseImage.Collection)]
+[Needs(Need.Root, Need.Engine, Need.Programs, Need.Night)]
 public sealed class UpRegionJourney(BaseImage dotnet, ContainerRegion region) : IClassFixture<ContainerRegion>
 {
     [Fact]

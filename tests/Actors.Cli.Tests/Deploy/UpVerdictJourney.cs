@@ -2,10 +2,12 @@ using System.Net;
 using System.Net.Sockets;
 using Actors.Cli.Tests.Following;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary><c>pbm up</c> ends with 0, and shows a tick, only if its own version runs and answers.</summary>
+[Needs(Need.Programs)]
 public sealed class UpVerdictJourney(UpVerdictJourney.Region region) : IClassFixture<UpVerdictJourney.Region>
 {
     [Fact]

@@ -3,9 +3,11 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Following;
 
+[Needs(Need.Time)]
 public sealed class FollowJourney
 {
     private const string Web = "prod/a-web.nomad.hcl";

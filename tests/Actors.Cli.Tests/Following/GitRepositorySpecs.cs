@@ -1,9 +1,11 @@
 using System.Security.Cryptography;
 using Actors.Server.Following;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Following;
 
+[Needs(Need.Time)]
 public sealed class GitRepositorySpecs : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new("pbm-fetch-");

@@ -1,8 +1,10 @@
 using Actors.Server.Variables;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Following;
 
+[Needs(Need.Time)]
 public sealed class LeaderChangeJourney : IAsyncLifetime
 {
     private readonly ThreeServers _region = new() { WithoutDatabase = true, Clients = 0 };

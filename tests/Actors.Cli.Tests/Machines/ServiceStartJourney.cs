@@ -1,10 +1,12 @@
 using System.Net.Sockets;
 using System.Text;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Machines;
 
 /// <summary>What an agent tells systemd, and what happens when it is configured after its first start.</summary>
+[Needs(Need.Time)]
 public sealed class ServiceStartJourney : IDisposable
 {
     private readonly TemporaryFolder _folder = new("pbm-unit-");

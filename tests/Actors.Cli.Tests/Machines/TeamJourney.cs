@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text.Json.Nodes;
 using Actors.Cli.Tests.Following;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Machines;
 
@@ -67,6 +68,7 @@ public sealed class TeamRegion : IAsyncLifetime
 }
 
 /// <summary>Contexts, invitations, forwarded ports and the search of logs.</summary>
+[Needs(Need.Programs)]
 public sealed class TeamJourney(TeamRegion region) : IClassFixture<TeamRegion>
 {
     [Fact]

@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Sizing;
 
+[Needs(Need.Time)]
 public sealed class MachineHookJourney
 {
     private const string Job = """

@@ -1,15 +1,16 @@
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Sizing;
 
+[Needs(Need.Programs)]
 public sealed class RightSizingJourney
 {
     private const string Advice = "Task web/main should have memory = 32 instead of 300, because it used at most ";
 
-    [Fact]
+    [CondaFact("nomad")]
     public async Task Advice_outlasts_a_restart_and_is_applied_by_a_policy_or_with_Nomads_CLI()
     {
-        Assert.Null(RequiredPrograms.FindMissing(("nomad", "nomad")));
         await using var agent = new SizingAgent();
         await agent.StartAsync("scaling.interval = 1s, sizing.min-history = 2s");
         var hungry = Job("hungry", "test $NOMAD_MEMORY_LIMIT -gt 300 || { echo Out of memory. >&2; sleep 1; exit 134; };", "scaling \"mem\" { max = 450 }");

@@ -1,10 +1,12 @@
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Telemetry;
 
 /// <summary>The sample job runs a real Prometheus, which answers every query of the sample dashboard from a live agent.</summary>
+[Needs(Need.Programs)]
 public sealed class DashboardJourney
 {
     private static readonly TimeSpan Patience = RunningAgent.Patience;

@@ -1,10 +1,12 @@
 using System.Globalization;
 using System.Net.Http.Json;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Telemetry;
 
 /// <summary>A real agent and a real command that export to a collector.</summary>
+[Needs(Need.Time)]
 public sealed class ExportJourney
 {
     private const string Job = """

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
-using Actors.Long.Tests.Deployments;
 using Actors.Testing;
 using Xunit.Abstractions;
 

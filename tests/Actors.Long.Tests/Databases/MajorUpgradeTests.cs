@@ -1,5 +1,4 @@
 using Actors.Journey.Fixtures;
-using Actors.Long.Tests.Deployments;
 using Xunit.Abstractions;
 
 namespace Actors.Long.Tests.Databases;

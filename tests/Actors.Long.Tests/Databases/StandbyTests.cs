@@ -112,7 +112,7 @@ public sealed class StandbyTests(BaseImage dotnet, ITestOutputHelper log) : Stan
             name: notes
             services:
               db:
-                image: postgres:{{Deployments.ReleaseRegion.LaterVersion}}
+                image: postgres:{{ReleaseRegion.LaterVersion}}
                 environment: { POSTGRES_USER: ann, POSTGRES_PASSWORD: secret }
                 volumes: ['rows:/var/lib/postgresql']
                 x-standby: true

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json.Nodes;
-using Actors.Long.Tests.Deployments;
+using Actors.Journey.Fixtures;
 using Actors.Testing;
 using Actors.Testing.Machines;
 using Actors.Testing.Volumes;

@@ -1,10 +1,12 @@
 using Actors.Machine;
 using Actors.Server.Backups;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Backups;
 
+[Needs(Need.Programs)]
 public sealed class BackupOrderTests
 {
     private static readonly DateTimeOffset Now = new(2026, 5, 24, 10, 30, 0, TimeSpan.Zero);

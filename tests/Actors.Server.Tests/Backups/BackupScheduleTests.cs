@@ -2,10 +2,12 @@ using System.Security.Cryptography;
 using Actors.ObjectStore;
 using Actors.Server.Backups;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Backups;
 
+[Needs(Need.Time)]
 public sealed class BackupScheduleTests : IDisposable
 {
     private static readonly DateTimeOffset Now = new(2026, 5, 24, 10, 30, 0, TimeSpan.Zero);

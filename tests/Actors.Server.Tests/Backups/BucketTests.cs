@@ -2,6 +2,7 @@ using System.Net.Http.Headers;
 using System.Security.Cryptography;
 using Actors.ObjectStore;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Amazon.S3;
 using Amazon.S3.Model;
 using Xunit;
@@ -25,7 +26,8 @@ public sealed class BucketTests : IAsyncLifetime
 
     public async Task DisposeAsync() => await _store.DisposeAsync();
 
-    [Fact]
+    [CondaFact("moto_server")]
+    [Needs(Need.Programs)]
     public async Task A_bucket_with_Object_Lock_stores_reads_and_deletes()
     {
         var port = FreePorts.Take(1)[0];

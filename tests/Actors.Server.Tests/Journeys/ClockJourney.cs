@@ -2,11 +2,13 @@ using Actors.Contracts.Jobs;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
 [Collection("clusters")]
+[Needs(Need.Time)]
 public sealed class ClockJourney
 {
     /// <summary>More than any deadline of a command.</summary>

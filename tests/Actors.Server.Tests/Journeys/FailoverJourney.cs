@@ -6,6 +6,7 @@ using Actors.Contracts.Nodes;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -16,6 +17,7 @@ namespace Actors.Server.Tests.Journeys;
 public sealed class Clusters;
 
 [Collection("clusters")]
+[Needs(Need.Time)]
 public sealed class FailoverJourney(ITestOutputHelper output)
 {
     [Fact]

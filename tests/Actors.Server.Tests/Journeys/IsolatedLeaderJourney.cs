@@ -4,11 +4,13 @@ using Actors.Server.Hosting;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.RegionLog;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
 [Collection("clusters")]
+[Needs(Need.Programs)]
 public sealed class IsolatedLeaderJourney(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
     [Fact]

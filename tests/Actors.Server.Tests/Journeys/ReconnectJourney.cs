@@ -7,11 +7,13 @@ using Actors.Contracts.Nodes;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
 /// <summary>Clients that were cut off come back: as many allocations run as are wanted, and none stays unknown.</summary>
+[Needs(Need.Time)]
 public sealed class ReconnectJourney
 {
     [Theory]

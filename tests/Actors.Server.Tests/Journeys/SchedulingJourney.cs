@@ -5,10 +5,12 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
+[Needs(Need.Time)]
 public sealed class SchedulingJourney
 {
     [Fact]

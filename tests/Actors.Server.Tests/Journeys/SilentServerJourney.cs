@@ -3,11 +3,13 @@ using System.Net.Sockets;
 using Actors.Server.Hosting;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
 /// <summary>After a handshake that timed out, Akka.Remote may never reach that server again. Only a new actor system does.</summary>
+[Needs(Need.Time)]
 public sealed class SilentServerJourney
 {
     [Fact]

@@ -2,6 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Server.Hosting;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Akka.Cluster;
 using Akka.Cluster.Tools.Singleton;
 using Xunit;
@@ -9,6 +10,7 @@ using Xunit;
 namespace Actors.Server.Tests.Journeys;
 
 [Collection("clusters")]
+[Needs(Need.Time)]
 public sealed class SplitClusterJourney
 {
     [Fact]

@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
@@ -15,6 +16,7 @@ namespace Actors.Server.Tests.Journeys;
 
 /// <summary>A server gets ready however often or long it is held up.</summary>
 [Collection("clusters")]
+[Needs(Need.Time)]
 public sealed class StartJourney
 {
     [Fact]

@@ -5,12 +5,14 @@ using Actors.Server.Hosting;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.RegionLog;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Npgsql;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
 /// <summary>What callers see while PostgreSQL is away, and afterwards.</summary>
+[Needs(Need.Programs)]
 public sealed class StorageFailureJourney(PostgresFixture postgres) : IClassFixture<PostgresFixture>
 {
     /// <summary>Connections keep what was allowed when they were opened.</summary>

@@ -2,11 +2,13 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
+using Actors.Testing.Tiers;
 using Akka.Actor;
 using Xunit;
 
 namespace Actors.Server.Tests.Leader;
 
+[Needs(Need.Time)]
 public sealed class StrandedEvaluationSpecs
 {
     [Fact]

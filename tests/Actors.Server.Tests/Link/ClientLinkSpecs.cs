@@ -1,17 +1,19 @@
-using Actors.Server.Link;
 using System.Text;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
+using Actors.Server.Link;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Google.Protobuf;
 using Xunit;
 
 namespace Actors.Server.Tests.Link;
 
+[Needs(Need.Time)]
 public sealed class ClientLinkSpecs
 {
     [Fact]

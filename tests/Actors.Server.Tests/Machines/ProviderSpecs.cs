@@ -4,6 +4,7 @@ using Actors.ObjectStore;
 using Actors.Operations.Capacity;
 using Actors.Server.Machines;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Machines;
@@ -14,7 +15,8 @@ public sealed class ProviderSpecs
 
     private readonly string _url = $"http://127.0.0.1:{FreePorts.Take(1)[0]}/";
 
-    [Fact]
+    [CondaFact("moto_server")]
+    [Needs(Need.Programs)]
     public async Task An_Auto_Scaling_group_makes_each_change_once()
     {
         await using var moto = PbmProcess.StartProgram("moto_server", ["-H", "127.0.0.1", "-p", $"{new Uri(_url).Port}"]);

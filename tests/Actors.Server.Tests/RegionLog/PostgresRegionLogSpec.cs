@@ -2,6 +2,7 @@ using System.Data.Common;
 using Actors.Server.Hosting;
 using Actors.Server.Storage;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using LinqToDB.Data;
 using Npgsql;
 using Xunit;
@@ -18,6 +19,7 @@ public sealed class PostgresFixture : IAsyncLifetime
     public async Task DisposeAsync() => await Server.DisposeAsync();
 }
 
+[Needs(Need.Programs)]
 public sealed class PostgresRegionLogSpec(PostgresFixture postgres) : RegionLogSpec, IClassFixture<PostgresFixture>
 {
     private static int _databases;

@@ -4,12 +4,14 @@ using Actors.Server.Hosting;
 using Actors.Server.RegionLog;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Akka.Cluster;
 using Xunit;
 
 namespace Actors.Server.Tests.RegionLog;
 
 /// <summary>Several servers of a region, in one process: one writes, all have the state.</summary>
+[Needs(Need.Programs)]
 public sealed class RegionLogClusterSpec(PostgresFixture postgres) : IClassFixture<PostgresFixture>, IAsyncLifetime
 {
     private const string Hocon = """

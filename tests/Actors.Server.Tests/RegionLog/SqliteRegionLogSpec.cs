@@ -7,12 +7,14 @@ using Actors.Server.RegionLog;
 using Actors.Server.Storage;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using LinqToDB.Data;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
 namespace Actors.Server.Tests.RegionLog;
 
+[Needs(Need.Time)]
 public sealed class SqliteRegionLogSpec : RegionLogSpec
 {
     protected override Task<StorageOptions> StorageAsync() => Task.FromResult(new StorageOptions());

@@ -1,8 +1,10 @@
 using System.Diagnostics;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Remoting;
 
+[Needs(Need.Time)]
 public class SocketBuffersTests
 {
     /// <summary>In a process of its own: another test may have opened connections before.</summary>

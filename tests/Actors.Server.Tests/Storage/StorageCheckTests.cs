@@ -4,6 +4,7 @@ using Actors.Server.Hosting;
 using Actors.Server.Storage;
 using Actors.Server.Tests.RegionLog;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Microsoft.Data.Sqlite;
 using Xunit;
 
@@ -110,6 +111,7 @@ public sealed class StorageCheckTests : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Time)]
     public async Task A_killed_server_never_raises_a_false_alarm()
     {
         for (var round = 0; round < 6; round++)

@@ -1,3 +1,4 @@
+using Actors.Testing.Tiers;
 using Actors.Testing.Volumes;
 
 namespace Actors.Testing.Ledgers;
@@ -53,6 +54,7 @@ public sealed class LedgerRound(LedgerApp app, int seed, Action<string> tell)
     /// <exception cref="InvalidOperationException">The model is violated, a command failed without a fault, or the application did not come back.</exception>
     public static async Task RunAsync(int servers, int seed, int steps, string[]? only, Action<string> tell)
     {
+        Tier.Require(Need.Root);
         var file = Path.Combine(Path.GetTempPath(), $"actors-ledger-{servers}-{seed}.log");
         await using (var log = TextWriter.Synchronized(new StreamWriter(file) { AutoFlush = true }))
         {

@@ -1,6 +1,7 @@
-using System.Text.Json.Nodes;
 using System.Diagnostics;
 using System.Globalization;
+using System.Text.Json.Nodes;
+using Actors.Testing.Tiers;
 using Actors.Testing.Torture;
 
 namespace Actors.Testing.Soak;
@@ -49,6 +50,7 @@ public sealed class SoakTest : IAsyncDisposable
     /// <summary>Runs a soak test and removes everything that it created, and what an earlier one left when its process was killed.</summary>
     public static async Task<SoakOutcome> RunAsync(SoakOptions options, CancellationToken cancellationToken)
     {
+        Tier.Require(Need.Root);
         await RemoveAbandonedAsync();
         options.Tell($"seed {options.Seed}, {options.Length.TotalMinutes:0.#} minutes, {options.SimulatedClients} simulated clients");
         await using var test = new SoakTest(options);

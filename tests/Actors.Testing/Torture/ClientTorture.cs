@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Actors.Testing.Tiers;
 
 namespace Actors.Testing.Torture;
 
@@ -43,6 +44,7 @@ public sealed class ClientTorture : IAsyncDisposable
     /// <summary>Tortures a client of its own, and takes away again all that it made.</summary>
     public static async Task<TortureOutcome> RunAsync(TortureOptions options)
     {
+        Tier.Require(Need.Root);
         await using var torture = new ClientTorture(options);
         try
         {

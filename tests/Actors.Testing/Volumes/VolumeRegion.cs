@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
+using Actors.Testing.Tiers;
 
 namespace Actors.Testing.Volumes;
 
@@ -43,6 +44,7 @@ public sealed class VolumeRegion(bool isReplicated, Action<string> tell, string 
     /// <summary>Starts all agents, on what their disks have.</summary>
     public async Task StartAsync()
     {
+        Tier.Require(Need.Root);
         await ShellAsync($"chmod 755 {_folder.Path}");
         if (!File.Exists(At("key"))) await File.WriteAllTextAsync(At("key"), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
         Start(0);

@@ -1,11 +1,13 @@
 using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Web.Tests.Hosting;
 
 namespace Actors.Web.Tests.Browser;
 
 /// <summary>What people do with the page, in a real browser.</summary>
+[Needs(Need.Programs)]
 public sealed class JourneyTests(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private static readonly JobId Checkout = new("default", "checkout");

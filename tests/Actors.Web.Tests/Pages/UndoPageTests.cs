@@ -3,10 +3,12 @@ using System.Net.Http.Json;
 using System.Text;
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Actors.Web.Tests.Hosting;
 
 namespace Actors.Web.Tests.Pages;
 
+[Needs(Need.Programs)]
 public sealed class UndoPageTests(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private const string Job = """

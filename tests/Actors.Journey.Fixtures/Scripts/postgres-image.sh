@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # postgres-image.sh BIN FOLDER ENGINE...: gives each engine the image postgres:<major version>, made of the PostgreSQL whose programs are in BIN.
 # Like the official image, it starts as root, creates a database only in an empty folder and with a temporary server,
-# trusts its socket, and stops at SIGINT.
+# trusts its socket, and stops at SIGINT. TAG_SUFFIX keeps it from replacing that image in the engine of this machine.
 set -euo pipefail
 bin=$1 root=$2
 shift 2
@@ -56,5 +56,5 @@ chmod +x "$root/bin/start-postgres"
 for engine; do
   tar -C "$root" -c . | docker -H "$engine" import -c "ENV PATH=/bin PGDATA=$data PG_MAJOR=$major" - "postgres-files:$major"
   printf '%s\n' "FROM postgres-files:$major" 'ENTRYPOINT ["start-postgres"]' 'CMD ["postgres"]' 'STOPSIGNAL SIGINT' |
-    docker -H "$engine" build --quiet --tag "postgres:$major" -
+    docker -H "$engine" build --quiet --tag "postgres:$major${TAG_SUFFIX:-}" -
 done

@@ -1,8 +1,7 @@
-using Actors.Journey.Fixtures;
 using Actors.Testing;
 using Actors.Testing.Volumes;
 
-namespace Actors.Long.Tests.Deployments;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>Three machines with containers and a target for backups.</summary>
 public sealed class ReleaseRegion : ContainerRegion

@@ -1,9 +1,8 @@
 using System.Net.Http.Json;
-using Actors.Journey.Fixtures;
 using Actors.Testing;
 using Xunit.Abstractions;
 
-namespace Actors.Long.Tests.Deployments;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>The source of an application with EF Core, PostgreSQL and a volume for uploads, and the commands of its developer.</summary>
 internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutputHelper log, string name, int port) : IDisposable

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 
-namespace Actors.Long.Tests.Databases;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>Five times a second, a customer commits an order through one machine after the other, and waits as long as it takes.</summary>
 internal sealed class DeskOrders : IAsyncDisposable

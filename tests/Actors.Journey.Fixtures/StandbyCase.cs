@@ -1,10 +1,8 @@
 using System.Text.Json.Nodes;
-using Actors.Journey.Fixtures;
-using Actors.Long.Tests.Deployments;
 using Actors.Testing;
 using Xunit.Abstractions;
 
-namespace Actors.Long.Tests.Databases;
+namespace Actors.Journey.Fixtures;
 
 /// <summary>Each test has a region of its own, in which customers order at an application whose database has a standby.</summary>
 public abstract class StandbyCase(BaseImage dotnet, ITestOutputHelper log) : IClassFixture<BaseImage>, IAsyncLifetime

@@ -1,0 +1,3 @@
+using Actors.Testing.Tiers;
+
+[assembly: Needs(Need.Root, Need.Programs, Need.Builds)]

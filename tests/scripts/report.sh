@@ -1,0 +1,67 @@
+# Part of tests/run: adds up and prints the results.
+
+passed=0 failed=0 skipped=0
+other_failures=()
+
+# A number from the results of a run: count RUN passed|failed|total|executed.
+count() { grep -o '<Counters [^>]*' "$results/$1.trx" 2>/dev/null | head -n 1 | sed -n "s/.* $2=\"\([0-9]*\)\".*/\1/p"; }
+
+print_results() {
+  say "times"
+  files=()
+  for project in "${projects[@]}"; do
+    name=$(basename "$project" .csproj)
+    code=$(cat "$work/$name.code")
+    p=$(count "$name" passed) f=$(count "$name" failed) t=$(count "$name" total) e=$(count "$name" executed)
+    p=${p:-0} f=${f:-0} s=$((${t:-0} - ${e:-0}))
+    # A run that broke off, or ran nothing, is a failure even where no test says so.
+    if [ "$code" -ne 0 ] && [ "$f" -eq 0 ]; then
+      f=1
+      other_failures+=("$name ran no test, or broke off with exit code $code.")
+    fi
+    printf '%8s  %-24s %4d passed, %d failed\n' "$(clock "$(cat "$work/$name.seconds")")" "$name" "$p" "$f"
+    passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
+    [ ! -e "$results/$name.trx" ] || files+=("$results/$name.trx")
+  done
+
+  if [ -z "$editing" ] && [ ${#files[@]} -gt 0 ]; then
+    printf '\nThe slowest tests:\n'
+    sed -n 's/.*<UnitTestResult .* testName="Actors\.\([^"]*\)".* duration="\([0-9:]*\).*/\2  \1/p' "${files[@]}" | sort -r | sed -n 1,10p | cut -c1-180
+  fi
+
+  # Each project printed its failures when it ended, which may be half an hour ago.
+  if [ "$failed" -gt 0 ] && [ -z "$editing" ]; then
+    printf '\nFailed:\n'
+    grep -h -A $((failed > 4 ? 8 : 72 / failed)) '^  Failed ' "$work"/Actors.*.log | cut -c1-300
+  fi
+
+  if [ "$skipped" -gt 0 ]; then
+    printf '\nSkipped:\n'
+    sed -n '/<UnitTestResult .*outcome="NotExecuted"/,/<\/UnitTestResult>/ { s/.* testName="\([^"]*\)".*/\1/p; s/.*<Message>\([^<]*\).*/    \1/p }' "${files[@]}"
+    if [ "${CI:-}" = true ]; then
+      echo "With CI=true, a skipped test counts as failed."
+      failed=$((failed + skipped)) skipped=0
+    fi
+  fi
+
+  # Few lines, because a CI service may show only the end.
+  if [ "$failed" -gt 0 ] && [ -z "$editing" ]; then
+    printf '\nIn short:\n'
+    awk -v most=$((failed > 6 ? 1 : 18 / failed - 2)) '
+      /^  Failed / { print; lines = 0; part = "message"; next }
+      /^  Stack Trace:/ { part = "stack"; next }
+      part == "message" && !/Error Message:/ && lines++ < most
+      part == "stack" && /\.Tests\/.*:line / { sub(/.* in /, "   at "); print; part = "" }' "$work"/Actors.*.log | cut -c1-300
+    [ ${#other_failures[@]} = 0 ] || printf '  %s\n' "${other_failures[@]}"
+  fi
+}
+
+print_what_was_left_out() {
+  [[ $tier == @(sdk|system) ]] || return 0
+  printf '\nLeft out:\n'
+  [ "$tier" = system ] || cat <<'TEXT'
+  tests/run -system   The tests that need root, containers, other programs or more time, with the analyzers and the check of the layout.
+                      It needs root, and installs Docker, PostgreSQL, Chromium, Wine and more with apt.
+TEXT
+  echo "  tests/run -long     Repetitions and random faults, which take hours. It needs the same as -system."
+}
