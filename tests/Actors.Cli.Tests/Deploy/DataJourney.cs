@@ -1,0 +1,59 @@
+using System.Globalization;
+using System.Text.Json.Nodes;
+using Actors.Testing;
+using Actors.Testing.Tiers;
+using Xunit.Abstractions;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>Each way to get the rows of a PostgreSQL back, once. The long tests repeat them with more faults.</summary>
+[Needs(Need.Root, Need.Engine, Need.Programs)]
+public sealed class DataJourney(BaseImage dotnet, ITestOutputHelper log) : StandbyCase(dotnet, log)
+{
+    [Fact]
+    public async Task Rows_return_with_a_restore_to_a_second_an_undo_and_a_takeover()
+    {
+        await DeployAsync();
+        await RestoreDroppedTableAsync();
+        await UndoDroppedColumnAsync();
+
+        var dead = MachineOf(await SettleAsync("the undo"));
+        await CutPowerAsync(dead);
+        await WaitAsync("the standby takes over", volume => MachineOf(volume) != dead);
+        await CheckOrdersAsync("the takeover");
+    }
+
+    private static bool CanBeRestoredToASecond(JsonNode volume) =>
+        volume["Data"]!["Operation"] is null && volume["Data"]!["Backups"]?.AsArray().FirstOrDefault()?["Wal"] is not null;
+
+    private async Task RestoreDroppedTableAsync()
+    {
+        await WaitAsync("the archive has its first backup", CanBeRestoredToASecond);
+        await CheckOrdersAsync("the first backup");
+        var kept = Orders.Written;
+        var time = DateTimeOffset.UtcNow.ToString("O", CultureInfo.InvariantCulture);
+        await App.PbmAsync(["db", "shell", "-c", "DROP TABLE tickets"]);
+
+        await App.PbmAsync($"volume restore -yes -to {time} desk--db");
+
+        GivenUp.UnionWith(Orders.Written.Except(kept));
+        await SettleAsync("the restore");
+    }
+
+    private async Task UndoDroppedColumnAsync()
+    {
+        var kept = Orders.Written;
+        App.AddMigration("1_DropText", DeskApp.DropText);
+        App.WriteCode("second", "author");
+        await App.PbmAsync("up -yes");
+        await WaitForSchemaAsync("second on 20260101000001_DropText");
+
+        await App.PbmAsync("undo -yes -data");
+
+        GivenUp.UnionWith(Orders.Written.Except(kept));
+        await WaitForSchemaAsync("first on 20260101000000_First");
+    }
+
+    private Task WaitForSchemaAsync(string expected) =>
+        Eventually.DespiteHttpErrors.BecomesAsync(() => App.ReadAsync("/schema"), schema => schema == expected, $"the site runs {expected}", Patience);
+}
