@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
 using Actors.Testing;
 using Xunit.Abstractions;
@@ -23,14 +24,12 @@ public sealed class UndoTests(BaseImage dotnet, ReleaseRegion region, ITestOutpu
         using var done = new CancellationTokenSource();
         var seen = WatchSchemaAsync(app, done.Token);
 
+        // Some steps take only a second, so the connections are opened before.
+        using var servers = Region.CreateClient();
+        await Task.WhenAll(Enumerable.Range(0, ContainerRegion.Machines).Select(machine => ReadStepAsync(servers, machine)));
         await app.PbmAsync("undo -yes -data -detach");
         foreach (var step in Steps[..4])
-        {
-            var leader = await Region.FindLeaderAsync();
-            var found = await WaitForReleaseAsync("desk", "UndoStep", now => Array.IndexOf(Steps, now) >= Array.IndexOf(Steps, step));
-            await Region.CrashAgentAsync(leader);
-            Log.WriteLine($"=== killed the leader node-{leader} at {found}");
-        }
+            await KillLeaderAtAsync(step, servers);
 
         Assert.Equal("Done", await WaitForReleaseAsync("desk", "UndoStep", step => step is "Done" or "Failed"));
         await Eventually.DespiteHttpErrors.BecomesAsync(() => app.ReadAsync("/schema"), schema => schema == Earlier, "the first version answers", Patience);
@@ -86,6 +85,52 @@ public sealed class UndoTests(BaseImage dotnet, ReleaseRegion region, ITestOutpu
         Assert.Equal("first on 20260101000001_Slow", await app.ReadAsync("/schema"));
         Assert.Equal([1], await app.ListAsync("/tickets"));
         await app.PbmAsync("stop notes");
+    }
+
+    /// <summary>Fails unless the leader dies in exactly this step.</summary>
+    private async Task KillLeaderAtAsync(string step, HttpClient servers)
+    {
+        using var search = new CancellationTokenSource(Patience);
+        var watches = Enumerable.Range(0, ContainerRegion.Machines).Select(machine => WaitUntilLeadingAsync(machine, step, servers, search.Token));
+        var leader = await await Task.WhenAny(watches);
+        await Region.Agent(leader).KillHardAsync();
+        await search.CancelAsync();
+
+        // Before they have elected another leader, the others show how far the dead one has come.
+        var known = await Task.WhenAll(ContainerRegion.Others(leader).Select(machine => ReadStepAsync(servers, machine)));
+        Log.WriteLine($"=== killed the leader node-{leader} at {step}; the others know of {string.Join(" and ", known)}");
+        Assert.Contains(known, found => found is not null);
+        Assert.All(known, found => Assert.True(Array.IndexOf(Steps, found) <= Array.IndexOf(Steps, step), $"The leader died at {found}, not at {step}."));
+        await Region.CrashAgentAsync(leader);
+    }
+
+    /// <returns>The machine, once it leads and has reached the step.</returns>
+    private async Task<int> WaitUntilLeadingAsync(int machine, string step, HttpClient servers, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            var found = await ReadStepAsync(servers, machine);
+            Assert.True(Array.IndexOf(Steps, found) <= Array.IndexOf(Steps, step), $"The undo has reached {found} before a leader was killed at {step}.");
+            var leader = found == step ? (string?)await TryGetAsync(servers, machine, "/v1/status/leader") : null;
+            if (leader?.Split(':')[0] == Region.Address(machine)) return machine;
+            await Task.Delay(TimeSpan.FromMilliseconds(50), cancellation);
+        }
+    }
+
+    private async Task<string?> ReadStepAsync(HttpClient servers, int machine) =>
+        (string?)(await TryGetAsync(servers, machine, "/v1/job/desk/release"))?["UndoStep"];
+
+    /// <returns>What one server knows, or null while it starts.</returns>
+    private async Task<JsonNode?> TryGetAsync(HttpClient servers, int machine, string route)
+    {
+        try
+        {
+            return JsonNode.Parse(await servers.GetStringAsync(new Uri($"https://{Region.Address(machine)}:4646{route}?stale")));
+        }
+        catch (HttpRequestException)
+        {
+            return null;
+        }
     }
 
     /// <returns>The pairs of code and schema that have answered.</returns>
