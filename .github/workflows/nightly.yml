@@ -23,11 +23,12 @@ jobs:
     timeout-minutes: 300
     # The tests make network namespaces, mounts, containers and machines of their own.
     container:
-      image: debian:trixie
+      # PostgreSQL 17.12 of Debian 13 marks columns with the option pg_attver, which 18.6 refuses in the tests of upgrades.
+      image: debian:bookworm
       options: --privileged
     steps:
       - name: Install git
-        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu76 bzip2
+        run: apt-get update && apt-get install -y --no-install-recommends git ca-certificates curl libicu72 bzip2
       - uses: actions/checkout@v5
         with:
           # The tests of upgrades build the last release.
