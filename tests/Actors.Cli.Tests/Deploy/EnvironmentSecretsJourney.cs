@@ -1,6 +1,9 @@
+using Actors.Testing.Tiers;
+
 namespace Actors.Cli.Tests.Deploy;
 
 /// <summary>The agent has no container engine, so nothing starts. The test reads the variable that the service would read.</summary>
+[Needs(Need.Time)]
 public sealed class EnvironmentSecretsJourney : TestCompose
 {
     private const string OfWeb = "nomad/jobs/shop/web";
