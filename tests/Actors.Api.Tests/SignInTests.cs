@@ -5,11 +5,13 @@ using System.Web;
 using Actors.Api.Tests.Hosting;
 using Actors.Server.Access;
 using Actors.Server.Variables;
+using Actors.Testing.Tiers;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Tests;
 
 /// <summary>Signing in with accounts of other systems.</summary>
+[Needs(Need.Time)]
 public sealed class SignInTests : IAsyncLifetime
 {
     private const string Redirect = "http://localhost:4649/oidc/callback";

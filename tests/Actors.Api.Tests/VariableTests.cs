@@ -6,12 +6,14 @@ using Actors.Server.Access;
 using Actors.Server.Identity;
 using Actors.Server.Variables;
 using Actors.State.Variables;
+using Actors.Testing.Tiers;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Actors.Api.Tests;
 
 /// <summary>Variables: encrypted, with check-and-set and locks.</summary>
+[Needs(Need.Time)]
 public sealed class VariableTests : IAsyncLifetime
 {
     private const string Path = "/v1/var/shared/database";

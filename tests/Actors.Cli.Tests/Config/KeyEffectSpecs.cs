@@ -3,6 +3,7 @@ using Actors.Agent.Configuration;
 using Actors.Drivers.Docker;
 using Actors.Hocon;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Cli.Tests.Config;
 
@@ -10,6 +11,7 @@ namespace Actors.Cli.Tests.Config;
 public sealed class KeyEffectSpecs
 {
     [Fact]
+    [Needs(Need.Time)]
     public async Task The_agent_names_the_keys_that_have_no_effect()
     {
         using var folder = new TemporaryFolder();

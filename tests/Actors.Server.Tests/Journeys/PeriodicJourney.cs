@@ -1,9 +1,11 @@
 using Actors.Contracts.Jobs;
 using Actors.Server.Tests.Hosting;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
+[Needs(Need.Time)]
 public sealed class PeriodicJourney
 {
     [Fact]

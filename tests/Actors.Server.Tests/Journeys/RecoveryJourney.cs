@@ -4,10 +4,12 @@ using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
+[Needs(Need.Time)]
 public sealed class RecoveryJourney
 {
     [Fact]

@@ -7,11 +7,13 @@ using Actors.Server.RegionLog;
 using Actors.Server.Storage;
 using Actors.Server.Tests.Hosting;
 using Actors.Server.Tests.Link;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Server.Tests.Journeys;
 
 /// <summary>Ordinary commands in an unusual order, each right after the other: others change the region between a decision and the log.</summary>
+[Needs(Need.Time)]
 public sealed class UnusualOrderJourney : IAsyncLifetime
 {
     private TestServer _server = null!;
