@@ -30,7 +30,7 @@ public static class ActorsExtensions
     {
         ArgumentException.ThrowIfNullOrEmpty(name);
         return Actors.Deploy.App.NameOf(name) == name
-            ? builder.With(settings => settings with { Name = name })
+            ? builder.With(settings => settings with { Name = name, FormerName = null })
             : throw new ArgumentException($"Found the job name \"{name}\", expected small letters, digits and dashes, such as \"{Actors.Deploy.App.NameOf(name)}\".", nameof(name));
     }
 

@@ -33,7 +33,7 @@ public sealed partial record App(AppKind Kind, string Path)
     private string Title => Kind == AppKind.Dotnet ? System.IO.Path.GetFileNameWithoutExtension(Path) : System.IO.Path.GetFileName(Folder);
 
     /// <summary>Like <see cref="NameOf"/>, but a text in another script gets a checksum for the letters that a name cannot have.</summary>
-    internal static string JobNameOf(string text)
+    public static string JobNameOf(string text)
     {
         if (text.Any(char.IsAsciiLetterOrDigit) && !OtherScript().IsMatch(text))
             return NameOf(text);

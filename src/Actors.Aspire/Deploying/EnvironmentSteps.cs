@@ -104,6 +104,8 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         using var api = Connect(context);
         if ((await api.AskAsync<JobFound>(new FindJob(Settings.Id), cancellation).ConfigureAwait(false)).Report is null)
         {
+            using var target = CreateTarget(context, api);
+            await Settings.CheckFormerNameAsync(target).ConfigureAwait(false);
             context.Summary.Add("Job", $"{Settings.Name} does not exist");
             return;
         }
@@ -128,6 +130,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         var driver = nodes.ContainerDriver
             ?? throw new DeployException($"The region at {target.Region.Address} has no ready node with Docker or Podman. To see why: pbm node status");
         await target.RememberJobAsync().ConfigureAwait(false);
+        await Settings.CheckFormerNameAsync(target).ConfigureAwait(false);
         _before = target.JobBefore;
         _hasReadRegion = true;
         environment.Settings = Settings with { Driver = driver, Architecture = nodes.RestrictionFor(driver) };

@@ -4,6 +4,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy;
+using Actors.Deploy.Deploying;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 using Microsoft.Extensions.Hosting;
@@ -13,6 +14,9 @@ namespace Actors.Aspire.Mapping;
 /// <summary>What an environment says about its job.</summary>
 internal sealed partial record JobSettings(string Name, string Namespace)
 {
+    /// <summary>The name that releases before 0.3 guessed, or null if it is the same or the user has chosen one.</summary>
+    public string? FormerName { get; init; }
+
     public string? OtlpEndpoint { get; init; }
 
     /// <summary>Null: as before, and true for a new job.</summary>
@@ -36,16 +40,34 @@ internal sealed partial record JobSettings(string Name, string Namespace)
     public static JobSettings Of(IDistributedApplicationBuilder builder, string environment)
     {
         var stage = builder.Environment.IsProduction() ? "" : builder.Environment.EnvironmentName;
+        var title = $"{AppHostSuffix().Replace(builder.Environment.ApplicationName, "")}-{environment}-{stage}";
+        var plainName = App.NameOf(title);
+        var needsChecksum = App.JobNameOf(title) != plainName;
+
+        // Without the prefix, its volumes would look like those of the former job.
         return new(
-            App.NameOf($"{AppHostSuffix().Replace(builder.Environment.ApplicationName, "")}-{environment}-{stage}"),
+            needsChecksum ? $"app-{App.JobNameOf(title)}" : plainName,
             builder.Configuration["NOMAD_NAMESPACE"] is { Length: > 0 } place ? place : JobId.DefaultNamespace)
         {
             Environment = stage.Length > 0 ? stage : null,
+            FormerName = needsChecksum ? plainName : null,
         };
     }
 
     /// <summary>Where the region stores the image of a resource. <c>pbm up</c> uses the same names.</summary>
     public string RepositoryOf(IResource resource) => $"{Namespace}/{Name}-{App.NameOf(resource.Name)}";
+
+    /// <exception cref="DeployException">The region may have this application under its former name.</exception>
+    public async Task CheckFormerNameAsync(DeployTarget target)
+    {
+        if (FormerName is not null && await target.MayExistAsAsync(FormerName, $"{FormerName}-").ConfigureAwait(false))
+        {
+            throw new DeployException(
+                $"The job of this application is {Name}, but the region may have it as {FormerName}. Nothing was changed. "
+                + $"To use that job with its volumes and secrets, call WithJobName(\"{FormerName}\") for this environment. "
+                + $"For a second job, call WithJobName(\"{Name}\").");
+        }
+    }
 
     [GeneratedRegex("AppHost$", RegexOptions.IgnoreCase)]
     private static partial Regex AppHostSuffix();

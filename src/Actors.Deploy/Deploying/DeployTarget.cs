@@ -141,6 +141,28 @@ public sealed class DeployTarget : IDisposable
 
     public void Dispose() => _work.Delete(recursive: true);
 
+    /// <summary>Whether this job is new, while the region may have a job or volumes under its former name.</summary>
+    public async Task<bool> MayExistAsAsync(string formerId, string volumePrefix)
+    {
+        if (formerId == JobId || JobBefore is not null)
+            return false;
+        return !MayReadJob || await FindJobAsync(formerId).ConfigureAwait(false) is not null || await HasVolumesAsync(volumePrefix).ConfigureAwait(false);
+    }
+
+    /// <summary>Whether the name of a volume begins so. A token that may not list volumes deploys none.</summary>
+    internal async Task<bool> HasVolumesAsync(string prefix)
+    {
+        try
+        {
+            var volumes = await Region.Volumes.ListAsync(Namespace, Cancellation).ConfigureAwait(false);
+            return volumes.Any(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
+        }
+        catch (ApiException e) when (e.IsForbidden)
+        {
+            return false;
+        }
+    }
+
     internal async Task<Job?> FindJobAsync(string id) => (await Region.Jobs.FindAsync(id, Namespace, Cancellation).ConfigureAwait(false))?.ToJob();
 
     /// <summary>None if the job is stopped or does not exist.</summary>

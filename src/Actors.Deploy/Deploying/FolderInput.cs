@@ -1,4 +1,3 @@
-using Actors.Connection.Answers;
 using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
 using Actors.JobSpec;
@@ -21,30 +20,12 @@ public abstract class FolderInput(DeployTarget target, App app, AppSettings sett
     protected async Task CheckFormerNameAsync(string formerName, string name)
     {
         var former = settings.JobId(formerName);
-        if (former == Target.JobId || Target.JobBefore is not null)
-            return;
-        var mayExist = !Target.MayReadJob || await Target.FindJobAsync(former).ConfigureAwait(false) is not null
-            || await HasVolumesAsync(ComposeJob.VolumePrefix(former, Target.Namespace)).ConfigureAwait(false);
-        if (mayExist)
+        if (await Target.MayExistAsAsync(former, ComposeJob.VolumePrefix(former, Target.Namespace)).ConfigureAwait(false))
         {
             throw new DeployException(
                 $"This application would become the job {Target.JobId}, but the region may have it as {former} already. Nothing was started. "
                 + $"To keep that job with its volumes and secrets, write name = \"{formerName}\" into {DeployFile.Name}. "
                 + $"For a second job, write name = \"{name}\" or any other.");
-        }
-    }
-
-    /// <summary>Whether the name of a volume begins so. A token that may not list volumes deploys none.</summary>
-    protected async Task<bool> HasVolumesAsync(string prefix)
-    {
-        try
-        {
-            var volumes = await Target.Region.Volumes.ListAsync(Target.Namespace, Target.Cancellation).ConfigureAwait(false);
-            return volumes.Any(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
-        }
-        catch (ApiException e) when (e.IsForbidden)
-        {
-            return false;
         }
     }
 

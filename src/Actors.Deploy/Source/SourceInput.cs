@@ -74,7 +74,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         if (OwnName == App.FormerName)
             return OwnName;
         var volume = ComposeJob.VolumePrefix(Target.JobId, Target.Namespace) + App.FormerName;
-        var hasUsedFolder = Target.JobBefore is not null || await HasVolumesAsync(volume).ConfigureAwait(false);
+        var hasUsedFolder = Target.JobBefore is not null || await Target.HasVolumesAsync(volume).ConfigureAwait(false);
         return hasUsedFolder ? App.FormerName : OwnName;
     }
 
