@@ -112,7 +112,7 @@ internal sealed class DeploymentMonitor(ApiClient api, CliContext cli, bool whol
         if (DeploymentDescriptions.FindRollback(deployment.StatusDescription) is { } version)
             cli.Out.WriteLine($"    The job returns to version {version} (auto_revert).");
         if (status == "failed")
-            cli.Out.WriteLine($"    For details: pbm why {Output.JobArgument(deployment.Namespace, deployment.JobId)}");
+            cli.Out.WriteLine(cli.QualifyHints($"    For details: pbm why {Output.JobArgument(deployment.Namespace, deployment.JobId)}"));
         cli.Out.Flush();
     }
 

@@ -22,7 +22,7 @@ internal static class Output
     /// <summary>A job as a command's argument, with its namespace where that is needed.</summary>
     public static string JobArgument(string ns, string id) => ShellWord.InNamespace(ns, id);
 
-    public static void Note(CliContext cli, string text) => cli.Out.WriteLine($"{cli.Paint(Paint.Yellow, "Note")}     {text}");
+    public static void Note(CliContext cli, string text) => cli.Out.WriteLine($"{cli.Paint(Paint.Yellow, "Note")}     {cli.QualifyHints(text)}");
 
     /// <summary>An id as long as wanted.</summary>
     public static string Id(string id, bool whole) => whole || id.Length <= ShortId ? id : id[..ShortId];
@@ -78,6 +78,7 @@ internal static class Output
     /// <summary>Tells a change: on a terminal as it is, elsewhere with its time, as in a log.</summary>
     public static void Say(CliContext cli, string text)
     {
+        text = cli.QualifyHints(text);
         cli.Out.WriteLine(cli.IsTerminal ? text : $"{Times.Show(cli.Time.GetUtcNow(), cli.Time)}: {text}");
         cli.Out.Flush();
     }

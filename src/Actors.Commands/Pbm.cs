@@ -144,7 +144,7 @@ internal static class Pbm
     // A plan that finds changes ends with 1, so its errors need another number, as Nomad has it.
     private static int ErrorCode(Command? command) => command?.Name is "job plan" ? 255 : 1;
 
-    private static void Complain(CliContext cli, string message) => cli.Error.WriteLine(cli.Paint(Paint.Red, "Error: ") + message);
+    private static void Complain(CliContext cli, string message) => cli.Error.WriteLine(cli.Paint(Paint.Red, "Error: ") + cli.QualifyHints(message));
 
     private static int Help(IReadOnlyList<string> words, CliContext cli)
     {

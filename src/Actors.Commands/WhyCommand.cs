@@ -37,7 +37,7 @@ internal static class WhyCommand
         if (Output.TryRaw(invocation, explanation))
             return 0;
         foreach (var line in explanation.Text)
-            await invocation.Cli.Out.WriteLineAsync(line).ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync(invocation.Cli.QualifyHints(line)).ConfigureAwait(false);
         return await NodesAsync(invocation, explanation).ConfigureAwait(false);
     }
 

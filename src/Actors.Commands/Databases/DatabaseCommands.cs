@@ -35,6 +35,7 @@ internal static class DatabaseCommands
     private static async Task<int> ShellAsync(DatabaseSession session)
     {
         var invocation = session.Invocation;
+        await session.Job.Api.ShowTargetAsync(session.Job.Namespace, invocation.Cancellation);
         string[] arguments = [.. invocation.Flags.List("c").SelectMany(statement => (string[])["-c", statement])];
         var command = PostgresCommands.Shell(await session.ChooseDatabaseAsync().ConfigureAwait(false), arguments);
 

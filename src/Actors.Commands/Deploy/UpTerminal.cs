@@ -43,9 +43,9 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
 
     public void ShowNote(string text) => Output.Note(_cli, text);
 
-    public void ShowWarning(string text) => _cli.Error.WriteLine($"Warning: {text}");
+    public void ShowWarning(string text) => _cli.Error.WriteLine(_cli.QualifyHints($"Warning: {text}"));
 
-    public void ShowError(ComposeFile file, Diagnostic error) => _cli.Error.WriteLine(file.Render(error, _cli.UseColor));
+    public void ShowError(ComposeFile file, Diagnostic error) => _cli.Error.WriteLine(_cli.QualifyHints(file.Render(error, _cli.UseColor)));
 
     public void ShowReport(AppReport report)
     {
@@ -103,7 +103,7 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
             var addresses = string.Join(", ", group.Addresses);
             cli.Out.WriteLine($"{MarkOf(cli, group.Reach)} {group.Name.PadRight(names)}  {group.Instances.PadRight(counts)}  {addresses}".TrimEnd());
             foreach (var problem in group.Problems)
-                cli.Out.WriteLine($"    {problem}");
+                cli.Out.WriteLine(cli.QualifyHints($"    {problem}"));
         }
 
         if (result.SchemaNote.Length > 0)

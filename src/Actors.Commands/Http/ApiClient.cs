@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Actors.Commands.CommandLine;
+using Actors.Commands.Targets;
 using Actors.Commands.Terminal;
 using Actors.Connection;
 using Actors.Contracts;
@@ -26,6 +27,7 @@ internal sealed class ApiClient : RegionClient
         Namespace = invocation.Setting("namespace");
         (_notices, _context) = (invocation.Cli.Error, invocation.Context);
         JobOfFolder = invocation.Folder?.Job;
+        invocation.Cli.ContextOfHints = CommandHints.FindContext(invocation);
         UseTokenOf(invocation.Cli);
         if (Connection.HasOwnAuthority)
             invocation.Cli.OnOwnAuthority?.Invoke();

@@ -38,7 +38,8 @@ internal static class IngressMaintenanceCommand
         var page = flags.Text("page") is { } file ? await JobSource.ReadAsync(invocation, file, hasComments: false).ConfigureAwait(false) : "";
         var maintenance = await api.Ingress.BeginMaintenanceAsync(job, page, flags.List("allow"), jobNamespace, invocation.Cancellation).ConfigureAwait(false);
         await output.WriteLineAsync($"Maintenance page is shown at {string.Join(", ", maintenance.Urls)}").ConfigureAwait(false);
-        await output.WriteLineAsync($"To end it: pbm ingress maintenance -off {ShellWord.InNamespace(jobNamespace, job)}").ConfigureAwait(false);
+        var hint = $"To end it: pbm ingress maintenance -off {ShellWord.InNamespace(jobNamespace, job)}";
+        await output.WriteLineAsync(invocation.Cli.QualifyHints(hint)).ConfigureAwait(false);
         return 0;
     }
 }

@@ -53,9 +53,11 @@ internal sealed record LoadedJob(Job Job, string Text, bool IsJson, IReadOnlyDic
     /// <summary>The region that the command line names, or else the file; null: the agent's own.</summary>
     public string? RegionOf(Invocation invocation) => invocation.Setting("region") ?? (Job.Region is { Length: > 0 } and not "global" ? Job.Region : null);
 
-    /// <summary>The flags about variables as they were given, for a command to paste.</summary>
+    /// <summary>The flags about the target and variables as they were given, for a command to paste.</summary>
     public IEnumerable<string> RepeatFlags(Invocation invocation) =>
     [
+        .. ((string[])["address", "context", "region", "namespace"]).Where(invocation.Flags.Has)
+            .Select(name => $"-{name} {ShellWord.Quote(invocation.Flags.Text(name)!)}"),
         .. invocation.Flags.List("var").Select(variable => $"-var='{variable}'"),
         .. invocation.Flags.List("var-file").Select(file => $"-var-file='{file}'"),
     ];

@@ -80,7 +80,7 @@ internal static class JobStatusCommand
     private static async Task ShowHealthAsync(Invocation invocation, IEnumerable<string> lines)
     {
         if (string.Join('\n', lines) is { Length: > 0 } text)
-            await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Health")}\n{text}").ConfigureAwait(false);
+            await invocation.Cli.Out.WriteLineAsync($"\n{Output.Heading(invocation, "Health")}\n{invocation.Cli.QualifyHints(text)}").ConfigureAwait(false);
     }
 
     // A parent has no allocations of its own: what it launched takes their place.

@@ -36,7 +36,7 @@ internal static class DoctorCommand
             lines.Add($"{cli.Paint(Paint.Red, "✗")} The region has no nodes.\n  Start an agent with -client.");
         else if (exitCode == 0)
             lines.Add($"{cli.Paint(Paint.Green, "✓")} All nodes ({answer.Nodes}) are ready, and none reports a problem.");
-        await cli.Out.WriteLineAsync(string.Join('\n', lines)).ConfigureAwait(false);
+        await cli.Out.WriteLineAsync(cli.QualifyHints(string.Join('\n', lines))).ConfigureAwait(false);
         return exitCode;
     }
 

@@ -45,7 +45,8 @@ internal static class RemoveCommand
         await api.Jobs.StopAsync(job.Id, new StopRequest { Purge = true }, job.Namespace, cancellation).ConfigureAwait(false);
         var lost = parts.Volumes.Where(volume => volume is { CanBackUp: false, HasBackup: false }).Select(volume => volume.Name).ToList();
         var restorable = lost.Count == 0 ? "its data" : $"its data, except for {string.Join(", ", lost)},";
-        invocation.Cli.Out.WriteLine($"Removed {job.Id}. For 7 days, this brings {restorable} back: pbm remove -restore {job.Argument}");
+        invocation.Cli.Out.WriteLine(
+            invocation.Cli.QualifyHints($"Removed {job.Id}. For 7 days, this brings {restorable} back: pbm remove -restore {job.Argument}"));
         return 0;
     }
 

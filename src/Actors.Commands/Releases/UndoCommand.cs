@@ -60,7 +60,7 @@ internal static class UndoCommand
         foreach (var topic in plan.Lines.GroupBy(line => line.Topic))
         {
             foreach (var (index, line) in topic.Index())
-                invocation.Cli.Out.WriteLine($"{(index == 0 ? topic.Key : ""),-9}{line.Text}");
+                invocation.Cli.Out.WriteLine($"{(index == 0 ? topic.Key : ""),-9}{invocation.Cli.QualifyHints(line.Text)}");
         }
 
         if (plan.Obstacle.Length > 0)

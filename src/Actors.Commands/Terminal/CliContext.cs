@@ -1,4 +1,5 @@
 using System.Collections;
+using Actors.Commands.Targets;
 using Actors.Connection;
 
 namespace Actors.Commands.Terminal;
@@ -63,6 +64,9 @@ internal sealed class CliContext
     /// <summary>Called before a connection that trusts only the CA of its region.</summary>
     public Action? OnOwnAuthority { get; set; }
 
+    /// <summary>The context that suggested commands name, or null for none.</summary>
+    public string? ContextOfHints { get; set; }
+
     /// <summary>The process's own streams and environment.</summary>
     public static CliContext OfProcess(IAgentCode? agentCode)
     {
@@ -98,6 +102,9 @@ internal sealed class CliContext
 
     /// <summary>A path as the caller means it.</summary>
     public string FullPath(string path) => Path.GetFullPath(path, WorkingDirectory);
+
+    /// <summary>Adds the context to the commands that a message suggests. Not for data, such as logs or JSON.</summary>
+    public string QualifyHints(string message) => ContextOfHints is null ? message : CommandHints.AddContext(message, ContextOfHints);
 
     /// <summary>The text in a colour, when colours are wanted.</summary>
     public string Paint(Paint paint, string text) => UseColor ? $"\e[{(int)paint}m{text}\e[0m" : text;

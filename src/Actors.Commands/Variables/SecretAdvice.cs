@@ -19,7 +19,7 @@ internal static class SecretAdvice
             var readers = new SecretReaders(job, path, new SecretRecord(record));
             if (readers.DescribeUnread(keys) is { } unread)
                 invocation.Cli.Error.WriteLine($"Warning: {unread}");
-            if (readers.DescribeWaiting(keys) is { } waiting)
+            if (readers.DescribeWaiting(keys, invocation.Flags.Text("env")) is { } waiting)
                 invocation.Cli.Error.WriteLine(waiting);
         }
         catch (Exception e) when (e is ApiException or CommandFailedException)

@@ -62,6 +62,7 @@ internal static class VarCommands
         if (invocation.Cli.IsTerminal || invocation.Flags.IsOn("verbose"))
             await invocation.Cli.Error.WriteLineAsync($"{verb} variable \"{spec.Path}\" with modify index {written.ModifyIndex}").ConfigureAwait(false);
         await VariableView.WriteAsync(invocation, written, "none").ConfigureAwait(false);
+        await SecretAdvice.ShowAsync(invocation, api, spec.Path, jobNamespace, [.. spec.Items.Keys]);
         return 0;
     }
 

@@ -16,9 +16,9 @@ internal static class VolumeDataView
     public static void WarnOfProblems(CliContext cli, IReadOnlyList<ApiVolumeStatus> volumes)
     {
         foreach (var volume in volumes.Where(volume => volume.DataProblem.Length > 0))
-            cli.Error.WriteLine($"\nWarning: {volume.DataProblem}.");
+            cli.Error.WriteLine(cli.QualifyHints($"\nWarning: {volume.DataProblem}."));
         foreach (var alike in volumes.GroupBy(volume => volume.BackupProblem, volume => volume.Name).Where(alike => alike.Key.Length > 0))
-            cli.Error.WriteLine($"\nWarning for volume {string.Join(", ", alike)}: {alike.Key}.");
+            cli.Error.WriteLine(cli.QualifyHints($"\nWarning for volume {string.Join(", ", alike)}: {alike.Key}."));
     }
 
     public static void ShowStandbys(Invocation invocation, IEnumerable<ApiVolumeStatus> volumes)
@@ -31,7 +31,7 @@ internal static class VolumeDataView
     {
         var texts = volumes.SelectMany(volume => (string[])[volume.Progress, volume.Obstacle]).Except(volumes.Select(volume => volume.DataProblem));
         foreach (var text in texts.Where(text => text != ""))
-            cli.Error.WriteLine($"\n{text}.");
+            cli.Error.WriteLine(cli.QualifyHints($"\n{text}."));
         WarnOfProblems(cli, volumes);
     }
 

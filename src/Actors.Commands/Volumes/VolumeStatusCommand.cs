@@ -36,7 +36,7 @@ internal static class VolumeStatusCommand
         await invocation.Cli.Out.WriteLineAsync(VolumeView.Whole(invocation, volume)).ConfigureAwait(false);
         var data = await api.Volumes.ListStatusAsync(volume.Namespace, invocation.Cancellation, volume.Id).ConfigureAwait(false);
         foreach (var status in data)
-            invocation.Cli.Out.WriteLine(VolumeDataView.Whole(invocation, status));
+            invocation.Cli.Out.WriteLine(invocation.Cli.QualifyHints(VolumeDataView.Whole(invocation, status)));
         VolumeDataView.Warn(invocation.Cli, data);
         return 0;
     }

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Jobs;
 
@@ -26,10 +27,11 @@ public sealed partial class SecretReaders(Job job, string path, SecretRecord rec
     }
 
     /// <returns>A note about the items that arrive only with a deployment, or null if there are none.</returns>
-    public string? DescribeWaiting(IEnumerable<string> keys)
+    public string? DescribeWaiting(IEnumerable<string> keys, string? environment)
     {
         var waiting = Join(keys.Where(key => IsComposeVariable(key) || (IsCompose && !IsOfJob && record.Lists(path, key))));
-        return waiting.Length == 0 ? null : $"To give {waiting} to the running services, deploy again with pbm up.";
+        var command = environment is null ? "pbm up" : $"pbm up -env {ShellWord.Quote(environment)}";
+        return waiting.Length == 0 ? null : $"To give {waiting} to the running services, deploy again with {command}.";
     }
 
     private static string Join(IEnumerable<string> keys) => string.Join(", ", keys.Order(StringComparer.Ordinal));

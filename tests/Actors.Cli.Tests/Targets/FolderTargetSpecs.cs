@@ -1,3 +1,5 @@
+using Actors.Deploy.Compose;
+
 namespace Actors.Cli.Tests.Targets;
 
 public sealed class FolderTargetSpecs : TwoRegions
@@ -140,6 +142,9 @@ public sealed class FolderTargetSpecs : TwoRegions
     [Fact]
     public async Task The_flags_of_a_command_do_not_choose_the_compose_file()
     {
+        // Without the job, there is nothing to follow.
+        Prod.Answers("/v1/jobs", "[]").Answers("/v1/job/shop", "job not found", 404);
+
         await RunAsync("logs -f");
 
         Assert.Contains("GET /v1/jobs?prefix=shop", Prod.Asked);
@@ -164,6 +169,42 @@ public sealed class FolderTargetSpecs : TwoRegions
 
         Prod.Answers("/v1/namespaces", """[{"Name":"default"},{"Name":"staging"}]""");
         Assert.StartsWith("Context  prod\nNamespace  default\n", (await RunAsync(line)).Error);
+    }
+
+    [Fact]
+    public async Task The_command_that_runs_a_plan_has_its_target()
+    {
+        Write("job.hcl", JobFile(""));
+        Test.Answers("/v1/job/shop/plan", """{"JobModifyIndex":7}""");
+
+        var run = await RunAsync("plan -context test -namespace staging job.hcl");
+
+        Assert.Contains("pbm job run -check-index 7 -context test -namespace staging job.hcl", run.Output);
+    }
+
+    [Theory]
+    [InlineData("-env staging", "pbm exec -context test -namespace staging shop")]
+    [InlineData("-env production", "pbm exec shop")]
+    public async Task A_hint_names_its_context_unless_that_is_the_current_one(string flags, string hint) =>
+        Assert.Contains(hint, (await RunAsync($"db shell {flags}")).Error);
+
+    [Theory]
+    [InlineData("set")]
+    [InlineData("put")]
+    public async Task Setting_a_secret_warns_if_no_service_reads_it(string verb)
+    {
+        Test.Answers("/v1/var/nomad/jobs/shop", """{"Path":"nomad/jobs/shop","Items":{}}""");
+
+        Assert.Contains("No service of job \"shop\" reads KEY", (await RunAsync($"var {verb} -env staging nomad/jobs/shop KEY=1")).Error);
+    }
+
+    [Fact]
+    public async Task A_secret_of_an_environment_asks_for_a_deployment_of_that_environment()
+    {
+        var job = $$"""{ "ID": "shop", "TaskGroups": [{ "Name": "web", "Tasks": [{ "Name": "web", "Meta": { "{{ComposeJob.SecretsVersion}}": "1" } }] }] }""";
+        Test.Answers("/v1/job/shop", job).Answers("/v1/var/nomad/jobs/shop", """{"Path":"nomad/jobs/shop","Items":{}}""");
+
+        Assert.Contains("pbm up -env staging", (await RunAsync("var set -env staging nomad/jobs/shop KEY=1")).Error);
     }
 
     private static string JobFile(string setting) => $$"""
