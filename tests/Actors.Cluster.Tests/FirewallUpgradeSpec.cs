@@ -6,7 +6,7 @@ using Xunit.Abstractions;
 namespace Actors.Cluster.Tests;
 
 /// <summary>An upgrade neither closes nor opens a port to machines outside the region. The test is such a machine.</summary>
-[Needs(Need.Root, Need.Programs, Need.Builds)]
+[Needs(Need.Root, Need.Programs, Need.Builds, Need.Night)]
 public sealed class FirewallUpgradeSpec(ITestOutputHelper output) : IAsyncLifetime
 {
     private const string Job = """

@@ -84,6 +84,7 @@ public sealed class MembershipSpec(ITestOutputHelper output)
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task After_all_servers_were_killed_any_two_of_them_continue()
     {
         await using var region = await RunningRegion.StartAsync(output);

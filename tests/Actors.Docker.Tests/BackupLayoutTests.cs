@@ -12,6 +12,7 @@ public sealed class BackupLayoutTests(ITestOutputHelper output)
     private const string Rows = "the rows of the backup";
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task Three_servers_restore_from_the_intact_copy_of_each_file_and_repair_the_damaged_ones()
     {
         await using var region = new VolumeRegion(isReplicated: true, output.WriteLine);

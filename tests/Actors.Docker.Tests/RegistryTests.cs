@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 using Xunit;
 
 namespace Actors.Docker.Tests;
@@ -87,6 +88,7 @@ public sealed class RegistryTests
     }
 
     [Fact]
+    [Needs(Need.Night)]
     public async Task Nodes_pull_without_a_certificate_where_callers_need_one()
     {
         using var folder = new TemporaryFolder("certificates-");

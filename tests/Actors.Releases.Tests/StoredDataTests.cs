@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Actors.Testing;
+using Actors.Testing.Tiers;
 
 namespace Actors.Releases.Tests;
 
@@ -9,17 +10,22 @@ public sealed class StoredDataTests
     private const int PortsOfOpen = 30;
 
     [Theory]
+    [InlineData("7e0c7016", "raft")]
+    [InlineData("7e0c7016", "region")]
+    [InlineData("7173723f", "raft")]
+    [InlineData("7173723f", "region")]
+    [Needs(Need.Night)]
+    public Task The_Raft_log_of_a_release_between_the_first_and_the_last_opens_whole(string release, string form) =>
+        Data_of_a_release_opens_whole(release, form);
+
+    [Theory]
     [InlineData("fb573ba7", "single")]
     [InlineData("fb573ba7", "raft")]
     [InlineData("fb573ba7", "region")]
     [InlineData("fb573ba7", "snapshot")]
     [InlineData("7e0c7016", "single")]
-    [InlineData("7e0c7016", "raft")]
-    [InlineData("7e0c7016", "region")]
     [InlineData("7e0c7016", "snapshot")]
     [InlineData("7173723f", "single")]
-    [InlineData("7173723f", "raft")]
-    [InlineData("7173723f", "region")]
     [InlineData("7173723f", "snapshot")]
     [InlineData("7173723f", "recovered")]
     [InlineData("0ac3f821", "single")]

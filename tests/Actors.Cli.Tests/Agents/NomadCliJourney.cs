@@ -95,6 +95,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
     }
 
     [CondaFact("nomad")]
+    [Needs(Need.Night)]
     public async Task It_signs_in_with_a_signed_token_of_another_system()
     {
         await BootstrapAsync();
@@ -150,6 +151,7 @@ public sealed class NomadCliJourney : IAsyncLifetime
     }
 
     [CondaFact("nomad")]
+    [Needs(Need.Night)]
     public async Task It_saves_the_state_drains_an_empty_node_and_deletes_what_is_gone()
     {
         await BootstrapAsync();

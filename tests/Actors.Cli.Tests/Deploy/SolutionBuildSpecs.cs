@@ -18,7 +18,7 @@ public sealed class SolutionBuildSpecs : IDisposable
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task A_program_for_windows_with_several_frameworks_is_built_for_the_nodes_and_the_other_projects_are_not_restored()
     {
         const string Program = "<OutputType>Exe</OutputType>";

@@ -111,7 +111,7 @@ public sealed class StorageCheckTests : IDisposable
     }
 
     [Fact]
-    [Needs(Need.Time)]
+    [Needs(Need.Night)]
     public async Task A_killed_server_never_raises_a_false_alarm()
     {
         for (var round = 0; round < 6; round++)
