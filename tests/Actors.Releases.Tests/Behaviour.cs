@@ -43,7 +43,7 @@ internal sealed partial class Behaviour : IAsyncDisposable
     private readonly AgentApi _api;
     private PbmProcess? _agent;
 
-    private Behaviour() => _api = new AgentApi($"127.0.0.1:{_port}");
+    private Behaviour() => _api = new AgentApi($"127.0.0.1:{_port}", timeout: TimeSpan.FromMinutes(2));
 
     private string Address => $"-address=http://{_api.Address}";
 

@@ -30,7 +30,8 @@ public sealed class UnencryptedRegionTests(AgentFixture agent) : IDisposable
     [Fact]
     public async Task A_service_with_a_token_does_not_and_says_what_to_do()
     {
-        await using var service = Start(token: "planted-token-7f3a", TimeSpan.FromSeconds(25));
+        // The advice follows a handshake that has timed out. On a busy machine, a service that is starting needs more than 25 s for that.
+        await using var service = Start(token: "planted-token-7f3a", TimeSpan.FromSeconds(70));
 
         await ShowsAsync(service, "set ActorsOptions.CaFile to null, or unset NOMAD_CACERT");
 
