@@ -21,7 +21,9 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
     public static async Task<SourceOrigin> FindAsync(string folder, Func<string, string?> variable, CancellationToken cancellation)
     {
         var user = UserVariables.Select(variable).FirstOrDefault(name => !string.IsNullOrEmpty(name));
-        var changes = GitAsync(folder, cancellation, "status", "--porcelain", "--", ".");
+
+        // A git that is killed at its time limit would leave its lock of the index behind, and the user could not commit any more.
+        var changes = GitAsync(folder, cancellation, "--no-optional-locks", "status", "--porcelain", "--", ".");
         var commit = await GitAsync(folder, cancellation, "log", "-1", "--format=%h %s").ConfigureAwait(false);
         var isChanged = await changes.ConfigureAwait(false) is { Length: > 0 };
         return new SourceOrigin(commit is { Length: > 0 } ? commit + (isChanged ? WithChanges : "") : null, user ?? Environment.UserName, IsForUser: user is not null);
