@@ -78,7 +78,7 @@ public sealed class PluginLoadTests : IDisposable
     public async Task All_programs_of_a_directory_are_plugins_and_its_other_files_are_not()
     {
         File.WriteAllText(Path.Combine(_directory, "README"), "not a program");
-        Program("script", $"exec {Sample}");
+        Program("script", $"exec \"{Sample}\"");
         var options = new Dictionary<string, JsonObject> { ["script"] = new() { ["shell"] = "/bin/bash" } };
 
         var drivers = await PluginDriver.LoadAllAsync(_directory, new PluginSettings(options), Path.Combine(_directory, "state"), PatientClock.Instance, Soon);

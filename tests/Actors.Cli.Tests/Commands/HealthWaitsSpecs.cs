@@ -16,7 +16,7 @@ public sealed class HealthWaitsSpecs
 
         Assert.Equal(
             "Group \"app\": 1 running allocation is not healthy yet: waiting for check \"alive\" (http, port http /health) to pass (for 10s); it fails at 2100-01-01T00:10:00Z",
-            Assert.Single(HealthWaits.Lines(job, Deployment, [Allocation("running")], TimeProvider.System)));
+            Assert.Single(HealthWaits.Lines(job, Deployment, [Allocation("running")], new FakeTimeProvider(PbmRun.Now))));
     }
 
     [Theory]
