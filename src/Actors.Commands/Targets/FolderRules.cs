@@ -8,7 +8,7 @@ internal enum FolderRule
     /// <summary>Does nothing, and names both. Scripts may rely on the one, and people may mean the other.</summary>
     Refuse,
 
-    /// <summary>Uses those of the folder.</summary>
+    /// <summary>Uses the namespace and the context of the folder.</summary>
     Follow,
 
     /// <summary>Uses the folder's namespace, and refuses if the contexts differ.</summary>

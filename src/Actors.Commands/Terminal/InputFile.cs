@@ -15,7 +15,7 @@ internal sealed class InputFile : IDisposable
         _temporary = temporary;
     }
 
-    /// <summary>What messages call it.</summary>
+    /// <summary>The name of the input in messages.</summary>
     public string Name { get; }
 
     public string FullPath => _temporary is null ? Name : Path.Combine(_temporary.FullName, "input");

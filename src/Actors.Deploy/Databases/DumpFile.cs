@@ -6,7 +6,7 @@ using System.Text.RegularExpressions;
 namespace Actors.Deploy.Databases;
 
 /// <summary>A dump of one database of PostgreSQL: an archive of <c>pg_dump -Fc</c> or SQL text, either of them also gzipped.</summary>
-/// <param name="Name">What messages call it.</param>
+/// <param name="Name">The name of the input in messages.</param>
 /// <param name="Roles">Those that the text names as owners or in grants.</param>
 public sealed partial record DumpFile(string Path, string Name, bool IsArchive, IReadOnlyList<string> Roles)
 {
