@@ -45,6 +45,8 @@ internal sealed class Target(ServiceRegistration registration, ProxySettings set
     /// <summary>Sends requests to this instance only: when it leaves, its connections are closed, by which its node knows that it can be stopped.</summary>
     public HttpMessageInvoker Client => LazyInitializer.EnsureInitialized(ref _client, () => NewClient(isKept: true));
 
+    public AbandonedRequests Abandoned { get; } = new();
+
     public bool HasLeft => _left.IsCancellationRequested;
 
     public CancellationToken Left => _left.Token;

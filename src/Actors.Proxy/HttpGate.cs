@@ -149,6 +149,7 @@ internal sealed partial class HttpGate
             }
 
             target.Begin();
+            var sent = Stopwatch.GetTimestamp();
             ForwarderError error;
             try
             {
@@ -159,6 +160,7 @@ internal sealed partial class HttpGate
                 target.End();
             }
 
+            RecordEnd(context, route, target, error, Stopwatch.GetElapsedTime(sent));
             if (error == ForwarderError.None || context.Response.HasStarted || context.RequestAborted.IsCancellationRequested) return target;
             var problem = context.Features.Get<IForwarderErrorFeature>()?.Exception;
             var isUnsent = IsUnsent(problem);
@@ -181,6 +183,14 @@ internal sealed partial class HttpGate
             await AnswerAsync(context, context.Response.StatusCode, $"{RequestTarget.HostOf(context.Request)} did not answer. Try again in a moment.").ConfigureAwait(false);
             return target;
         }
+    }
+
+    private static void RecordEnd(HttpContext context, Route route, Target target, ForwarderError error, TimeSpan elapsed)
+    {
+        if (error == ForwarderError.None)
+            target.Abandoned.RecordAnswer(context, elapsed);
+        else if (context.RequestAborted.IsCancellationRequested && !context.Response.HasStarted)
+            context.Response.StatusCode = target.Abandoned.StatusOf(context.Request, error, elapsed, route.Rule.IdleTimeout);
     }
 
     private Task AnswerUnavailableAsync(HttpContext context, Route route)
