@@ -18,6 +18,9 @@ public sealed record JobClaim(string Namespace, string Job, IReadOnlyList<Claime
     /// <summary>Its services that pause when they are replaced, because they write to a volume. The ingress holds requests meanwhile. Null: none.</summary>
     public IReadOnlyList<string>? Held { get; init; }
 
+    /// <summary>Until then, all its services count as <see cref="Held"/>, because somebody restarts instances. Null: nobody does.</summary>
+    public DateTimeOffset? HeldUntil { get; init; }
+
     /// <summary>Until then, its HTTP requests wait at the ingress. Null: they do not.</summary>
     public DateTimeOffset? PausedUntil { get; init; }
 

@@ -144,7 +144,7 @@ internal sealed class ProxyTables
     private Dictionary<JobService, long?> FindHeld(Dictionary<ServiceId, Target[]> targets)
     {
         var held = new Dictionary<JobService, long?>();
-        foreach (var (claim, name) in _claims.SelectMany(claim => claim.Held ?? [], (claim, name) => (claim, name)))
+        foreach (var (claim, name) in _claims.SelectMany(HeldBy, (claim, name) => (claim, name)))
         {
             var service = new JobService(claim.Namespace, claim.Job, name);
             var ready = targets.GetValueOrDefault(new ServiceId(claim.Namespace, name), []);
@@ -153,6 +153,9 @@ internal sealed class ProxyTables
         }
 
         return held;
+
+        static IEnumerable<string> HeldBy(JobClaim claim) =>
+            claim.HeldUntil > DateTimeOffset.UtcNow ? claim.Services.Select(service => service.Name) : claim.Held ?? [];
     }
 
     private Dictionary<(ServiceId Service, string Job), ServiceMeter> Meters() => _known

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
+using Actors.Api.Endpoints;
 using Actors.Api.Http;
 using Actors.Api.Jobs;
 using Actors.Api.Models;
@@ -71,6 +72,7 @@ internal static class Changes
     {
         var running = visit.State.AllocationsOfJob(job.Id).Where(a => a.ClientStatus == AllocationClientStatus.Running && a.DesiredStatus == AllocationDesiredStatus.Run).ToList();
         if (running.Count == 0) throw ApiException.BadRequest($"No allocation of {job.Id.Id} is running.");
+        await AllocationEndpoints.AnnounceRestartAsync(visit.Api, job.Id);
         var problems = new ConcurrentQueue<string>();
         await Parallel.ForEachAsync(running, new ParallelOptions { MaxDegreeOfParallelism = MaxCalls, CancellationToken = visit.Api.Aborted }, async (allocation, _) =>
         {
@@ -144,9 +146,11 @@ internal static class Changes
         switch (change)
         {
             case "stop":
+                await AllocationEndpoints.AnnounceRestartAsync(visit.Api, allocation.JobId);
                 await visit.Api.SendAnyAsync(new StopAllocation(visit.Api.NewCommand(), allocation.NodeId, allocation.Id));
                 break;
             case "restart":
+                await AllocationEndpoints.AnnounceRestartAsync(visit.Api, allocation.JobId);
                 await RestartAsync(visit, allocation, inTurn: false);
                 break;
             default:

@@ -5,7 +5,6 @@ using Actors.Api.Sizing;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server.Scaling;
 using Actors.Server.Usage;
@@ -120,11 +119,11 @@ internal static class Routes
             ["timeline"] => Page.Of<JobTimelinePage>($"{name} timeline", Sections.Jobs, new JobTimelineModel(JobHeadModel.Of(visit.State, job, "timeline", visit.Now), Timeline(visit, History.OfJob(visit.State, job))), watches),
             ["definition"] => Page.Of<DefinitionPage>($"{name} definition", Sections.Jobs, DefinitionModel.Of(visit.State, job, visit.Now), watches[0]),
             ["allocations"] => Page.Of<JobAllocationsPage>($"{name} allocations", Sections.Jobs, JobAllocations(visit, job), watches),
-            ["stop"] => Page.Of<ConfirmPage>($"Stop {name}", Sections.Jobs, StopOf(visit.State, job)),
+            ["stop"] => Page.Of<ConfirmPage>($"Stop {name}", Sections.Jobs, JobQuestions.Stop(visit.State, job)),
             ["scale"] when ScaleOf(visit, job) is { } confirm => Page.Of<ConfirmPage>($"Scale {name}", Sections.Jobs, confirm),
-            ["restart"] => Page.Of<ConfirmPage>($"Restart {name}", Sections.Jobs, RestartOf(visit.State, job)),
+            ["restart"] => Page.Of<ConfirmPage>($"Restart {name}", Sections.Jobs, JobQuestions.Restart(visit.State, job)),
             ["undo"] => Page.Of<UndoPage>($"Undo {name}", Sections.Jobs, UndoPageModel.Of(job.Id, visit.Releases.PlanUndo(visit.State, job))),
-            ["purge"] => Page.Of<ConfirmPage>($"Remove {name}", Sections.Jobs, new Confirm($"Remove {name}?", "Its versions, history and logs are deleted, too.", new ActionButton($"Remove {name}", Links.Job(job.Id, "purge"), true), Links.Job(job.Id))),
+            ["purge"] => Page.Of<ConfirmPage>($"Remove {name}", Sections.Jobs, JobQuestions.Remove(job)),
 
             // Nomad's address for a group.
             [] or [_] => Page.Of<JobPage>(name, Sections.Jobs, await JobModelAsync(visit, job), watches) with { Every = SecondsBetweenCharts },
@@ -145,26 +144,11 @@ internal static class Routes
         return new JobAllocationsModel(JobHeadModel.Of(visit.State, job, "allocations", visit.Now), group, AllocationsModel.Of(visit.State.AllocationsOfJob(job.Id).Where(a => group.Length == 0 || a.TaskGroup == group), PageNumber(visit), visit.Now));
     }
 
-    private static Confirm StopOf(RegionState state, JobState job)
-    {
-        var live = state.AllocationsOfJob(job.Id).Where(a => !a.Terminal).ToList();
-        var text = live.Count == 0 ? "It has no running allocations." : $"This stops {Format.Count(live.Count, "allocation")} on {Format.Count(live.Select(a => a.NodeId).Distinct().Count(), "node")}. It can be started again.";
-        return new Confirm($"Stop {job.Id.Id}?", text, new ActionButton($"Stop {job.Id.Id}", Links.Job(job.Id, "stop"), true), Links.Job(job.Id));
-    }
-
     private static Confirm? ScaleOf(PageRequest visit, JobState job)
     {
         if (job.Job.GroupNamed(visit.Query("group")) is not { } group || Number(visit, "count") is not ({ } count and <= int.MaxValue)) return null;
-        var text = VolumeWriters.DescribeSharing(job.Job, group with { Count = (int)count }) ?? "";
-        var button = new ActionButton($"Scale {group.Name}", Links.Job(job.Id, "scale"), true);
-        return new Confirm($"Scale {group.Name} to {count}?", text, button, Links.Job(job.Id)) { Fields = [("group", group.Name), ("count", $"{count}")] };
+        return JobQuestions.Scale(job, group, (int)count);
     }
-
-    private static Confirm RestartOf(RegionState state, JobState job) => new(
-        $"Restart {job.Id.Id}?",
-        $"This restarts the tasks of {Format.Count(state.AllocationsOfJob(job.Id).Count(a => !a.Terminal), "allocation")} on their nodes, one after another as in an update, so that the service stays available.",
-        new ActionButton($"Restart {job.Id.Id}", Links.Job(job.Id, "restart"), true),
-        Links.Job(job.Id));
 
     private static async Task<Page> WhyAsync(PageRequest visit, JobState job)
     {
@@ -202,13 +186,12 @@ internal static class Routes
 
     private static Page Allocation(PageRequest visit, Allocation allocation, string[] rest)
     {
-        var link = Links.Allocation(allocation.Id);
         return rest switch
         {
             ["logs"] => Logs(visit, [LogSource.Read($"alloc:{allocation.Id}")!]),
             [var task, "logs"] => Logs(visit, [LogSource.Read($"alloc:{allocation.Id}/{Uri.UnescapeDataString(task)}")!]),
             [var task, "exec"] => Terminal(allocation, task),
-            ["stop"] => Page.Of<ConfirmPage>($"Stop {allocation.Name}", Sections.Jobs, new Confirm($"Stop {allocation.Name}?", "The scheduler places a replacement.", new ActionButton("Stop it", Links.Allocation(allocation.Id, "stop"), true), link)),
+            ["stop"] => Page.Of<ConfirmPage>($"Stop {allocation.Name}", Sections.Jobs, JobQuestions.Stop(allocation)),
             _ => throw NoPage(visit),
         };
     }
@@ -239,7 +222,7 @@ internal static class Routes
     {
         var back = DeploymentActions.RevertTarget(state, deployment);
         return new Confirm(
-            $"Fail version {deployment.JobVersion} of {deployment.JobId.Id}?",
+            $"Fail version {deployment.JobVersion} of {JobQuestions.NameOf(deployment.JobId)}?",
             back is { } version ? $"The job returns to version {version}, the last healthy one." : "Running allocations are kept. Some may be of this version, others of the previous one.",
             new ActionButton("Fail it", Links.Deployment(deployment.Id, "fail"), true),
             Links.Job(deployment.JobId));

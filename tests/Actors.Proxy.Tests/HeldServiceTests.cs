@@ -71,6 +71,26 @@ public sealed class HeldServiceTests
         Assert.Equal("served", await client.GetStringAsync("http://shop.test/").WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
+    [Theory]
+    [InlineData(1, HttpStatusCode.OK)]
+    [InlineData(-1, HttpStatusCode.ServiceUnavailable)]
+    public async Task Any_service_is_waited_for_until_the_restart_of_its_job_is_over(int minutesLeft, HttpStatusCode expected)
+    {
+        await using var proxy = await RunningProxy.StartAsync();
+        var instance = RunningProxy.Instance("shop", await proxy.ServeAsync("served"), ("ingress", "shop.test"));
+        JobClaim[] claims = [ClaimsOf(instance.Service.Meta)[0] with { Held = null, HeldUntil = DateTimeOffset.UtcNow.AddMinutes(minutesLeft) }];
+        await proxy.TellAsync(claims, instance);
+        await proxy.TellAsync(claims);
+        using var client = proxy.Client(proxy.HttpPort);
+
+        var request = client.GetAsync("http://shop.test/");
+        await (minutesLeft > 0 ? proxy.AskAsync(new ProxyRequest { Awaited = true }) : (Task)request);
+        await proxy.TellAsync(claims, instance);
+
+        using var answer = await request;
+        Assert.Equal(expected, answer.StatusCode);
+    }
+
     private static JobClaim[] ClaimsOf(IReadOnlyDictionary<string, string> meta) =>
         [new("default", "shop", [new ClaimedService("shop", meta, [])]) { Held = ["shop"] }];
 }

@@ -5,7 +5,10 @@ using Actors.Api.Models;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Nodes;
+using Actors.Server.Ingress;
+using Actors.Server.Variables;
 using Actors.State;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Endpoints;
 
@@ -57,9 +60,14 @@ internal static class AllocationEndpoints
         await request.WriteJsonAsync(AllocationMapping.ToModel(allocation, state.FindJobVersion(allocation.JobId, allocation.JobVersion)), allocation.ModifyIndex);
     }
 
+    /// <summary>Lets the ingress hold the requests that would find no instance.</summary>
+    public static Task AnnounceRestartAsync(ApiRequest request, JobId job) => JobRestarts.AnnounceAsync(
+        request.Region.State, request.Http.RequestServices.GetRequiredService<RegionRecords>(), job, request.Time.GetUtcNow(), request.Aborted);
+
     private static async Task StopAsync(ApiRequest request)
     {
         var allocation = Find(request.Region.State, request.Id, "allocation not found");
+        await AnnounceRestartAsync(request, allocation.JobId);
         var reply = await request.SendAsync<NodeEvaluationsCreated>(new StopAllocation(request.NewCommand(), allocation.NodeId, allocation.Id, request.Flag("no_shutdown_delay")));
         await request.WriteJsonAsync(
             new AllocStopResponse { EvalId = reply.Evaluations.Count > 0 ? reply.Evaluations[0].ToString() : "", Index = reply.Index, KnownLeader = true },

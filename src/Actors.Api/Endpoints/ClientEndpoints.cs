@@ -76,6 +76,7 @@ internal static class ClientEndpoints
         var body = request.Http.Request.ContentLength is 0
             ? new AllocRestartRequest()
             : await request.ReadJsonAsync<AllocRestartRequest>(request.Options.MaxBodyBytes, "a restart request");
+        await AllocationEndpoints.AnnounceRestartAsync(request, AllocationEndpoints.FindForClient(request).JobId);
         await CallAsync(request, StreamMethods.Restart, a => new AllocationArguments { AllocationId = a.Id, Task = body.TaskName ?? "", AllTasks = body.AllTasks });
     }
 

@@ -5,13 +5,14 @@ using Actors.Contracts.Text;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Ingress;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Verifying;
 
 /// <summary>Whether a group works for its users.</summary>
 /// <param name="Instances">Such as <c>2 of 2 healthy on node-1, node-2</c>.</param>
 /// <param name="Addresses">Each with its answer.</param>
-/// <param name="Reach">Null: it runs, but not in the version that was deployed.</param>
+/// <param name="Reach">Null: its count is 0, or it does not run in the version that was deployed.</param>
 public sealed record GroupVerdict(
     string Name, string Instances, bool HasHealthyInstance, IReadOnlyList<string> Addresses, IReadOnlyList<string> Problems, Reach? Reach);
 
@@ -52,7 +53,7 @@ public sealed class JobVerification(DeployTarget target, Job job)
     /// <summary>The same, after instances that are still starting.</summary>
     public async Task<IReadOnlyList<GroupVerdict>> WaitForRemainsAsync() => (await WaitForInstancesAsync().ConfigureAwait(false)).ConvertAll(AsRemains);
 
-    private static GroupVerdict AsRemains(Group group) => ToVerdict(group, [], group.IsComplete ? null : Reach.Fails);
+    private static GroupVerdict AsRemains(Group group) => ToVerdict(group, [], group.IsComplete && !group.IsMissed ? null : Reach.Fails);
 
     private async Task<List<Group>> WaitForInstancesAsync()
     {
@@ -94,6 +95,7 @@ public sealed class JobVerification(DeployTarget target, Job job)
     private async Task<GroupVerdict> VerifyAsync(Group group, Task<ServiceProbes> probing)
     {
         if (!group.IsComplete) return ToVerdict(group, [], Reach.Fails);
+        if (group.IsStopped) return AsRemains(group);
         var answers = await AskAsync(group, probing).ConfigureAwait(false);
         if ((await probing.ConfigureAwait(false)).FindBrokenRoute(group.Definition.Name) is { } broken) answers = [.. answers, broken];
         return ToVerdict(group, answers, group.IsDown ? Reach.Fails : answers.Select(answer => answer.Reach).DefaultIfEmpty().Max());
@@ -201,6 +203,12 @@ public sealed class JobVerification(DeployTarget target, Job job)
     private sealed record Group(TaskGroup Definition, int Wanted, List<ApiAllocation> Healthy, bool IsStarting, bool IsDown, string Reason)
     {
         public bool IsComplete => Healthy.Count >= Wanted;
+
+        /// <summary>It has no instance, and no request starts one.</summary>
+        public bool IsStopped => Wanted == 0 && !ScaledCounts.MaySleep(Definition);
+
+        /// <summary>It is stopped, and other services need it.</summary>
+        public bool IsMissed => IsStopped && IsDown;
 
         public string Text
         {

@@ -14,7 +14,7 @@ public static class ServiceHealth
 
     /// <summary>
     /// The health of each group that must keep running, beginning with the one whose failure explains the others. Stopped jobs, batch jobs and groups
-    /// with a count of 0 have none.
+    /// with a count of 0 that nothing needs have none.
     /// </summary>
     /// <param name="now">Null: only the instances as they are count, not their recent crashes or what the ingress sees.</param>
     public static IReadOnlyList<GroupHealth> Of(RegionState state, Job job, DateTimeOffset? now)
@@ -24,6 +24,7 @@ public static class ServiceHealth
             .Where(allocation => allocation.NextAllocation is null || !allocation.Terminal)
             .ToLookup(allocation => allocation.TaskGroup, StringComparer.Ordinal);
         var groups = job.TaskGroups.Select(group => Judge(state, job, group, [.. allocations[group.Name]], now)).Where(health => health.Wanted > 0).ToList();
+        groups.InsertRange(0, NeededGroups.FindStopped(state, job));
         if (now is null || !groups.Exists(health => health is { IsFailing: true, OnlyLacksRoom: false })) return groups;
         var explained = groups.Select(health => WithCause(health, HiddenCauses.Find(state, job, health, allocations[health.Group])));
         return [.. explained.OrderBy(health => RankOf(job, health))];

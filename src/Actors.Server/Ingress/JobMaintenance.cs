@@ -21,11 +21,13 @@ public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
         ArgumentNullException.ThrowIfNull(state);
         var hasAny = RegionRecords.NamesIn(state, Prefix).Any();
         var hasPauses = RegionRecords.NamesIn(state, JobPause.Prefix).Any();
+        var restarts = JobRestarts.Find(state, records);
         return [.. state.Jobs.Select(ClaimOf).OfType<JobClaim>()];
 
         JobClaim? ClaimOf(JobState job)
         {
             var claim = JobClaim.Of(job.Job, hasAny ? FindPage(state, records, job) : null);
+            if (claim is not null && restarts?.FindEnd(job.Id) is { } end) claim = claim with { HeldUntil = end };
             return hasPauses && claim is not null ? claim with { PausedUntil = JobPause.FindEnd(state, records, job.Id) } : claim;
         }
     }

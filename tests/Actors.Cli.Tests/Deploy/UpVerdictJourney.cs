@@ -31,6 +31,63 @@ public sealed class UpVerdictJourney(UpVerdictJourney.Region region) : IClassFix
     }
 
     [Fact]
+    public async Task No_request_fails_while_the_only_instance_restarts()
+    {
+        var port = FreePorts.Take(1)[0];
+        await region.UpAsync(region.Write("restarted", port), 0);
+        using var visitor = new HttpClient(new SocketsHttpHandler { UseProxy = false }) { DefaultRequestHeaders = { Host = $"restarted.test:{port}" } };
+
+        var restart = RestartAsync();
+        while (!restart.IsCompleted)
+        {
+            await visitor.GetStringAsync(new Uri($"http://127.0.0.1:{port}/"));
+            await Task.Delay(50);
+        }
+
+        await restart;
+        await region.Api.PbmAsync("stop -yes -detach restarted");
+
+        async Task RestartAsync()
+        {
+            await region.Api.PbmAsync("job restart restarted");
+            await Eventually.IsSoAsync(HasRestartedAsync, "the task runs again");
+        }
+
+        async Task<bool> HasRestartedAsync()
+        {
+            var task = (await region.Api.GetAsync("/v1/job/restarted/allocations"))[0]!["TaskStates"]!.AsObject().Single().Value!;
+            return (int)task["Restarts"]! > 0 && (string?)task["State"] == "running";
+        }
+    }
+
+    [Theory]
+    [InlineData("needed", "meta { after = \"db\" }", "✗", 1)]
+    [InlineData("parked", "", "-", 0)]
+    public async Task A_service_at_zero_gets_no_tick(string job, string order, string mark, int exitCode)
+    {
+        var file = region.Page(job, "job.nomad.hcl");
+        Directory.CreateDirectory(Path.GetDirectoryName(file)!);
+        await File.WriteAllTextAsync(file, $"job \"{job}\" {{\n{Group("db", "count = 0")}\n{Group("web", order)}\n}}");
+
+        Assert.Contains($"{mark} db   0 of 0 healthy", await region.UpAsync(file, exitCode), StringComparison.Ordinal);
+        await region.Api.PbmAsync($"stop -yes -detach {job}");
+
+        static string Group(string name, string line) => $$"""
+            group "{{name}}" {
+              {{line}}
+              update { min_healthy_time = "100ms" }
+              task "{{name}}" {
+                driver = "raw_exec"
+                config {
+                  command = "sleep"
+                  args    = ["600"]
+                }
+              }
+            }
+            """;
+    }
+
+    [Fact]
     public async Task Addresses_with_a_wildcard_or_with_TCP_are_asked_too()
     {
         var ports = FreePorts.Take(2);

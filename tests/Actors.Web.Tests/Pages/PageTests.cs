@@ -178,4 +178,16 @@ public sealed class PageTests
         Assert.Equal("ui/", (await host.Http.GetAsync("/")).Headers.Location!.ToString());
         Assert.Equal("ui/", (await host.Http.GetAsync("/ui")).Headers.Location!.ToString());
     }
+
+    [Fact]
+    public async Task The_last_instance_stops_only_after_a_question_and_questions_name_the_namespace()
+    {
+        await using var host = await WebHost.StartAsync();
+        Regions.AddWriter(host.Region, "db", isSingle: true);
+
+        Assert.Equal("get", (await host.GetAsync("jobs/db")).QuerySelector(".count button[value='0']")!.GetAttribute("formmethod"));
+        Assert.Contains("stops the last instance", (await host.GetAsync("jobs/db/scale?group=app&count=0")).Body!.TextContent, StringComparison.Ordinal);
+        foreach (var question in (string[])["stop", "restart", "purge", "undo", "scale?group=app&count=0"])
+            Assert.Contains("db in namespace default", (await host.GetAsync($"jobs/db/{question}")).QuerySelector("h1")!.TextContent, StringComparison.Ordinal);
+    }
 }

@@ -1,0 +1,46 @@
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
+
+namespace Actors.State.Jobs;
+
+/// <summary>What a job was generated from.</summary>
+public enum AppOrigin
+{
+    /// <summary>A person wrote the job.</summary>
+    None,
+
+    /// <summary>A solution or a Dockerfile, with <c>deploy.hcl</c>.</summary>
+    Source,
+    Compose,
+    Aspire,
+}
+
+/// <summary>
+/// Recognizes the generated jobs that have volumes, by what all releases write into them. A new key in <c>meta</c> would miss the jobs of earlier
+/// releases, and their servers would replace every instance to add it.
+/// </summary>
+public static class AppJobs
+{
+    /// <summary>Stands between the job and the service in the name of a volume.</summary>
+    internal const string Separator = "--";
+
+    private const string HostnamesKey = "hostnames";
+
+    public static AppOrigin OriginOf(Job job)
+    {
+        var tasks = job.TaskGroups.SelectMany(group => group.Tasks);
+        if (tasks.Any(task => task.Meta.ContainsKey(TaskMeta.InstanceVolumes))) return AppOrigin.Compose;
+
+        var volumes = job.TaskGroups.SelectMany(group => group.Volumes.Values);
+        var isBuilt = tasks.Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey));
+        if (isBuilt && volumes.Any(IsOfSource)) return AppOrigin.Source;
+
+        var hasNames = job.TaskGroups.SelectMany(group => group.Services).Any(service => service.Meta.ContainsKey(HostnamesKey));
+        return hasNames && volumes.Any(IsOfAspire) ? AppOrigin.Aspire : AppOrigin.None;
+
+        static bool IsOfSource(VolumeRequest volume) => volume.Source == volume.Name && volume.Source.Contains(Separator, StringComparison.Ordinal);
+        bool IsOfAspire(VolumeRequest volume) => volume.Source == $"{job.Id}-{volume.Name}" && volume.AttachmentMode == VolumeModes.FileSystem;
+    }
+
+    public static bool IsGenerated(Job job) => OriginOf(job) != AppOrigin.None;
+}

@@ -1,0 +1,62 @@
+using Actors.Contracts;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Jobs;
+using Actors.Operations.Health;
+using Actors.State;
+using Actors.State.Jobs;
+using Actors.Web.Overview;
+using Actors.Web.Parts;
+
+namespace Actors.Web.Jobs;
+
+/// <summary>What the page asks before it interrupts a job.</summary>
+internal static class JobQuestions
+{
+    /// <summary>Production and staging often differ only in their namespace.</summary>
+    public static string NameOf(JobId job) => $"{job.Id} in namespace {job.Namespace}";
+
+    public static Confirm Stop(RegionState state, JobState job)
+    {
+        var live = state.AllocationsOfJob(job.Id).Where(allocation => !allocation.Terminal).ToList();
+        var nodes = live.Select(allocation => allocation.NodeId).Distinct().Count();
+        var text = live.Count == 0
+            ? "It has no running allocations."
+            : $"This stops {Format.Count(live.Count, "allocation")} on {Format.Count(nodes, "node")}. It can be started again.";
+        return Ask(job.Id, "Stop", "stop", text);
+    }
+
+    public static Confirm Stop(Allocation allocation) => new(
+        $"Stop {allocation.Name} in namespace {allocation.JobId.Namespace}?",
+        "The scheduler places a replacement.",
+        new ActionButton("Stop it", Links.Allocation(allocation.Id, "stop"), true),
+        Links.Allocation(allocation.Id));
+
+    public static Confirm Remove(JobState job) => Ask(job.Id, "Remove", "purge", "Its versions, history and logs are deleted, too.");
+
+    public static Confirm Restart(RegionState state, JobState job)
+    {
+        var live = state.AllocationsOfJob(job.Id).Count(allocation => !allocation.Terminal);
+        var text = $"This restarts the tasks of {Format.Count(live, "allocation")} on their nodes. "
+            + "While a service has no instance, its requests wait at the ingress for up to 60 s.";
+        var databases = string.Join(" and ", JobSchema.DatabasesOf(job.Job).Select(database => database.Task.Name).Distinct());
+        if (databases.Length > 0) text += $" It also restarts {databases}, so requests that need this data can fail meanwhile.";
+        return Ask(job.Id, "Restart", "restart", text);
+    }
+
+    public static Confirm Scale(JobState job, TaskGroup group, int count)
+    {
+        var title = $"Scale {group.Name} of {NameOf(job.Id)} to {count}?";
+        var text = count == 0 ? DescribeLastStop(job.Job, group) : VolumeWriters.DescribeSharing(job.Job, group with { Count = count });
+        var button = new ActionButton($"Scale {group.Name}", Links.Job(job.Id, "scale"), true);
+        return new Confirm(title, text ?? "", button, Links.Job(job.Id)) { Fields = [("group", group.Name), ("count", $"{count}")] };
+    }
+
+    private static string DescribeLastStop(Job job, TaskGroup group)
+    {
+        var dependents = string.Join(" and ", NeededGroups.DependentsOf(job, group));
+        return $"This stops the last instance of {group.Name}." + (dependents.Length == 0 ? "" : $" It is needed by {dependents}.");
+    }
+
+    private static Confirm Ask(JobId job, string verb, string change, string text) =>
+        new($"{verb} {NameOf(job)}?", text, new ActionButton($"{verb} {job.Id}", Links.Job(job, change), true), Links.Job(job));
+}
