@@ -142,6 +142,9 @@ public sealed record ServiceSettings
     /// <summary>A folder that outlives updates: absolute, or relative to the program.</summary>
     public string Volume { get; init; } = "";
 
+    /// <summary>The name of its volumes and its password, for a <see href="volumes.md#rename-a-service">renamed service</see>. Default: its own.</summary>
+    public string DataName { get; init; } = "";
+
     /// <summary>How the volumes that it writes are <see href="volumes.md#settings">backed up</see>.</summary>
     public BackupSettings? Backup { get; init; }
 
@@ -189,6 +192,7 @@ public sealed record ServiceSettings
         LocalPort = other.LocalPort ?? LocalPort,
         Run = Or(other.Run, Run),
         Volume = Or(other.Volume, Volume),
+        DataName = Or(other.DataName, DataName),
         Backup = other.Backup ?? Backup,
         Standby = other.Standby ?? Standby,
         Image = Or(other.Image, Image),

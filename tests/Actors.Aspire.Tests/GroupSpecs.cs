@@ -3,6 +3,7 @@ using Actors.Aspire.Mapping;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Model;
+using Actors.State.Jobs;
 
 namespace Actors.Aspire.Tests;
 
@@ -202,5 +203,21 @@ public sealed class GroupSpecs : TestApp
 
         File.WriteAllText(Folder.At("repository", "src", "Shop.slnx"), "");
         Assert.Equal(Folder.At("repository", "src"), JobImages.RootOf(projects));
+    }
+
+    [Fact]
+    public async Task A_renamed_resource_keeps_its_data_with_the_call_that_the_refusal_names()
+    {
+        var first = Builder.AddRedis("cache").WithDataVolume();
+        var before = (await MapAsync()).Job;
+        Builder.Resources.Remove(first.Resource);
+        var renamed = Builder.AddRedis("store");
+
+        var refusal = DataGuard.WhyUnfit(before, (await MapAsync()).Job, _ => true);
+
+        Assert.Contains("WithVolume(\"cache-data\", \"/data\")", refusal, StringComparison.Ordinal);
+        Assert.EndsWith("ACTORS_LEAVE_VOLUME=shop-cache-data", refusal, StringComparison.Ordinal);
+        renamed.WithVolume("cache-data", "/data");
+        Assert.Null(DataGuard.DescribeLeftData(before, (await MapAsync()).Job));
     }
 }

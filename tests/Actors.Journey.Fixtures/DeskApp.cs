@@ -79,6 +79,12 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     /// <summary>Another folder for the project, whose program then migrates by itself when it gets the argument <c>migrate</c>.</summary>
     public string? OneOffProject { get; init; }
 
+    /// <summary>The name of its database's service.</summary>
+    public string Database { get; set; } = "db";
+
+    /// <summary>The <c>data_name</c> of that service, or null.</summary>
+    public string? DataName { get; set; }
+
     public string Name => name;
 
     public IReadOnlyDictionary<string, string> User => _user;
@@ -147,19 +153,21 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     /// <returns>Its output.</returns>
     public Task<string> PbmAsync(string arguments, int exitCode = 0) => PbmAsync(arguments.Split(' '), exitCode);
 
-    public async Task<string> PbmAsync(string[] arguments, int exitCode = 0)
+    /// <param name="program">The <c>pbm.dll</c> of another release, or null.</param>
+    public async Task<string> PbmAsync(string[] arguments, int exitCode = 0, string? program = null)
     {
-        await using var pbm = StartPbm(arguments);
+        await using var pbm = StartPbm(arguments, program);
         var code = await pbm.EndAsync(TimeSpan.FromMinutes(20));
         log.WriteLine($"{DateTime.UtcNow:T} $ pbm {string.Join(' ', arguments)}\n{pbm.Output}");
         Assert.True(code == exitCode, $"pbm {string.Join(' ', arguments)} ended with {code}:\n{pbm.Output}");
         return pbm.Output;
     }
 
-    public PbmProcess StartPbm(string[] arguments)
+    public PbmProcess StartPbm(string[] arguments, string? program = null)
     {
         _user["NOMAD_ADDR"] = $"https://{region.Address(region.Entrance)}:4646";
-        return PbmProcess.StartProgram("env", ["-C", _folder.Path, .. PbmProcess.CommandLineOf([.. arguments])], _user);
+        var words = program is null ? PbmProcess.CommandLineOf(arguments) : ["dotnet", "exec", program, .. arguments];
+        return PbmProcess.StartProgram("env", ["-C", _folder.Path, .. words], _user);
     }
 
     public Task<string> ReadAsync(string path) => _http.GetStringAsync(new Uri(Sites[region.Entrance] + path));
@@ -176,7 +184,8 @@ internal sealed class DeskApp(ReleaseRegion region, BaseImage dotnet, ITestOutpu
     public string PathOf(string file) => Path.Combine(OneOffProject ?? _folder.Path, file);
 
     private string DescribeDatabase(string tag) => $$"""
-        service "db" {
+        service "{{Database}}" {
+          {{(DataName is null ? "" : $"data_name = \"{DataName}\"")}}
           image = "postgres:{{tag}}"
           {{(HasStandby ? "standby = true" : "")}}
         }

@@ -77,7 +77,7 @@ build_for_tests() {
     # Commands use its native pbm.
     export ACTORS_PBM=$work/package/usr/lib/actors/pbm.dll
   fi
-  if [ ! -e "$ACTORS_RELEASED_PBM" ] && [ -z "$editing" ] && { is_chosen Cluster || has_long_test Upgrades; }; then
+  if [ ! -e "$ACTORS_RELEASED_PBM" ] && [ -z "$editing" ] && { is_chosen Cluster || has_long_test Upgrades || has_long_test Databases.DatabaseLedgerTests; }; then
     build_release || give_up "$no_release"
   fi
   if has_long_test Machines.MachineUpgradeTests && [ ! -e "$ACTORS_RELEASED_DEB" ]; then build_released_package || give_up "$no_release"; fi

@@ -8,6 +8,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Periodic;
 using Actors.Contracts.Text;
 using Actors.Operations.Health;
+using Actors.Operations.Volumes;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Explaining;
 using Actors.Scheduling.Reconciliation;
@@ -209,6 +210,7 @@ internal static class Explanations
     {
         yield return $"Job {job.Id} (version {job.Version}, {job.Type}) is {job.Status}{(job.StatusDescription.Length > 0 ? $": {job.StatusDescription}" : "")}.";
         foreach (var health in ServiceHealth.Of(state, job, now).Where(health => health.IsFailing)) yield return health.Text;
+        foreach (var unused in UnusedData.OfJob(state, id)) yield return $"{unused.Text} {unused.Advice}";
         foreach (var refusal in IsolationFindings.OfJob(state, id)) yield return refusal;
         foreach (var closed in BlockedPlacements.Of(state, id).Count > 0 ? NetworkFindings.DescribeClosedNodes(state) : []) yield return closed;
         if (job.Stop == true) yield return $"It was stopped. Start it again: pbm job start {ShellWord.Quote(job.Id)}";

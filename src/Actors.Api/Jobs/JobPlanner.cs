@@ -8,6 +8,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Log;
 using Actors.Contracts.Periodic;
 using Actors.Contracts.Scheduling;
+using Actors.Operations.Volumes;
 using Actors.Scheduling.Planning;
 using Actors.Scheduling.Reconciliation;
 using Actors.Server.Evaluations;
@@ -54,6 +55,8 @@ internal static class JobPlanner
             ? (new PlanAnnotations(new Dictionary<string, DesiredUpdates>(), new Dictionary<AllocationId, string>(), []), null)
             : await ReconcileAsync(request, state, after, evaluation, now);
 
+        var keptCounts = ScalingReport.OfKeptCounts(job, after.FindJob(id)?.Job ?? job);
+        var stripped = UnusedData.OfJob(after, id).Where(finding => finding.IsProblem).Select(finding => $"{finding.Text} {finding.Advice}");
         return new JobPlanResponse
         {
             Annotations = ToModel(annotations, after, request),
@@ -64,7 +67,7 @@ internal static class JobPlanner
             CreatedEvals = evaluation is null ? null : [EvaluationMapping.ToModel(evaluation)],
             Diff = withDiff ? JobDiffs.Between(registered, after.FindJob(id)?.Job ?? job, annotations) : null,
             NextPeriodicLaunch = job.IsScheduled() ? PeriodicSchedule.Of(job.Periodic!)?.Next(now) : null,
-            Warnings = JobMapping.Warnings([.. admitted.Warnings, .. resolved.Warnings, .. ScalingReport.OfKeptCounts(job, after.FindJob(id)?.Job ?? job)]),
+            Warnings = JobMapping.Warnings([.. admitted.Warnings, .. resolved.Warnings, .. keptCounts, .. stripped]),
             Index = state.Index,
             KnownLeader = true,
         };

@@ -145,6 +145,7 @@ internal sealed class EnvironmentSteps(ActorsEnvironmentResource environment)
         {
             RollsBack = Settings.RollsBack,
             Upgrade = configuration[DeployOptions.UpgradeVariable],
+            LeftVolumes = configuration[DeployOptions.LeaveVariable],
         };
         return new DeployTarget(api, Settings.Name, Settings.Namespace, options, context.CancellationToken);
     }

@@ -79,6 +79,7 @@ internal static partial class UpSettings
         SkipsMarks = invocation.Flags.IsOn("skip-backup"),
         Pulls = invocation.Flags.IsOn("pull"),
         Upgrade = invocation.Flags.Text("upgrade"),
+        LeftVolumes = string.Join(',', invocation.Flags.List("leave-volume")),
         Detaches = invocation.Flags.IsOn("detach"),
     };
 

@@ -19,10 +19,11 @@ public static class ArchivePlan
             var write = PostgresTasks.WritesOf(group).FirstOrDefault(found => found.Task.Name == task.Name);
             if (write is null || task.Meta.ContainsKey(TaskMeta.ContinuousBackup)) return task;
             var settings = backups.GetValueOrDefault(write.Request.Source) ?? new BackupSettings();
-            if (settings.Continuous == true && !canArchive)
-                note($"The log of {task.Name} is not archived, because the region has no target for backups or runs an earlier release.");
             var running = before?.TaskGroups.SelectMany(other => other.Tasks).FirstOrDefault(other => other.Name == task.Name);
-            var isWanted = settings.Continuous ?? (running is null || TaskMeta.ContinuousBackup.Read(running.Meta));
+            var isArchiving = running is not null && TaskMeta.ContinuousBackup.Read(running.Meta);
+            if ((settings.Continuous ?? isArchiving) && !canArchive)
+                note($"The log of {task.Name} is not archived, because the region has no target for backups or runs an earlier release.");
+            var isWanted = settings.Continuous ?? (running is null || isArchiving);
             var isPossible = canArchive && settings is { Disabled: false, Dump.Count: 0 };
             return task with { Meta = TaskMeta.ContinuousBackup.With(task.Meta, isWanted && isPossible) };
         }

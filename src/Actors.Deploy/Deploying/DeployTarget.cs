@@ -17,6 +17,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>Sets <see cref="Upgrade"/> for a command that has no such option.</summary>
     public const string UpgradeVariable = "ACTORS_UPGRADE";
 
+    /// <summary>The same for <see cref="LeftVolumes"/>.</summary>
+    public const string LeaveVariable = State.Jobs.DataGuard.LeaveVariable;
+
     public string Tag { get; init; } = ServiceJob.Tag;
 
     /// <summary>Null: that of most nodes.</summary>
@@ -42,6 +45,9 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
 
     /// <summary>The service whose PostgreSQL may get another major version, or null.</summary>
     public string? Upgrade { get; init; }
+
+    /// <summary>The volumes whose data may stay behind, separated by commas, or null.</summary>
+    public string? LeftVolumes { get; init; }
 
     /// <summary>Run the images that the tags of a compose file mean now.</summary>
     public bool Pulls { get; init; }
@@ -149,17 +155,21 @@ public sealed class DeployTarget : IDisposable
         return !MayReadJob || await FindJobAsync(formerId).ConfigureAwait(false) is not null || await HasVolumesAsync(volumePrefix).ConfigureAwait(false);
     }
 
-    /// <summary>Whether the name of a volume begins so. A token that may not list volumes deploys none.</summary>
-    internal async Task<bool> HasVolumesAsync(string prefix)
+    /// <summary>Whether the name of a volume begins so.</summary>
+    internal async Task<bool> HasVolumesAsync(string prefix) =>
+        (await ListVolumeNamesAsync().ConfigureAwait(false)).Exists(name => name.StartsWith(prefix, StringComparison.Ordinal));
+
+    /// <summary>A token that may not list volumes deploys none.</summary>
+    internal async Task<List<string>> ListVolumeNamesAsync()
     {
         try
         {
             var volumes = await Region.Volumes.ListAsync(Namespace, Cancellation).ConfigureAwait(false);
-            return volumes.Any(volume => volume.Name.StartsWith(prefix, StringComparison.Ordinal));
+            return [.. volumes.Select(volume => volume.Name)];
         }
         catch (ApiException e) when (e.IsForbidden)
         {
-            return false;
+            return [];
         }
     }
 

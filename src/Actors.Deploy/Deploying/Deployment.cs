@@ -85,6 +85,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             user.ShowNote(note);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
+        job = await _target.Volumes.GuardDataAsync(job, _guard.Known, user).ConfigureAwait(false);
         job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
         var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);

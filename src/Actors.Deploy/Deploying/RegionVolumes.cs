@@ -3,6 +3,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Model;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Deploying;
 
@@ -33,6 +34,24 @@ public sealed class RegionVolumes(DeployTarget target)
             return [];
         var sets = VolumePlan.Of(job, await ReadAsync().ConfigureAwait(false), (_, problem) => throw new DeployException(problem));
         return [.. sets.Select(set => set with { Missing = [.. set.Missing.Where(volume => isCreated(volume.Name))] }).Where(set => set.Missing.Count > 0)];
+    }
+
+    /// <summary>The job with what its user gives up. It is checked here too, because servers of earlier releases accept any version.</summary>
+    /// <exception cref="DeployException">The job leaves other data behind.</exception>
+    internal async Task<Job> GuardDataAsync(Job job, Job? before, IDeploymentUser user)
+    {
+        var chosen = target.Options.LeftVolumes?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+        job = DataGuard.WithLeftVolumes(before, job, chosen);
+        if (before is null)
+            return job;
+        job = DataGuard.WithEndedProtections(before, job);
+        if (DataGuard.DescribeLeftData(before, job) is not { } left)
+            return job;
+        var existing = await target.ListVolumeNamesAsync().ConfigureAwait(false);
+        if (DataGuard.WhyUnfit(before, job, existing.Contains) is { } problem)
+            throw new DeployException(problem);
+        user.ShowNote(left);
+        return job;
     }
 
     internal async Task CreateAsync(IReadOnlyList<VolumeSet> sets, IDeploymentUser user)

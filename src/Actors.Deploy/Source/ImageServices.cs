@@ -19,10 +19,10 @@ public static class ImageServices
     public static IReadOnlyList<AppSecret> CreatePasswords(AppModel app) =>
     [
         .. app.Services.Where(service => service.Database is not null).Select(service =>
-            new AppSecret(JobSecrets.PathOf(app.Id), PasswordItem(service.Name), CreatePassword(), IsGiven: false) { Volume = service.Volumes[0].Source }),
+            new AppSecret(JobSecrets.PathOf(app.Id), PasswordItem(service), CreatePassword(), IsGiven: false) { Volume = service.Volumes[0].Source }),
     ];
 
-    internal static string PasswordItem(string service) => $"{service.Replace('-', '_')}_password";
+    internal static string PasswordItem(AppService service) => PasswordItem(service.Name, service.Settings);
 
     internal static string DatabaseName(AppService service, SourceTarget target) =>
         (service.Database?.NameVariable is { } variable ? service.Settings.Env.GetValueOrDefault(variable) : null)
@@ -35,9 +35,12 @@ public static class ImageServices
     /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
     public static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
 
+    private static string PasswordItem(string service, ServiceSettings settings) => $"{SourceVolume.DataNameOf(service, settings).Replace('-', '_')}_password";
+
     private static AppService Read(string name, ServiceSettings settings, SourceTarget target, AppReport report)
     {
-        var database = KnownDatabase.Find(settings.Image, target.FindRunning(name)?.Tasks.FirstOrDefault(running => running.Name == name));
+        var running = target.FindRunning(name) ?? target.FindRunning(settings.DataName);
+        var database = KnownDatabase.Find(settings.Image, running?.Tasks.FirstOrDefault(main => main.Name == running.Name));
         Check(name, settings, database);
         var task = new JobTask
         {
@@ -74,7 +77,7 @@ public static class ImageServices
             { Run: ServiceSettings.Once } => "names an image, and only projects can run once",
             { Volume: [not '/', ..] } => "needs an absolute path as its volume",
             _ when ownPassword => $"gets a generated password. Remove {database!.PasswordVariable}. "
-                + $"For one of your own, set the item {PasswordItem(name)} of the job's variable",
+                + $"For one of your own, set the item {PasswordItem(name, settings)} of the job's variable",
             _ => null,
         };
         if (problem is not null)
@@ -83,7 +86,7 @@ public static class ImageServices
 
     private static AppService WithAccount(AppService service, KnownDatabase database, SourceTarget target)
     {
-        var item = JobSecrets.Item(PasswordItem(service.Name));
+        var item = JobSecrets.Item(PasswordItem(service));
         var password = JobSecrets.ToTemplate(target.JobId, KnownDatabase.PasswordFile, [(database.PasswordVariable, item)]);
         var main = service.Main.WithTemplates(password);
         foreach (var (name, value) in database.Variables)

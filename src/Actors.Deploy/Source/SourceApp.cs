@@ -66,7 +66,7 @@ public static class SourceApp
     /// <summary>The names of the volumes that the settings ask for.</summary>
     public static IEnumerable<string> VolumesOf(string id, string jobNamespace, DeploySettings settings) => settings.Services
         .Where(service => service.Value.Volume.Length > 0 || KnownDatabase.Find(service.Value.Image, running: null) is not null)
-        .Select(service => Compose.ComposeJob.VolumePrefix(id, jobNamespace) + App.NameOf(service.Key));
+        .Select(service => Compose.ComposeJob.VolumePrefix(id, jobNamespace) + App.NameOf(SourceVolume.DataNameOf(service.Key, service.Value)));
 
     /// <exception cref="DeployException">The settings cannot be met.</exception>
     public static AppModel Read(IEnumerable<BuiltService> built, SourceTarget target, AppReport report)
@@ -75,6 +75,7 @@ public static class SourceApp
         var added = ImageServices.Read(target, report);
         if (added.Find(image => own.Exists(service => service.Name == image.Name)) is { } twice)
             throw new DeployException($"{DeployFile.Name} names an image for \"{twice.Name}\", which is built from source. Give one of them another name.");
+        CheckDataNames([.. own, .. added]);
         var services = new SourceLinks(target, report).Connect(Ordered(own, added), added);
         var app = new AppModel(target.JobId, target.Namespace, services)
         {
@@ -93,6 +94,13 @@ public static class SourceApp
         Interval = CheckInterval,
         Timeout = CheckInterval,
     };
+
+    private static void CheckDataNames(List<AppService> services)
+    {
+        if (services.GroupBy(SourceVolume.DataNameOf).FirstOrDefault(same => same.Count() > 1) is not { } shared) return;
+        var names = string.Join(" and ", shared.Select(service => service.Name));
+        throw new DeployException($"{DeployFile.Name}: {names} would both have the data of \"{shared.Key}\". Give one of them another data_name.");
+    }
 
     // Databases, then the programs that run once, then all others.
     private static List<AppService> Ordered(List<AppService> own, List<AppService> added)

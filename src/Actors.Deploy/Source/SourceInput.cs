@@ -62,13 +62,14 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         return built with { Services = [built.Services[0] with { Name = await NameDockerfileServiceAsync().ConfigureAwait(false) }] };
     }
 
-    /// <summary>A service that was deployed keeps its name, because its volumes have it too. Otherwise the settings come before the folder.</summary>
+    /// <summary>A service that was deployed keeps its name, unless it has a <c>data_name</c>. Otherwise the settings come before the folder.</summary>
     internal async Task<string> NameDockerfileServiceAsync()
     {
         var deployed = Target.JobBefore?.TaskGroups.Where(group => group.Tasks.Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey))).ToList();
-        if (deployed is [var group])
-            return group.Name;
         var declared = Settings.Values.Services.Where(service => service.Value.Image.Length == 0).Select(service => service.Key).ToList();
+        var isRenamed = declared.Exists(name => Settings.Values.Services[name].DataName.Length > 0);
+        if (deployed is [var group] && !isRenamed)
+            return group.Name;
         if (declared is [var only] && only == App.NameOf(only))
             return only;
         if (OwnName == App.FormerName)

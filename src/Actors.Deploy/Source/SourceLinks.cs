@@ -105,7 +105,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             .Replace("{name}", ImageServices.DatabaseName(image, target).Replace("%", "%%")).Replace("{password}", "%s");
         if (image.Settings.Standby == true)
             format += StandbyCheck.ConnectionOption;
-        var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image.Name))})";
+        var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image))})";
         var isOnly = images.Count(other => other.Database is not null) == 1;
         var names = image.Settings.Connection.Length == 0 && isOnly ? NamesOf(image).Concat(OnlyServerConnection(caller.Main, images)) : NamesOf(image);
         foreach (var name in names.Distinct(StringComparer.OrdinalIgnoreCase).Where(name => !caller.Main.Sets(ConnectionStrings.Section + name)))

@@ -60,10 +60,16 @@ internal static class SourceVolume
         return new ImageVolumeNaming(RequestForFolder, folder => $"add to its service in {DeployFile.Name}: volume = \"{folder}\"");
 
         VolumeRequest RequestForFolder(AppService owner, string folder) =>
-            RequestFor(owner.Volumes.Count == 0 ? NameOf(owner, target) : VolumeNames.OfUnnamed(target.JobId, target.Namespace, owner.Name, folder));
+            RequestFor(owner.Volumes.Count == 0 ? NameOf(owner, target) : VolumeNames.OfUnnamed(target.JobId, target.Namespace, DataNameOf(owner), folder));
     }
 
-    private static string NameOf(AppService service, SourceTarget target) => VolumeNames.PrefixOf(target.JobId, target.Namespace) + App.NameOf(service.Name);
+    /// <summary>The name from which those of a service's volumes and of its password follow.</summary>
+    public static string DataNameOf(string service, ServiceSettings settings) => settings.DataName.Length > 0 ? App.NameOf(settings.DataName) : service;
+
+    public static string DataNameOf(AppService service) => DataNameOf(service.Name, service.Settings);
+
+    private static string NameOf(AppService service, SourceTarget target) =>
+        VolumeNames.PrefixOf(target.JobId, target.Namespace) + App.NameOf(DataNameOf(service));
 
     private static VolumeRequest RequestFor(string name) => new() { Name = name, Type = "host", Source = name };
 

@@ -51,6 +51,7 @@ internal static class DeployDecoder
         LocalPort = Within(b, "local_port", 1, MaxPort),
         Run = OneOf(b, "run", ServiceSettings.Always, ServiceSettings.Once),
         Volume = Volume(b),
+        DataName = b.Text("data_name"),
         Backup = b.One("backup", null, Backup),
         Standby = b.Flag("standby"),
         Image = b.Text("image"),

@@ -18,6 +18,8 @@ public static class VolumeFindings
                 yield return new(node, IsProblem: true, $"The data of volume {volume.Name} needs a decision.", $"{problem}.");
             if (BackupInventory.Problem(volume) is { } missing)
                 yield return new(node, IsProblem: true, $"Backups of volume {volume.Name} are missing.", $"{missing}.");
+            if (UnusedData.Find(state, volume) is { } unused)
+                yield return unused;
         }
 
         foreach (var node in state.Nodes.Where(node => node is { Status: NodeStatus.Ready, VolumeCopies: not null }))

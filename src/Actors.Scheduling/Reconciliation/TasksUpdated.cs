@@ -29,6 +29,9 @@ public static class TasksUpdated
         if (MetaChanged(before, after) is { } job) return job;
         if (GroupMeta.OfTasks(old) != GroupMeta.OfTasks(@new)) return "the group's meta changed";
 
+        // Programs such as nginx look a name up once, and only groups with this key are served the private addresses.
+        if (GroupMeta.IsCompose.Read(old.Meta) && !GroupMeta.IsCompose.Read(@new.Meta)) return "the addresses of its host names changed";
+
         foreach (var task in @new.Tasks)
         {
             if (old.Tasks.FirstOrDefault(t => t.Name == task.Name) is not { } earlier) return $"task {task.Name} is new";
@@ -38,7 +41,8 @@ public static class TasksUpdated
         return null;
     }
 
-    private static string? MetaChanged(Job before, Job after) => before.Meta != after.Meta ? "the job's meta changed" : null;
+    private static string? MetaChanged(Job before, Job after) =>
+        before.Meta.Remove(DataGuard.LeftVolumes) != after.Meta.Remove(DataGuard.LeftVolumes) ? "the job's meta changed" : null;
 
     private static string? TaskReason(JobTask old, JobTask @new)
     {

@@ -24,6 +24,8 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.Invalid, problem);
         if (SingleWriters.FindProblem(region, command.Job) is { } secondWriter)
             return Decision.Refuse(RefusalKind.Invalid, secondWriter);
+        if (existing is not null && DataGuard.WhyUnfit(region, existing.Job, command.Job) is { } loss)
+            return Decision.Refuse(RefusalKind.Invalid, loss);
 
         var version = AsVersionOf(command.Job, state, region, context);
         if (existing is not null) version = command.PreserveCounts ? WithCountsOf(existing.Job, version) : ScaledCounts.KeepUnlessEdited(existing, version);

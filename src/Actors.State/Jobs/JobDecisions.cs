@@ -128,9 +128,12 @@ public static partial class JobDecisions
             return Decision.Refuse(RefusalKind.NotFound, $"job {state.Id} has no version {command.Version}: it has {string.Join(", ", state.Versions.Select(v => v.Version))}");
         if (UpgradeRules.WhyUnfit(region, earlier) is { } unfit) return Decision.Refuse(RefusalKind.Conflict, unfit);
         if (Operators.Confinements.WhyUnfit(region, earlier) is { } loose) return Decision.Refuse(RefusalKind.Invalid, loose);
+        if (DataGuard.WhyNoReturn(region, current, earlier) is { } loss) return Decision.Refuse(RefusalKind.Invalid, loss);
 
         var version = AsVersionOf(SingleWriters.Limit(region, ScaledCounts.Keep(state, earlier)) with { Stop = false }, state, region, context);
-        return NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, submission: state.FindSubmission(command.Version));
+        var submission = state.FindSubmission(command.Version);
+        var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, submission: submission);
+        return decision with { Reply = index => WithWarning(decision.Reply(index), DataGuard.DescribeLeftData(current, earlier)) };
     }
 
     private static Decision SetStability(JobState state, SetJobStability command, DecisionContext context)

@@ -1,6 +1,8 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.JobSpec;
+using Actors.Scheduling.Reconciliation;
+using Actors.State.Jobs;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -67,5 +69,33 @@ public sealed class ComposeDataSpecs : TestCompose
         Assert.Equal(running, result.Job);
         AssertSays(result, "without a volume at /files");
         Assert.Single(Valid(Service(""), target with { Running = running with { Stop = true } }).Job.TaskGroups[0].Volumes);
+    }
+
+    [Theory]
+    [InlineData("services: { db: { image: 'postgres:17' } }")]
+    [InlineData("services: { store: { image: 'postgres:17', volumes: ['old:/var/lib/postgresql/data'] } }\nvolumes: { old: {} }")]
+    [InlineData("services: { store: { image: 'postgres:17', volumes: ['./old:/var/lib/postgresql/data'] } }")]
+    public void A_renamed_service_or_volume_keeps_its_data_with_the_line_that_the_refusal_names(string text)
+    {
+        var before = Valid(text).Job;
+        var line = $"name: {before.TaskGroups[0].Volumes.Values.Single().Source}";
+
+        Assert.Contains(line, DataGuard.WhyUnfit(before, Renamed(""), _ => true), StringComparison.Ordinal);
+        Assert.Null(DataGuard.DescribeLeftData(before, Renamed(line)));
+
+        Job Renamed(string name) => Valid($$"""
+            services: { store: { image: 'postgres:17', volumes: ['rows:/var/lib/postgresql/data'] } }
+            volumes: { rows: { {{name}} } }
+            """, Target with { Running = before }).Job;
+    }
+
+    [Fact]
+    public void An_instance_is_replaced_when_it_loses_the_addresses_that_it_has_looked_up()
+    {
+        var present = Valid(Service("")).Job;
+        var earlier = present with { TaskGroups = present.TaskGroups.Map(group => group with { Meta = GroupMeta.OfTasks(group) }) };
+
+        Assert.Null(TasksUpdated.Reason(earlier, present, "web"));
+        Assert.NotNull(TasksUpdated.Reason(present, earlier, "web"));
     }
 }

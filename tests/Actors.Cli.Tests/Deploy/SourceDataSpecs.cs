@@ -1,7 +1,9 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.Deploy.Source;
+using Actors.JobSpec;
 using Actors.Scheduling.Reconciliation;
+using Actors.State.Jobs;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -102,6 +104,31 @@ public sealed class SourceDataSpecs : TestSource
         Assert.Equal(["/index", "/uploads"], job.TaskGroups[0].Tasks[0].VolumeMounts.Select(mount => mount.Destination));
         Assert.Equal((1, null), (job.TaskGroups[0].Count, job.TaskGroups[0].Update!.Canary));
         Assert.Equal(job, Map(Target() with { Running = job, Counts = new Dictionary<string, int> { ["web"] = 1 } }, Web()));
+    }
+
+    [Theory]
+    [InlineData("postgres:17")]
+    [InlineData("mongo:7")]
+    public void A_renamed_service_keeps_its_volume_and_password_with_the_line_that_the_refusal_names(string image)
+    {
+        const string Line = "data_name = \"db\"";
+        var before = Map(Database(image), Web());
+        Assert.Contains(Line, DataGuard.WhyUnfit(before, Map(Renamed(""), Web()), _ => true), StringComparison.Ordinal);
+
+        var kept = Map(Renamed(Line), Web());
+
+        Assert.Null(DataGuard.DescribeLeftData(before, kept));
+        Assert.DoesNotContain("store_password", JobHcl.Write(kept), StringComparison.Ordinal);
+        Assert.All(ImageServices.CreatePasswords(Read(Renamed(Line))), password => Assert.Equal("db_password", password.Key));
+
+        SourceTarget Renamed(string line) => Target($"service \"store\" {{\nimage = \"{image}\"\n{line}\n}}") with { Running = before };
+    }
+
+    [Fact]
+    public void Two_services_cannot_have_the_same_data()
+    {
+        var refusal = Assert.Throws<DeployException>(() => Map(Database("postgres:17", "data_name = \"web\""), Web()));
+        Assert.Contains("web and db would both have", refusal.Message, StringComparison.Ordinal);
     }
 
     private static SourceTarget Database(string image, string lines = "") => Target($"service \"db\" {{\nimage = \"{image}\"\n{lines}\n}}");

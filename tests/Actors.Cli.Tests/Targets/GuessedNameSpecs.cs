@@ -45,6 +45,7 @@ public sealed class GuessedNameSpecs : TwoRegions
     [InlineData("service \"web\" {}\nservice \"db\" { image = \"postgres:16\" }", null, "", "web")]
     [InlineData("name = \"shop\"", "first-checkout", "", "first-checkout")]
     [InlineData("name = \"shop\"", null, "shop--checkout", "checkout")]
+    [InlineData("service \"web\" { data_name = \"first-checkout\" }", "first-checkout", "", "web")]
     public async Task The_service_of_a_Dockerfile_keeps_its_name_in_any_folder(string text, string? deployed, string volume, string expected)
     {
         using var api = new ApiClient(Prod.Answers("/v1/volumes", $$"""[{"Name":"{{volume}}"}]""").Address);

@@ -13,6 +13,10 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
 {
     private const int FewestSteps = 4;
     private const double FaultShare = 0.5;
+    private const string FirstName = "db";
+
+    /// <summary>Every run begins with so many of <see cref="Steps"/>, because no other test takes them with a real database.</summary>
+    private const int OpeningSteps = 2;
 
     private Random _random = null!;
     private JsonNode _volume = null!;
@@ -23,11 +27,13 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
 
     private (string Name, bool MayFault, Func<Task> Run)[] Steps =>
     [
+        ("rename", false, RenameAsync),
+        ("deploy with the last release", false, DeployWithLastReleaseAsync),
         ("rest", true, () => Task.Delay(TimeSpan.FromSeconds(5))),
         ("backup", true, () => TryAsync("volume backup desk--db")),
         ("move", true, () => TryAsync($"volume move -node node-{ContainerRegion.Others(MachineOf(_volume)).ElementAt(_random.Next(2))} desk--db")),
         ("drain", true, DrainAsync),
-        ("restart", true, () => TryAsync("job restart -yes -group db desk")),
+        ("restart", true, () => TryAsync($"job restart -yes -group {App.Database} desk")),
         ("password", false, () => TryAsync("db password -yes")),
         ("stop", false, StopAndStartAsync),
         ("restore to a second", false, RestoreAsync),
@@ -43,7 +49,8 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
         var watch = Stopwatch.StartNew();
         for (var taken = 0; taken < FewestSteps || watch.Elapsed < RandomRuns.Length; taken++)
         {
-            var (name, mayFault, run) = Steps[_random.Next(Steps.Length)];
+            var (name, mayFault, run) = Steps[taken < OpeningSteps ? taken : _random.Next(Steps.Length)];
+            await FollowDeployedNameAsync();
             _hasFault = mayFault && (name == "rest" || _random.NextDouble() < FaultShare);
             var (fault, cause) = _hasFault ? await DrawFaultAsync() : ("no fault", () => Task.CompletedTask);
             Log.WriteLine($"{DateTime.UtcNow:T} step: {name}, with {fault}");
@@ -126,11 +133,54 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
         GivenUp.UnionWith(Orders.Written.Except(kept));
     }
 
+    // The region may have rolled a rename back.
+    private async Task FollowDeployedNameAsync()
+    {
+        var groups = (await Region.GetAsync("/v1/job/desk"))["TaskGroups"]!.AsArray();
+        App.Database = groups.Select(group => (string)group!["Name"]!).Single(name => name != "web");
+        App.DataName = FirstName;
+    }
+
+    private async Task RenameAsync()
+    {
+        var name = $"postgres-{_random.Next(1000)}";
+        await PrepareReleaseAsync(name, dataName: null);
+        foreach (var program in (string?[])[null, Builds.ReleasedProgram])
+            Assert.Contains($"data_name = \"{FirstName}\"", await App.PbmAsync(["up", "-yes"], exitCode: 1, program), StringComparison.Ordinal);
+        Assert.Single((await Region.GetAsync("/v1/volumes/data")).AsArray());
+
+        await PrepareReleaseAsync(name, FirstName);
+        await App.PbmAsync("up -yes");
+    }
+
+    // That release knows no data_name, so the service gets its first name back.
+    private async Task DeployWithLastReleaseAsync()
+    {
+        await PrepareReleaseAsync(FirstName, dataName: null);
+        App.WriteCode($"build {_random.Next()}");
+        await App.PbmAsync(["up", "-yes"], program: Builds.ReleasedProgram);
+        Assert.DoesNotContain("no longer archives", await App.PbmAsync("why desk"), StringComparison.Ordinal);
+    }
+
+    // An upgrade can be undone only while it is the last release.
+    private async Task PrepareReleaseAsync(string database, string? dataName)
+    {
+        if (_beforeUpgrade is not null)
+        {
+            await UndoAsync();
+            await SettleAsync("the undo");
+        }
+
+        App.Database = database;
+        App.DataName = dataName;
+        App.WriteSettings();
+    }
+
     private async Task UpgradeAsync()
     {
         _beforeUpgrade = Orders.Written;
         App.WriteSettings(ReleaseRegion.LaterVersion);
-        await App.PbmAsync("up -yes -upgrade db");
+        await App.PbmAsync($"up -yes -upgrade {App.Database}");
     }
 
     private async Task UndoAsync()
