@@ -208,16 +208,17 @@ public sealed class GroupSpecs : TestApp
     [Fact]
     public async Task A_renamed_resource_keeps_its_data_with_the_call_that_the_refusal_names()
     {
-        var first = Builder.AddRedis("cache").WithDataVolume();
-        var before = (await MapAsync()).Job;
-        Builder.Resources.Remove(first.Resource);
-        var renamed = Builder.AddRedis("store");
+        Builder.AddRedis("cache").WithDataVolume();
+        Builder.AddRedis("renamed").WithDataVolume();
+        Builder.AddRedis("kept").WithVolume("cache-data", "/data");
+        var job = (await MapAsync()).Job;
 
-        var refusal = DataGuard.WhyUnfit(before, (await MapAsync()).Job, _ => true);
+        var refusal = DataGuard.WhyUnfit(VersionWith("cache"), VersionWith("renamed"), _ => true);
 
         Assert.Contains("WithVolume(\"cache-data\", \"/data\")", refusal, StringComparison.Ordinal);
         Assert.EndsWith("ACTORS_LEAVE_VOLUME=shop-cache-data", refusal, StringComparison.Ordinal);
-        renamed.WithVolume("cache-data", "/data");
-        Assert.Null(DataGuard.DescribeLeftData(before, (await MapAsync()).Job));
+        Assert.Null(DataGuard.DescribeLeftData(VersionWith("cache"), VersionWith("kept")));
+
+        Job VersionWith(string name) => job with { TaskGroups = [job.TaskGroups.Single(group => group.Name == name)] };
     }
 }
