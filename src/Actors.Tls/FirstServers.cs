@@ -41,7 +41,7 @@ public sealed class FirstServers
             if (!IsOpen)
                 throw new TlsException("A join token is missing. \"pbm server token\" on a server of the region makes one for servers, \"pbm node token\" one for clients. Start the new agent with -join-token.");
             if (!isExpected)
-                throw new TlsException($"{caller} is not among the servers that begin the region. Add it to -join on all of them, or wait until the region exists and join with a token.");
+                throw new TlsException($"{caller} is not among the servers that begin the region. Add it to the seed nodes (-join) on all of them, or wait until the region exists and join with a token.");
             var joined = File.ReadAllLines(_file);
             if (joined.Contains(caller.ToString()))
                 return;

@@ -45,6 +45,8 @@ internal static class AutomaticTls
                 throw new AgentException("a client needs a token to join a region for the first time. Run \"pbm node token\" on a server, and start the client with -join-token <token>. If the region is not encrypted, use -tls=false") { IsMisconfiguration = true };
             else if (!store.Exist)
                 await BeginAsync(store, settings, access, output, time, cancellationToken).ConfigureAwait(false);
+            else
+                await WarnOfOwnAuthorityAsync(store, settings, access, output, cancellationToken).ConfigureAwait(false);
 
             if (store.CanSign)
                 store.IssueOwn(settings.Name, AddressOf(settings), HostsOf(settings));
@@ -145,6 +147,20 @@ internal static class AutomaticTls
         await output.WriteLineAsync($"==> Created the certificate authority of region {settings.Region}, fingerprint {store.Fingerprint}").ConfigureAwait(false);
     }
 
+    /// <summary>A server that first started without its seed nodes has created a CA that the others do not trust.</summary>
+    private static async Task WarnOfOwnAuthorityAsync(
+        OwnCertificates store, AgentSettings settings, AccessDefault access, TextWriter output, CancellationToken cancellationToken)
+    {
+        // Only a CA that is created in an empty data directory turns access control on.
+        var beganEmpty = access.IsEnabled && !access.IsAlwaysEnabled;
+        var seeds = settings.Server.Seeds;
+        if (!store.FirstServers.IsOpen || !beganEmpty || seeds.Count == 0 || await IsThisAsync(settings, seeds[0], cancellationToken).ConfigureAwait(false))
+            return;
+        await output.WriteLineAsync(
+            $"==> WARNING: This server has created its own certificate authority, but never had a region. If {seeds[0]} refuses it, "
+            + $"stop it, delete {Path.GetFullPath(settings.DataDir!)}, and start it again").ConfigureAwait(false);
+    }
+
     /// <summary>A database outlives data folders. Nobody but the operator knows how the servers of its region talked to each other.</summary>
     private static async Task ThrowIfStoredAsync(AgentSettings settings, string problem, TextWriter output, TimeProvider time, CancellationToken cancellationToken)
     {
@@ -204,7 +220,7 @@ internal static class AutomaticTls
             {
                 // It may be started much later than this server.
                 if (isFirst)
-                    await output.WriteLineAsync($"==> Waiting for {first}, the first server in -join, to get a certificate. To join an existing region, start with -join-token instead (\"pbm server token\" creates one)").ConfigureAwait(false);
+                    await output.WriteLineAsync($"==> Waiting for {first}, the first seed node, to get a certificate. To join an existing region, start with -join-token instead (\"pbm server token\" creates one)").ConfigureAwait(false);
                 await output.FlushAsync(cancellationToken).ConfigureAwait(false);
                 await Task.Delay(RetryEvery, time, cancellationToken).ConfigureAwait(false);
             }
@@ -239,7 +255,7 @@ internal static class AutomaticTls
         Directory.Exists(Path.Combine(settings.DataDir!, "server")) || Directory.Exists(Path.Combine(settings.DataDir!, "client")) || File.Exists(Path.Combine(settings.DataDir!, DataFolder.LockFile));
 
     /// <summary>Whether an address in <c>-join</c> is this server's own.</summary>
-    private static async Task<bool> IsThisAsync(AgentSettings settings, string seed, CancellationToken cancellationToken)
+    public static async Task<bool> IsThisAsync(AgentSettings settings, string seed, CancellationToken cancellationToken)
     {
         var host = HostOf(seed);
         if (seed != $"{host}:{settings.ClusterPort}" && seed != $"[{host}]:{settings.ClusterPort}")

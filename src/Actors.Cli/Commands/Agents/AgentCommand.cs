@@ -83,6 +83,7 @@ internal static class AgentCommand
             throw new CommandFailedException(e.Message, 1, e);
         }
 
+        settings = Checked(await AkkaKeys.ApplySeedNodesAsync(settings, warnings.Add, invocation.Cancellation).ConfigureAwait(false));
         if (settings is { ServerEnabled: true, IsStorageChosen: false, DataDir: { } dataDir, Server.Storage.Kind: StorageKind.Sqlite } && await StorageSetup.IsOnlyMemberAsync(dataDir).ConfigureAwait(false))
             settings = settings with { Server = settings.Server with { Storage = settings.Server.Storage with { Kind = StorageKind.Raft } } };
         if (settings is { ServerEnabled: true, Dev: false })
@@ -101,6 +102,8 @@ internal static class AgentCommand
         settings = await AutomaticTls.PrepareAsync(settings, joinToken, invocation.Cli.Out, invocation.Cli.Time, invocation.Cancellation).ConfigureAwait(false);
         if (tokenFile is not null)
             File.Delete(tokenFile);
+        foreach (var warning in AkkaKeys.FindIgnored(settings))
+            await invocation.Cli.Error.WriteLineAsync($"Warning: {warning}").ConfigureAwait(false);
 
         settings = FirstToken.Prepare(settings);
 

@@ -1,0 +1,81 @@
+using Actors.Agent;
+using Actors.Agent.Configuration;
+using Actors.Agent.Security;
+using Actors.Hocon;
+using Actors.Testing;
+using Akka.Configuration;
+
+namespace Actors.Cli.Tests.Config;
+
+public sealed class SeedNodeSpecs
+{
+    private const string Two = """akka.cluster.seed-nodes = ["akka.tcp://actors@one:4648", "akka.ssl.tcp://actors@[fd00::2]:4648"]""";
+
+    private readonly List<string> _warnings = [];
+
+    [Fact]
+    public async Task The_server_joins_its_seed_nodes_instead_of_Akka()
+    {
+        var settings = await ReadAsync($"{Two}\nakka.cluster.gossip-interval = 1s");
+
+        Assert.Equal(["one:4648", "[fd00::2]:4648"], settings.Server.Seeds);
+        var akka = ConfigurationFactory.ParseString(settings.AkkaConfig);
+        Assert.Empty(akka.GetStringList("akka.cluster.seed-nodes"));
+        Assert.Equal("1s", akka.GetString("akka.cluster.gossip-interval"));
+        Assert.Empty(_warnings);
+    }
+
+    [Fact]
+    public async Task The_key_join_wins_with_a_warning()
+    {
+        Assert.Equal(["other:4648"], (await ReadAsync($"{Two}\nactors.server.join = [\"other:4648\"]")).Server.Seeds);
+        Assert.Contains("has no effect", Assert.Single(_warnings));
+    }
+
+    [Theory]
+    [InlineData("[]")]
+    [InlineData("[\"akka.tcp://actors@127.0.0.1:4648\"]")]
+    public async Task A_server_without_other_seed_nodes_stays_alone(string seeds) =>
+        Assert.Empty((await ReadAsync($"akka.cluster.seed-nodes = {seeds}")).Server.Seeds);
+
+    [Theory]
+    [InlineData("[\"one:4648\"]")]
+    [InlineData("[\"akka.tcp://shop@one:4648\"]")]
+    [InlineData("[\"akka.tcp://actors@one\"]")]
+    [InlineData("\"akka.tcp://actors@one:4648\"")]
+    public async Task Other_values_are_refused(string seeds) =>
+        Assert.Contains("expected a list such as", (await Assert.ThrowsAsync<AgentException>(() => ReadAsync($"akka.cluster.seed-nodes = {seeds}"))).Message);
+
+    [Fact]
+    public async Task The_port_of_the_plain_transport_gets_a_warning_in_an_encrypted_region()
+    {
+        var settings = await ReadAsync("akka.remote.dot-netty.tcp.port = 4053");
+
+        Assert.Empty(AkkaKeys.FindIgnored(settings));
+        Assert.Contains("ports.cluster", Assert.Single(AkkaKeys.FindIgnored(settings with { Tls = settings.Tls with { Rpc = true } })));
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_server_with_its_own_CA_names_the_folder_to_delete_unless_it_had_a_region(bool hadRegion)
+    {
+        using var folder = new TemporaryFolder("seeds-");
+        using var output = new StringWriter();
+        if (hadRegion)
+            Directory.CreateDirectory(folder.At("data/server"));
+        var alone = await ReadAsync("actors { bind-addr = 127.0.0.1, tls.auto = true, server { bootstrap-expect = 3, storage.kind = raft } }");
+        alone = alone with { DataDir = folder.At("data") };
+
+        foreach (var settings in (AgentSettings[])[alone, alone with { Server = alone.Server with { Seeds = ["127.0.0.1:1"] } }])
+            await AutomaticTls.PrepareAsync(settings, joinToken: null, output, TimeProvider.System, CancellationToken.None);
+
+        Assert.Equal(!hadRegion, output.ToString().Contains($"delete {folder.At("data")}"));
+    }
+
+    private Task<AgentSettings> ReadAsync(string text)
+    {
+        var settings = SettingsReader.Apply(new AgentSettings { ServerEnabled = true }, HoconReader.ReadText(text, "test.hocon", _ => null));
+        return AkkaKeys.ApplySeedNodesAsync(settings, _warnings.Add, CancellationToken.None);
+    }
+}
