@@ -1,4 +1,3 @@
-using Actors.Sdk.Transport;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using Microsoft.Extensions.Logging;
@@ -15,11 +14,8 @@ public static class ActorsServiceCollectionExtensions
     /// <returns><paramref name="services"/>.</returns>
     public static IServiceCollection AddActors(this IServiceCollection services, Action<ActorsOptions>? configure = null)
     {
-        services.AddOptions<ActorsOptions>()
-            .Configure(configure ?? (_ => { }))
-            .Validate(options => ServerAddresses.AreValid(options.Servers), "ActorsOptions.Servers must list servers in one form: host:4648 (Akka.NET), http://host:4646 or https://host:4646 (HTTP); or one socket: unix:///path/api.sock.")
-            .Validate(options => string.IsNullOrEmpty(options.CaFile) || File.Exists(options.CaFile), "ActorsOptions.CaFile (NOMAD_CACERT) names a file that does not exist.")
-            .Validate(options => options.Timeout > TimeSpan.Zero && options.Timeout <= TimeSpan.FromHours(1), "ActorsOptions.Timeout must be positive and at most 1 hour.");
+        services.AddOptions<ActorsOptions>().Configure(configure ?? (_ => { }));
+        services.TryAddEnumerable(ServiceDescriptor.Singleton<IValidateOptions<ActorsOptions>, ActorsOptionsValidator>());
         services.TryAddSingleton<IRegionClient>(provider => new RegionClient(
             provider.GetRequiredService<IOptions<ActorsOptions>>().Value,
             provider.GetService<TimeProvider>() ?? TimeProvider.System,

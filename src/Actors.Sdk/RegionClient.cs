@@ -46,12 +46,18 @@ internal sealed class RegionClient : IRegionClient, IAsyncDisposable, IDisposabl
 
     public async Task<TReply> SendAsync<TReply>(IRegionCommand command, CancellationToken cancellationToken = default) where TReply : class, ICommandReply
     {
-        var answer = await AskAsync(command, command.Context.Deadline - _time.GetUtcNow(), ResendAfter, cancellationToken).ConfigureAwait(false);
+        var answer = await AskAsync(command, cancellationToken).ConfigureAwait(false);
         return answer as TReply ?? throw new ArgumentException($"{command.GetType().Name} is answered with {answer.GetType().Name}, not with {typeof(TReply).Name}.", nameof(command));
     }
 
     public async Task<TAnswer> ReadAsync<TAnswer>(RegionQuery<TAnswer> query, CancellationToken cancellationToken = default) where TAnswer : class, IQueryAnswer =>
-        (TAnswer)await AskAsync(query, query.Wait + _options.Timeout, query.Wait + ResendAfter, cancellationToken).ConfigureAwait(false);
+        (TAnswer)await AskAsync(query, cancellationToken).ConfigureAwait(false);
+
+    public Task<object> AskAsync(IRegionCommand command, CancellationToken cancellationToken) =>
+        AskAsync(command, command.Context.Deadline - _time.GetUtcNow(), ResendAfter, cancellationToken);
+
+    public Task<object> AskAsync(RegionQuery query, CancellationToken cancellationToken) =>
+        AskAsync(query, query.Wait + _options.Timeout, query.Wait + ResendAfter, cancellationToken);
 
     public async IAsyncEnumerable<TAnswer> WatchAsync<TAnswer>(RegionQuery<TAnswer> query, [EnumeratorCancellation] CancellationToken cancellationToken = default) where TAnswer : class, IQueryAnswer
     {

@@ -17,13 +17,21 @@ public static class RegionClientExtensions
     /// <exception cref="JobFailedException">The job failed or was stopped.</exception>
     public static async Task<JobReport> RunJobAsync(this IRegionClient client, string source, RunJobOptions? options = null, CancellationToken cancellationToken = default)
     {
+        var (region, submitted) = await client.SubmitAsync(source, options, cancellationToken).ConfigureAwait(false);
+        return await region.WaitUntilHealthyAsync(submitted.JobId, cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Registers a job file in the region that it names.</summary>
+    internal static async Task<(IRegionClient Region, JobSubmitted Submitted)> SubmitAsync(
+        this IRegionClient client, string source, RunJobOptions? options, CancellationToken cancellationToken)
+    {
         options ??= new RunJobOptions();
         var parsed = await client.ReadAsync(new ParseJob(source, options.Variables), cancellationToken).ConfigureAwait(false);
         (client, var job) = Route(client, parsed.Job);
         var submission = new JobSubmission { Source = source, Variables = options.Variables };
         var id = new JobId(job.Namespace, job.Id);
-        await client.SendAsync<JobChanged>(new RegisterJob(client.NewContext(), id, job, PreserveCounts: options.PreserveCounts, Submission: submission), cancellationToken).ConfigureAwait(false);
-        return await client.WaitUntilHealthyAsync(id, cancellationToken).ConfigureAwait(false);
+        var register = new RegisterJob(client.NewContext(), id, job, PreserveCounts: options.PreserveCounts, Submission: submission);
+        return (client, new JobSubmitted(id, await client.SendAsync<JobChanged>(register, cancellationToken).ConfigureAwait(false)));
     }
 
     /// <summary>Registers a job in the region that it names, without waiting for its allocations.</summary>
@@ -83,7 +91,7 @@ public static class RegionClientExtensions
     public static Task<JobChanged> StopJobAsync(this IRegionClient client, JobId job, bool purge = false, CancellationToken cancellationToken = default) =>
         client.SendAsync<JobChanged>(new DeregisterJob(client.NewContext(), job, purge), cancellationToken);
 
-    // As in the HTTP API, "global" is the default of job files and stands for the region that is asked.
+    // "global" is the default of job files and stands for the region that is asked. Servers before 0.3 refuse it under another name.
     private static (IRegionClient Client, Job Job) Route(IRegionClient client, Job job) =>
         job.Region is "" or "global" ? (client, job with { Region = "" }) : (client.InRegion(job.Region), job);
 }

@@ -55,7 +55,7 @@ public sealed class EncryptedPortTests : IAsyncLifetime
                 Assert.Equal("Services can send messages only to /user/region.", (await Select(system, path).Ask<CommandRefused>(message, Patience)).Message);
         }
 
-        foreach (var message in (object[])[new Identify(1), PoisonPill.Instance, Kill.Instance, "text", new Uri("http://example.com")])
+        foreach (var message in (object[])[PoisonPill.Instance, Kill.Instance, "text", new Uri("http://example.com")])
             Assert.Contains("a serializer that is not accepted", (await gateway.Ask<CommandRefused>(message, Patience)).Message, StringComparison.Ordinal);
 
         // A reference works as a selection does. Stopping it, watching it and deploying an actor are system messages.

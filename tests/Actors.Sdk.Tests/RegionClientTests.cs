@@ -127,7 +127,7 @@ public sealed class RegionClientTests(AgentFixture agent) : IDisposable
     }
 
     [Fact]
-    public async Task The_example_in_the_README_runs()
+    public async Task A_service_runs_and_scales_the_sample_job()
     {
         var services = new ServiceCollection().AddActors(o => o.Servers = [agent.AkkaServer]).BuildServiceProvider();
         var region = services.GetRequiredService<IRegionClient>();

@@ -56,7 +56,8 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
     /// <param name="job">The job as its author wrote it.</param>
     public CheckedJob Check(RegionState state, string home, Job job)
     {
-        if (job.Region is { Length: > 0 } other && other != region)
+        // As in Nomad, "global" is the default of job files and stands for the region that is asked.
+        if (job.Region is { Length: > 0 } other && other != region && other != "global")
             return new CheckedJob(job, []) { Misplaced = new CommandRefused(RefusalKind.UnknownRegion, $"The job is for region \"{other}\", but was sent to region \"{region}\". Send it to a server of region \"{other}\".") };
 
         if (RegionalJobs.IsUndivided(job))

@@ -50,8 +50,7 @@ public sealed record FollowPlan(GitCommit Commit, IReadOnlyList<PlannedJob> Jobs
             var parsed = JobFile.Parse(file.Text, new JobFileOptions { FileName = file.Path, Variables = source.Variables, AllowFileFunctions = false, Clock = time, Cancellation = cancellationToken });
             if (parsed.Job is not { } job) return Errors(file, parsed.Diagnostics, parsed);
 
-            // As in the HTTP API, "global" stands for this region.
-            job = job with { Namespace = job.Namespace.Length > 0 ? job.Namespace : source.Namespace, Region = job.Region == "global" ? "" : job.Region };
+            job = job with { Namespace = job.Namespace.Length > 0 ? job.Namespace : source.Namespace };
             var id = new JobId(job.Namespace, job.Id);
             if (FindRefusal(id, job) is { } refusal) return [$"{file.Path}: {refusal}"];
 

@@ -14,9 +14,14 @@ internal abstract record ServiceFrame
     public sealed record Disassociate : ServiceFrame;
 
     /// <param name="Sender">The actor that expects the answer, as the service wrote it; empty: none. It is never resolved.</param>
-    /// <param name="Request">A command or query, or an <see cref="UnreadableRequest"/>.</param>
-    public sealed record Message(ByteString Sender, object Request) : ServiceFrame;
+    /// <param name="Gateway">The path of the gateway, with the address by which the service knows this server.</param>
+    /// <param name="Request">A command or query, an <see cref="IdentifyGateway"/>, or an <see cref="UnreadableRequest"/>.</param>
+    public sealed record Message(ByteString Sender, string Gateway, object Request) : ServiceFrame;
 }
+
+/// <summary>Akka's <see cref="Identify"/>, which <c>ResolveOne</c> sends. It needs no token, because the answer only repeats the question.</summary>
+/// <param name="MessageId">Returned as it came, and never deserialized.</param>
+internal sealed record IdentifyGateway(ByteString MessageId);
 
 /// <summary>
 /// The part of Akka.Remote's protocol that a question and its answer need. Akka's own classes for it are internal. The field numbers are those of
@@ -27,7 +32,10 @@ internal static class AkkaFrames
     private const int AssociateCommand = 1;
     private const int HeartbeatCommand = 3;
     private const int SelectionSerializer = 6;
+    private const int MiscSerializer = 16;
     private const int ChildName = 2;
+    private const string IdentifyManifest = "ID";
+    private const string IdentityManifest = "AID";
 
     public static ByteString Heartbeat { get; } = Nested(2, Number(1, HeartbeatCommand));
 
@@ -45,7 +53,9 @@ internal static class AkkaFrames
         }
 
         var envelope = BytesOf(BytesOf(frame, 1), 2);
-        return new ServiceFrame.Message(BytesOf(envelope, 4), RequestOf(BytesOf(BytesOf(envelope, 1), 1).ToStringUtf8(), BytesOf(envelope, 2)));
+        var recipient = ActorPath.TryParse(BytesOf(BytesOf(envelope, 1), 1).ToStringUtf8(), out var parsed) ? parsed : null;
+        var request = RequestOf(recipient?.ToStringWithoutAddress() ?? "", BytesOf(envelope, 2));
+        return new ServiceFrame.Message(BytesOf(envelope, 4), $"{recipient?.Address}{GatewayProtocol.ActorPath}", request);
     }
 
     /// <summary>The answer to <see cref="ServiceFrame.Associate"/>.</summary>
@@ -58,19 +68,25 @@ internal static class AkkaFrames
     }
 
     /// <summary>The answer to a <see cref="ServiceFrame.Message"/>.</summary>
-    public static ByteString Answer(ByteString sender, object answer)
+    public static ByteString Answer(ServiceFrame.Message message, object answer) =>
+        Reply(message, GatewayProtocol.SerializerId, Manifests.Of(answer), UnsafeByteOperations.UnsafeWrap(Manifests.Write(answer)));
+
+    /// <summary>Akka's <see cref="ActorIdentity"/> of the gateway.</summary>
+    public static ByteString Identity(ServiceFrame.Message message, IdentifyGateway identify) =>
+        Reply(message, MiscSerializer, IdentityManifest, Nested(1, identify.MessageId), Text(2, message.Gateway));
+
+    private static ByteString Reply(ServiceFrame.Message message, int serializer, string manifest, params ByteString[] content)
     {
-        var payload = Nested(2, Nested(1, UnsafeByteOperations.UnsafeWrap(Manifests.Write(answer))), Number(2, GatewayProtocol.SerializerId), Text(3, Manifests.Of(answer)));
+        var payload = Nested(2, Nested(1, content), Number(2, serializer), Text(3, manifest));
 
         // Akka takes a number other than this one for that of a system message.
         var sequence = Field(5, WireFormat.WireType.Fixed64, output => output.WriteFixed64(ulong.MaxValue));
-        return Nested(1, Nested(2, Nested(1, sender), payload, sequence));
+        return Nested(1, Nested(2, Nested(1, message.Sender), payload, Nested(4, Text(1, message.Gateway)), sequence));
     }
 
-    private static object RequestOf(string recipient, ByteString payload)
+    private static object RequestOf(string path, ByteString payload)
     {
         // An actor selection is a message to the root actor that contains the path and the real message.
-        var path = ActorPath.TryParse(recipient, out var parsed) ? parsed.ToStringWithoutAddress() : "";
         if (path == "/" && NumberOf(payload, 2) == SelectionSerializer)
         {
             var selection = BytesOf(payload, 1);
@@ -80,6 +96,8 @@ internal static class AkkaFrames
 
         if (path != GatewayProtocol.ActorPath)
             return new UnreadableRequest($"Services can send messages only to {GatewayProtocol.ActorPath}.");
+        if (NumberOf(payload, 2) == MiscSerializer && BytesOf(payload, 3).ToStringUtf8() == IdentifyManifest)
+            return new IdentifyGateway(BytesOf(BytesOf(payload, 1), 1));
         return NumberOf(payload, 2) == GatewayProtocol.SerializerId
             ? GatewayProtocol.ReadRequest(BytesOf(payload, 3).ToStringUtf8(), BytesOf(payload, 1).Span)
             : new UnreadableRequest("The message was sent with a serializer that is not accepted. Send a command or a query of Actors.Contracts.");

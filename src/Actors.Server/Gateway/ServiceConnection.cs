@@ -53,6 +53,9 @@ internal sealed class ServiceConnection(Stream stream, IPEndPoint caller, Region
                 case ServiceFrame.Heartbeat:
                     await WriteAsync(() => AkkaFrames.Heartbeat).ConfigureAwait(false);
                     break;
+                case ServiceFrame.Message { Request: IdentifyGateway identify, Sender.IsEmpty: false } message:
+                    await WriteAsync(() => AkkaFrames.Identity(message, identify)).ConfigureAwait(false);
+                    break;
                 case ServiceFrame.Message message:
                     await _open.WaitAsync(_ended.Token).ConfigureAwait(false);
                     var answered = GuardAsync(() => AnswerAsync(message));
@@ -71,7 +74,7 @@ internal sealed class ServiceConnection(Stream stream, IPEndPoint caller, Region
     {
         var answer = await gateway.AnswerAsync(message.Request, caller.ToString(), Admit, _ended.Token).ConfigureAwait(false);
         if (!message.Sender.IsEmpty)
-            await WriteAsync(() => AkkaFrames.Answer(message.Sender, answer)).ConfigureAwait(false);
+            await WriteAsync(() => AkkaFrames.Answer(message, answer)).ConfigureAwait(false);
         _open.Release();
     }
 
