@@ -217,6 +217,7 @@ internal static class RouteNeeds
         ("PUT /v1/agent/schedulers/config", Need.AgentWrite),
         ("GET /v1/agent/host", Need.AgentRead),
         ("GET /v1/agent/monitor", Need.AgentRead),
+        ("GET /v1/agent/monitor/recent", Need.AgentRead),
         ("GET /v1/agent/monitor/export", Need.AgentRead),
         ("GET /v1/agent/pprof/{name}", Need.AgentWrite),
         ("* /v1/agent/keyring/{name}", Need.AgentWrite),

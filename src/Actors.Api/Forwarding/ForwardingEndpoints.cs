@@ -5,6 +5,7 @@ using Actors.Api.Endpoints;
 using Actors.Api.Hosting;
 using Actors.Api.Http;
 using Actors.Api.Models;
+using Actors.Api.Monitoring;
 using Actors.Api.Telemetry;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
@@ -24,6 +25,7 @@ internal static class ForwardingEndpoints
         endpoints.MapMethods("/v1/agent/servers", ["GET"], forwarding.IfAllowed(context => WriteAsync(context, (options.ForwardTo?.Invoke() ?? []).Order(StringComparer.Ordinal).ToList(), 200)));
         endpoints.MapMethods("/v1/agent/servers", ["PUT", "POST"], forwarding.IfAllowed(context => UseServersAsync(context, options)));
         endpoints.MapMethods("/v1/agent/reload", ["PUT", "POST"], forwarding.IfAllowed(context => ReloadAsync(context, options)));
+        endpoints.MapMethods(RecentLog.RoutePath, ["GET"], forwarding.IfAllowed(RecentLog.AnswerAsync));
         var prometheus = endpoints.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
         var time = endpoints.ServiceProvider.GetRequiredService<TimeProvider>();
         var metrics = endpoints.ServiceProvider.GetRequiredService<NomadMetrics>();

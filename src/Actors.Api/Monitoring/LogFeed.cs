@@ -79,6 +79,8 @@ internal static class LogFeedHosting
 {
     public static void AddLogFeed(this IServiceCollection services)
     {
+        services.AddSingleton<RecentLog>();
+        services.AddSingleton<ILoggerProvider>(provider => provider.GetRequiredService<RecentLog>());
         services.AddSingleton<LogFeed>();
         services.AddSingleton<IAgentLog>(provider => provider.GetRequiredService<LogFeed>());
         services.AddSingleton<ILoggerProvider>(provider => provider.GetRequiredService<LogFeed>());

@@ -30,7 +30,7 @@ internal sealed record LogLine(DateTimeOffset Time, LogLevel Level, string Categ
 
     private string Stamp => Time.ToString("yyyy-MM-dd'T'HH:mm:ss.ffffff'Z'", CultureInfo.InvariantCulture);
 
-    private string Word => Level switch
+    public string Word => Level switch
     {
         LogLevel.Trace => "TRACE",
         LogLevel.Debug => "DEBUG",

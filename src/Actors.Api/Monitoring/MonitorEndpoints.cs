@@ -17,6 +17,7 @@ internal static class MonitorEndpoints
     {
         routes.Group = "Agent";
         routes.Get("/v1/agent/monitor", "Follows an agent's log", FollowAsync);
+        routes.Get(RecentLog.RoutePath, "Returns the last lines of the agent's log", request => RecentLog.AnswerAsync(request.Http));
     }
 
     private static Task FollowAsync(ApiRequest request)

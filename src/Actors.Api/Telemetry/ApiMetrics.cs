@@ -26,6 +26,8 @@ internal static class ApiMetrics
     /// <summary>Requests answered with an error of the agent's own.</summary>
     public static Counter<long> Failures { get; } = Meter.CreateCounter<long>("actors.api.failures", "{request}", "Requests that ended with an internal error");
 
+    public static Counter<long> LogEvents { get; } = Meter.CreateCounter<long>("actors.logging.events", "{event}", "Lines of the agent's log, by level");
+
     static ApiMetrics() => ProcessMetrics.Observe(Meter);
 
     /// <summary>Gathers the meters of this product, of the web server and of the runtime.</summary>

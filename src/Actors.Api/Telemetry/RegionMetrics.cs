@@ -40,11 +40,21 @@ internal sealed class RegionMetrics : IDisposable
         _meter.CreateObservableGauge("nomad.runtime.sys_bytes", () => Environment.WorkingSet, description: "Resident memory of the agent.");
         _meter.CreateObservableGauge("nomad.runtime.total_gc_runs", () => GC.CollectionCount(0), description: "Garbage collections since the agent's start.");
         _meter.CreateObservableGauge("nomad.runtime.total_gc_pause_ns", () => GC.GetTotalPauseDuration().TotalNanoseconds, description: "Time that garbage collections paused the agent since its start, in nanoseconds.");
+        _meter.CreateObservableGauge("actors.servers.missing", CountMissingServers, "{server}", "Servers that belong to the region and do not run.");
         _meter.CreateObservableGauge("actors.leader.term", () => region.State.Term, description: "Grows with every change of the leader.");
         _meter.CreateObservableGauge("actors.log.skipped_events", () => region.State.SkippedEvents.Count, "{event}", "Events of the region's log that could not be applied, during the last week.");
     }
 
     public void Dispose() => _meter.Dispose();
+
+    /// <summary>Akka's cluster forgets a dead member within seconds. A server that was stopped in order is only among the voters of the log.</summary>
+    private int CountMissingServers()
+    {
+        var members = _region.Members;
+        var source = _region.Leader ?? members.FirstOrDefault(member => member.Name == _region.ServerName);
+        var unlisted = source?.Log?.Voters.Count(voter => members.All(member => member.Log?.Address != voter)) ?? 0;
+        return members.Count(member => member.Status == "failed") + unlisted;
+    }
 
     private void Summarize(string name, Func<GroupSummary, int> count) => _meter.CreateObservableGauge($"nomad.nomad.job_summary.{name}", () => Count(count));
 

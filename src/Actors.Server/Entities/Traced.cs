@@ -59,9 +59,19 @@ internal static class Traced
     /// <summary>The number of clients whose reports wait for their turn at this server.</summary>
     public static readonly UpDownCounter<int> ReportsWaiting = Meter.CreateUpDownCounter<int>("actors.client.reports.waiting", description: "Clients whose reports are waiting to be accepted.");
 
+    public static readonly Histogram<double> MessageDuration = Meter.CreateHistogram(
+        "akka.messages.duration",
+        "s",
+        $"Time that an actor spent on a message, by type. One of {MessageMetrics.SampleInterval} messages is measured.",
+        advice: new InstrumentAdvice<double> { HistogramBucketBoundaries = [0.00001, 0.00005, 0.00025, 0.001, 0.005, 0.025, 0.1, 1] });
+
+    public static readonly Counter<long> ActorFailures =
+        Meter.CreateCounter<long>("akka.actor.failures", "{failure}", "Actors that were restarted or stopped after an exception, by its type.");
+
     static Traced()
     {
         ActorMetrics.Observe(Meter);
+        MessageMetrics.Observe(Meter);
         ClusterMetrics.Observe(Meter);
     }
 

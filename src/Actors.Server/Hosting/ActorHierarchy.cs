@@ -21,6 +21,15 @@ internal static class ActorHierarchy
         return lines;
     }
 
+    /// <exception cref="ArgumentException">No actor of this system has the path.</exception>
+    public static IActorRef Find(ExtendedActorSystem system, string? path)
+    {
+        if (path is null)
+            throw new ArgumentException("expected actor alive -p <path>, found no path");
+        var actor = system.Provider.RootGuardian.GetChild(path.Split('/', StringSplitOptions.RemoveEmptyEntries));
+        return actor.IsNobody() ? throw new ArgumentException($"This server has no actor {path}. \"actor hierarchy\" lists its actors.") : actor;
+    }
+
     private static void Walk(IActorRef actor, int depth, string? under, List<string> lines)
     {
         if (lines.Count >= MaxLines)

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Actors.Contracts.Text;
+using Actors.Server.Remoting;
 using Actors.Server.Storage.Raft;
 using Akka.Actor;
 using Akka.Cluster;
@@ -13,22 +14,28 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
 
     private static readonly TimeSpan AskTimeout = TimeSpan.FromSeconds(5);
 
-    public async IAsyncEnumerable<string> ExecuteAsync(string commandLine, [EnumeratorCancellation] CancellationToken cancellationToken)
-    {
-        foreach (var line in await RunAsync(commandLine, cancellationToken).ConfigureAwait(false))
-            yield return line;
-    }
+    private ServerSystem Latest => server.Latest ?? throw new RegionUnavailableException("the server is still starting");
 
-    private async Task<IReadOnlyList<string>> RunAsync(string commandLine, CancellationToken cancellationToken)
+    public async IAsyncEnumerable<string> ExecuteAsync(string commandLine, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         if (commandLine.Length > MaxLine)
             throw new ArgumentException($"expected a command of at most {MaxLine} characters, found {commandLine.Length}");
 
         var line = ClusterCommandLine.Parse(commandLine);
-        if (line.Help is { } help)
-            return help;
+        if (line is { Name: "cluster tail", Help: null })
+        {
+            await foreach (var change in ClusterTail.FollowAsync(Latest.System, cancellationToken).ConfigureAwait(false))
+                yield return change;
+            yield break;
+        }
 
-        var system = server.Latest?.System ?? throw new RegionUnavailableException("the server is still starting");
+        foreach (var text in line.Help ?? await RunAsync(line, cancellationToken).ConfigureAwait(false))
+            yield return text;
+    }
+
+    private async Task<IReadOnlyList<string>> RunAsync(ClusterCommandLine line, CancellationToken cancellationToken)
+    {
+        var system = Latest.System;
         var cluster = Cluster.Get(system);
         if (line.Name is "cluster join" or "cluster leave" or "cluster down" or "cluster forget" or "cluster down-unreachable")
             ThrowIfRejoining(system);
@@ -42,10 +49,12 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
             "cluster forget" => Forget(system, AddressIn(line) ?? throw Missing("cluster forget")),
             "cluster down-unreachable" => [.. cluster.State.Unreachable.SelectMany(m => Down(cluster, m.Address)).DefaultIfEmpty("all members are reachable")],
             "actor hierarchy" => ActorHierarchy.Describe((ExtendedActorSystem)system, line.Option("-s")),
+            "actor alive" => [$"{ActorHierarchy.Find((ExtendedActorSystem)system, line.Option("-p")).Path.ToStringWithoutAddress()} is alive"],
+            "remote stats" => await Latest.RemoteStats.Ask<string[]>(new RemoteStatsActor.GetLines(), AskTimeout, cancellationToken).ConfigureAwait(false),
             "cluster-sharding list-regions" => [.. ClusterSharding.Get(system).ShardTypeNames.Order(StringComparer.Ordinal)],
             "cluster-sharding region-stats" => await RegionStatsAsync(system, cancellationToken).ConfigureAwait(false),
             "cluster-sharding list-shards" => await ListShardsAsync(system, cancellationToken).ConfigureAwait(false),
-            _ => throw new ArgumentException($"found \"{commandLine}\", expected one of:\n{string.Join('\n', ClusterCommandLine.Overview)}"),
+            _ => throw new ArgumentException($"found \"{line.Name}\", expected one of:\n{string.Join('\n', ClusterCommandLine.Overview)}"),
         };
     }
 

@@ -12,7 +12,7 @@ internal sealed class ClusterFormation
     private static readonly TimeSpan JoinWithin = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LetInWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan ListenFirst = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan LongestSilence = TimeSpan.FromSeconds(10);
 
     private readonly ActorSystem _system;
     private readonly Cluster _cluster;
@@ -23,6 +23,7 @@ internal sealed class ClusterFormation
     private readonly StartProgress _progress;
     private readonly TimeProvider _time;
     private readonly IReadOnlyList<Address> _known;
+    private readonly HashSet<Address> _silentListeners = [];
     private long _checkedAt;
 
     /// <exception cref="ArgumentException">A seed is no address.</exception>
@@ -182,10 +183,13 @@ internal sealed class ClusterFormation
             return;
 
         _checkedAt = _time.GetTimestamp();
-        foreach (var silent in others.Where(Discovery.IsSilent))
+        foreach (var other in others)
         {
-            if (await DeadServerDetector.IsListeningAsync(silent).ConfigureAwait(false))
-                throw new RegionUnavailableException($"{silent.HostAndPort()} accepts connections but does not answer");
+            // A server opens its port seconds before it answers, so only the second finding in a row counts.
+            if (!Discovery.IsSilent(other) || !await DeadServerDetector.IsListeningAsync(other).ConfigureAwait(false))
+                _silentListeners.Remove(other);
+            else if (!_silentListeners.Add(other))
+                throw new RegionUnavailableException($"{other.HostAndPort()} accepts connections but does not answer");
         }
     }
 }

@@ -12,13 +12,16 @@ internal sealed class LoggerFactorySetup(ILoggerFactory factory) : Setup
 {
     /// <summary>The host's.</summary>
     public ILoggerFactory Factory { get; } = factory;
+
+    /// <summary>Completes when this server and those that started with it should be ready.</summary>
+    public Task Started { get; init; } = Task.CompletedTask;
 }
 
 /// <summary>Hands the actor system's log to the host's, each actor class as a category.</summary>
 internal sealed class LoggerBridge : UntypedActor, IRequiresMessageQueue<ILoggerMessageQueueSemantics>
 {
-    private readonly ILoggerFactory _factory = Context.System.Settings.Setup.Get<LoggerFactorySetup>() is { HasValue: true } setup
-        ? setup.Value.Factory
+    private readonly LoggerFactorySetup _setup = Context.System.Settings.Setup.Get<LoggerFactorySetup>() is { HasValue: true } setup
+        ? setup.Value
         : throw new InvalidOperationException($"the actor system was created without a {nameof(LoggerFactorySetup)}");
 
     protected override void OnReceive(object message)
@@ -29,11 +32,23 @@ internal sealed class LoggerBridge : UntypedActor, IRequiresMessageQueue<ILogger
                 Sender.Tell(new LoggerInitialized());
                 break;
             case LogEvent log:
-                _factory.CreateLogger(log.LogClass is { } source && source != typeof(DummyClassForStringSources) ? source.FullName! : "Akka").Log(
-                    // A broken connection is news for the failure detection, which tells what follows from it. The type is internal.
-                    log.Cause?.GetType().Name == "EndpointDisassociatedException" ? LogLevel.Debug : LevelOf(log.LogLevel()), default, log, log.Cause, static (e, _) => $"{e.Message} [{e.LogSource}]");
+                var category = log.LogClass is { } source && source != typeof(DummyClassForStringSources) ? source.FullName! : "Akka";
+                var level = IsExpected(log) ? LogLevel.Debug : LevelOf(log.LogLevel());
+                _setup.Factory.CreateLogger(category).Log(level, default, log, log.Cause, static (e, _) => $"{e.Message} [{e.LogSource}]");
                 break;
         }
+    }
+
+    private bool IsExpected(LogEvent log)
+    {
+        // A broken connection is news for the failure detection, which tells what follows from it. The type is internal.
+        if (log.Cause?.GetType().Name == "EndpointDisassociatedException")
+            return true;
+
+        // Servers start one after another. Akka warns of each attempt to reach one, and the server itself logs whom it waits for.
+        var isAboutPeers = log.LogClass?.Namespace is "Akka.Remote" or "Akka.Cluster.Sharding" || log.LogSource.StartsWith("remoting", StringComparison.Ordinal);
+        var isRetry = log is Warning || (log is Error { Cause: null } && log.LogClass?.Name == "DDataShardCoordinator");
+        return isAboutPeers && isRetry && !_setup.Started.IsCompleted;
     }
 
     private static LogLevel LevelOf(Akka.Event.LogLevel level) => level switch

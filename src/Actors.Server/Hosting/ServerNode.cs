@@ -25,6 +25,9 @@ internal sealed class ServerNode(
     /// <summary>How often the log is told what a start waits for.</summary>
     private static readonly TimeSpan RemindInterval = TimeSpan.FromSeconds(15);
 
+    /// <summary>A person may need this long to start the other servers. A longer wait is a warning.</summary>
+    private static readonly TimeSpan UsualStartTime = TimeSpan.FromMinutes(5);
+
     /// <summary>The pause after a start that failed.</summary>
     private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
 
@@ -239,8 +242,12 @@ internal sealed class ServerNode(
 
     private async Task RemindAsync(ServerSystem system, PeriodicTimer timer)
     {
+        var began = time.GetTimestamp();
         while (await timer.WaitForNextTickAsync().ConfigureAwait(false))
-            _log.LogWarning("Server {Name} is still starting. Waiting for {Reason}", options.Name, system.WaitingFor);
+        {
+            var isUsual = !Ready.IsCompleted && time.GetElapsedTime(began) < UsualStartTime;
+            _log.Log(isUsual ? LogLevel.Information : LogLevel.Warning, "Server {Name} is still starting. Waiting for {Reason}", options.Name, system.WaitingFor);
+        }
     }
 
     /// <summary>A new actor system. Null: the host stops.</summary>

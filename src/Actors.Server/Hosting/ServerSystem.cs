@@ -34,6 +34,9 @@ internal sealed class ServerSystem
     /// <summary>How often a server that starts asks for a leader that can't answer yet.</summary>
     private static readonly TimeSpan LeaderInterval = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>Other servers may start their shard regions this much later than this one is ready.</summary>
+    private static readonly TimeSpan SettleTime = TimeSpan.FromSeconds(15);
+
     private readonly ServerOptions _options;
     private readonly JobAdmission _admission;
     private readonly TimeProvider _time;
@@ -62,7 +65,7 @@ internal sealed class ServerSystem
     {
         _regions = regions;
         (_options, _admission, _time, _directory, _raft) = (options, admission, time, directory, raft);
-        var setups = new List<Setup> { new LoggerFactorySetup(loggers), new ClockSetup(time) };
+        var setups = new List<Setup> { new LoggerFactorySetup(loggers) { Started = SettleAsync() }, new ClockSetup(time) };
         if (options.Tls is { Options.Rpc: true } tls)
             setups.Add(new TlsSetup(tls, PeerRoles.Server | PeerRoles.AnyServer));
         if (raft is null)
@@ -74,6 +77,8 @@ internal sealed class ServerSystem
         _cluster = Cluster.Get(System);
         ClusterMetrics.Follow(_cluster);
         System.ActorOf(Props.Create(() => new DeadLetterCounter()), DeadLetterCounter.ActorName);
+        System.ActorOf(Props.Create(() => new FailureCounter()), FailureCounter.ActorName);
+        RemoteStats = System.ActorOf(Props.Create(() => new RemoteStatsActor()), RemoteStatsActor.ActorName);
         _progress = new StartProgress(time, _ended.Token);
         _formation = new ClusterFormation(System, options, directory, raft, region, _progress, time);
         _shutdown = CoordinatedShutdown.Get(System);
@@ -99,6 +104,12 @@ internal sealed class ServerSystem
     public TaskCompletionSource Serving { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     public required RegionUsage Usage { get; init; }
+
+    private async Task SettleAsync()
+    {
+        await Serving.Task.ConfigureAwait(false);
+        await Task.Delay(SettleTime, _time, Ended).ConfigureAwait(false);
+    }
 
     private void JoinAgain() => _shutdown.Run(CoordinatedShutdown.ClusterDowningReason.Instance);
 
@@ -144,6 +155,8 @@ internal sealed class ServerSystem
     }
 
     public ActorSystem System { get; }
+
+    public IActorRef RemoteStats { get; }
 
     /// <summary>Where the other servers reach it.</summary>
     public Address Address => _cluster.SelfAddress;

@@ -6,7 +6,7 @@ using Akka.Actor;
 namespace Actors.Server.Telemetry;
 
 /// <summary>
-/// How busy the actors of each type are. A message costs a reading of the clock; everything else is computed when metrics are collected. (Shared counters for
+/// How busy the actors of each type are. A message costs a reading of the clock; everything else is computed when metrics are collected. (Instruments for
 /// each message cost a tenth of the processor time of a server that places and runs 200,000 allocations.)
 /// </summary>
 internal static class ActorMetrics
@@ -28,7 +28,7 @@ internal static class ActorMetrics
         Types.Select(type => new Measurement<T>(read(type.Value.Totals), new KeyValuePair<string, object?>("akka.actor.type", NameOf(type.Key))));
 
     // EntityActor`1 is a type like any other; its arguments say nothing to people.
-    private static string NameOf(Type type) => type.Name.Split('`')[0];
+    public static string NameOf(Type type) => type.Name.Split('`')[0];
 
     /// <summary>Counts restarts: every instance of an actor after its first.</summary>
     public sealed class Restarts : ActorProducerPluginBase

@@ -36,6 +36,7 @@ internal class MeasuredQueue : IMessageQueue, IUnboundedMessageQueueSemantics
 {
     private readonly IMessageQueue _queue;
     private readonly ActorTypeMetrics _type;
+    private MessageMetrics? _sampled;
     private long _begun;
     private long _received;
     private long _ticks;
@@ -82,6 +83,7 @@ internal class MeasuredQueue : IMessageQueue, IUnboundedMessageQueueSemantics
 
         _received++;
         End(Stopwatch.GetTimestamp());
+        _sampled = MessageMetrics.Count(envelope.Message);
         return true;
     }
 
@@ -102,7 +104,12 @@ internal class MeasuredQueue : IMessageQueue, IUnboundedMessageQueueSemantics
     {
         // A mailbox that was just given up may be asked for messages while the next thread takes one: then a message's time is lost, and nothing else.
         if (_begun is not 0 and var begun)
-            _ticks += (next != 0 ? next : Stopwatch.GetTimestamp()) - begun;
+        {
+            var ticks = (next != 0 ? next : Stopwatch.GetTimestamp()) - begun;
+            _ticks += ticks;
+            _sampled?.Record(ticks);
+        }
+
         _begun = next;
     }
 }

@@ -1,3 +1,5 @@
+using System.Diagnostics.Metrics;
+using Actors.Server.Entities;
 using Actors.Server.Telemetry;
 using Actors.Server.Tests.Hosting;
 using Actors.Testing;
@@ -40,6 +42,30 @@ public sealed class ActorMetricsSpecs
         await worker.GracefulStop(TestServer.Patience);
         Assert.Equal((0, 0), (metrics.Totals.Waiting, metrics.Totals.Actors));
         Assert.True(System.Diagnostics.Stopwatch.GetElapsedTime(0, metrics.Totals.Ticks) >= TimeSpan.FromMilliseconds(20));
+    }
+
+    [Fact]
+    public async Task Restarts_are_counted_by_exception()
+    {
+        var counted = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var listener = new MeterListener();
+        listener.SetMeasurementEventCallback<long>((_, _, labels, _) =>
+        {
+            if (labels[0].Value is nameof(ArithmeticException))
+                counted.TrySetResult();
+        });
+        listener.EnableMeasurementEvents(Traced.ActorFailures);
+        using var system = ActorSystem.Create("failing", ConfigurationFactory.ParseString("akka { stdout-loglevel = OFF, loglevel = OFF }"));
+        await system.ActorOf(Props.Create(() => new FailureCounter())).Ask<ActorIdentity>(new Identify(1), TestServer.Patience);
+
+        system.ActorOf(Props.Create(() => new Failing())).Tell("fail");
+
+        await counted.Task.WaitAsync(TestServer.Patience);
+    }
+
+    private sealed class Failing : UntypedActor
+    {
+        protected override void OnReceive(object message) => throw new ArithmeticException();
     }
 
     private sealed class Worker : ReceiveActor, IWithUnboundedStash

@@ -375,7 +375,7 @@ internal sealed class RaftNode : IAsyncDisposable
             UpperElectionTimeout = MaxElectionMilliseconds,
             RequestTimeout = RequestTimeout,
             ConnectTimeout = ElectionRequests.ConnectTimeout,
-            LoggerFactory = _loggers,
+            LoggerFactory = new RaftLoggers(_loggers),
             SslOptions = _options.Tls is { Options.Rpc: true } tls ? new RaftTls(tls) : null,
         })
         {
