@@ -11,6 +11,7 @@ using Actors.Commands.Jobs;
 using Actors.Commands.Mcp;
 using Actors.Commands.Nodes;
 using Actors.Commands.Operators;
+using Actors.Commands.Petabridge;
 using Actors.Commands.Regions;
 using Actors.Commands.Releases;
 using Actors.Commands.Services;
@@ -172,6 +173,24 @@ internal static class Catalogue
         new("operator decrypt-archive", "Decrypt the archived log of a database"),
         new("operator reset-backups", "Forget the backups that the target lacks", VolumeRestoreCommands.MakeReset),
         new("operator storage migrate", "Migrate the log of a single server from SQLite to Raft"),
+        new("cluster show", "List the members", PetabridgeCommands.MakeShow),
+        new("cluster status", "List the members", PetabridgeCommands.MakeShow, IsAlias: true),
+        new("cluster leader", "Show the leader", PetabridgeCommands.MakeLeader),
+        new("cluster tail", "Stream the events of the cluster", PetabridgeCommands.MakeTail),
+        new("cluster join", "Join the cluster of another server", PetabridgeCommands.MakeJoin),
+        new("cluster leave", "Remove a running member", PetabridgeCommands.MakeLeave),
+        new("cluster down", "Mark a member as down", PetabridgeCommands.MakeDown),
+        new("cluster down-unreachable", "Mark all unreachable members as down", PetabridgeCommands.MakeDownUnreachable),
+        new("cluster forget", "Remove a failed member", PetabridgeCommands.MakeForget),
+        new("cluster-sharding regions", "List the shard regions", PetabridgeCommands.MakeRegions),
+        new("cluster-sharding list-regions", "List the shard regions", PetabridgeCommands.MakeRegions, IsAlias: true),
+        new("cluster-sharding region-stats", "Count the entities of each shard", PetabridgeCommands.MakeRegionStats),
+        new("cluster-sharding list-shards", "Show which server has which shard", PetabridgeCommands.MakeShards),
+        new("actor hierarchy", "List actors", PetabridgeCommands.MakeHierarchy),
+        new("actor alive", "Check that an actor exists", PetabridgeCommands.MakeAlive),
+        new("remote stats", "Count connections by peer", PetabridgeCommands.MakeRemoteStats),
+        new("log peek", "Show the last lines of an agent's log", PetabridgeCommands.MakeLogPeek),
+        new("log tail", "Stream the logs of an agent", () => MonitorCommand.Make() with { Name = "log tail" }),
         new("namespace list", "List namespaces", NamedThings.Namespaces.MakeList),
         new("namespace status", "Show a namespace", () => NamedThings.Namespaces.MakeStatus("status")),
         new("namespace inspect", "Show a namespace as JSON", () => NamedThings.Namespaces.MakeStatus("inspect")),

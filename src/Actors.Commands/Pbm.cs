@@ -38,23 +38,36 @@ internal static class Pbm
     /// <param name="cli">Where it reads and writes.</param>
     /// <param name="cancellation">Someone pressed Ctrl-C.</param>
     /// <returns>The exit code: 0 when all went well, 1 when not; some commands have more.</returns>
-    public static async Task<int> RunAsync(IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
+    public static Task<int> RunAsync(IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
+    {
+        if (args.Count == 0 || !LeadingServer.IsAddress(args[0]))
+            return DispatchAsync(server: null, args, cli, cancellation);
+
+        // Scripts may give a whole line as one argument.
+        string[] rest = args.Count == 2 ? args[1].Split(' ', StringSplitOptions.RemoveEmptyEntries) : [.. args.Skip(1)];
+        var opensPrompt = rest.Length == 0 || (rest[0].StartsWith('-') && !IsHelp(rest[0]));
+        if (!opensPrompt)
+            return DispatchAsync(args[0], rest, cli, cancellation);
+        var prompt = PetabridgePrompt.Make(rest);
+        return GuardAsync(() => RunAsync(args[0], prompt.Name, prompt, rest, cli, cancellation), cli, cancellation);
+    }
+
+    private static async Task<int> DispatchAsync(string? server, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
     {
         if (args.Count == 0 || args[0] is "-h" or "-help" or "--help" or "help")
             return Help(args.Skip(1).Where(arg => !arg.StartsWith('-')).ToList(), cli);
         if (args[0] is "-v" or "-version" or "--version")
             args = ["version"];
-        if (PetabridgeCommand.Addresses(args[0]))
-            return await GuardAsync(() => PetabridgeCommand.RunAsync(args, cli, cancellation), cli, cancellation).ConfigureAwait(false);
         var (entry, words) = Catalogue.Find(args);
         if (entry is null)
             return Unknown(args, cli);
         var command = entry.Make(cli.AgentCode);
         var rest = args.Skip(words).ToList();
-        return await GuardAsync(() => RunAsync(entry.Name, command, rest, cli, cancellation), cli, cancellation, command, ComposeHabits.Advice(args));
+        return await GuardAsync(() => RunAsync(server, entry.Name, command, rest, cli, cancellation), cli, cancellation, command, ComposeHabits.Advice(args));
     }
 
-    private static async Task<int> RunAsync(string name, Command command, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
+    private static async Task<int> RunAsync(
+        string? server, string name, Command command, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
     {
         if (args.TakeWhile(arg => !command.FlagsFirst || arg.StartsWith('-')).Any(IsHelp))
             return ShowHelp(command, cli);
@@ -76,6 +89,8 @@ internal static class Pbm
             cli.UseColor = false;
         using var trace = command.TalksToAgent ? CommandTrace.Begin(command.Name, cli) : null;
         var invocation = new Invocation(command, flags, arguments, cli, cancellation);
+        if (server is not null)
+            invocation = await LeadingServer.ApplyAsync(invocation, server).ConfigureAwait(false);
         if (command.TalksToAgent)
             invocation = await TargetResolver.ResolveAsync(name, invocation with { AsWritten = invocation }).ConfigureAwait(false);
         return await command.RunAsync(invocation).ConfigureAwait(false);

@@ -13,6 +13,7 @@ internal static partial class MachineAuthorities
     [
         "status", "why", "doctor", "logs", "top", "exec", "run", "plan", "stop", "validate",
         "job", "node", "alloc", "eval", "deployment", "service", "server", "var", "volume",
+        "cluster", "cluster-sharding", "actor", "remote", "log",
     ];
 
     public static bool MayBeNeeded(string[] args) => !OfRegionOnly.Contains(args.FirstOrDefault());

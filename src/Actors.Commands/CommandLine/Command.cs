@@ -88,6 +88,9 @@ internal sealed record Invocation(Command Command, ParsedFlags Flags, IReadOnlyL
     /// <summary>The saved region that the command talks to, or null.</summary>
     public RegionContext? Context { get; init; }
 
+    /// <summary>The URL of the server that preceded the command, or null. It has decided <see cref="Context"/>.</summary>
+    public string? Server { get; init; }
+
     /// <summary>The current folder, or null if it does not apply.</summary>
     public AppFolder? Folder { get; init; }
 
@@ -123,6 +126,8 @@ internal sealed record Invocation(Command Command, ParsedFlags Flags, IReadOnlyL
     /// <exception cref="UsageException">Both a context and an address are given.</exception>
     public Invocation ChooseContext(string preferred = "")
     {
+        if (Server is not null)
+            return this;
         if (Flags.Has("context") && Variable(AgentConnection.AddressVariable) is { Length: > 0 } address)
             throw new UsageException($"-context cannot be combined with the address {address}. Leave out -address, and unset NOMAD_ADDR");
         return this with { Context = new ContextStore(Variable).Choose(preferred.Length > 0 ? preferred : null) };

@@ -37,7 +37,7 @@ internal static class HelpWriter
         var width = list.Max(topic => topic.Commands.Max(command => command.Name.Length));
         var text = new StringBuilder();
         text.AppendLine("Usage: pbm <command> [options] [arguments]");
-        text.AppendLine("       pbm <host:port> [command]     Commands of Petabridge.Cmd, or an interactive prompt");
+        text.AppendLine("       pbm <host:port> [command]     The same with this server, or an interactive prompt");
         foreach (var (title, commands) in list)
         {
             text.AppendLine().Append(title).AppendLine(":");

@@ -21,14 +21,14 @@ internal sealed class ApiClient : RegionClient
     /// <param name="region">The region to ask; null: the one that the flags and environment name; "": the agent's own.</param>
     /// <exception cref="ConnectionException">A setting is invalid.</exception>
     public ApiClient(Invocation invocation, string? region = null)
-        : base(new AgentConnection(invocation.Variable, invocation.Context, invocation.Cli.WorkingDirectory, invocation.Cli.Time))
+        : base(new AgentConnection(invocation.Variable, ContextOf(invocation), invocation.Cli.WorkingDirectory, invocation.Cli.Time))
     {
         Region = region is "" ? null : region ?? invocation.Setting("region");
         Namespace = invocation.Setting("namespace");
-        (_notices, _context) = (invocation.Cli.Error, invocation.Context);
+        (_notices, _context) = (invocation.Cli.Error, ContextOf(invocation));
         JobOfFolder = invocation.Folder?.Job;
         invocation.Cli.ContextOfHints = CommandHints.FindContext(invocation);
-        UseTokenOf(invocation.Cli);
+        UseMachineToken(invocation.Cli.TokenFile);
         if (Connection.HasOwnAuthority)
             invocation.Cli.OnOwnAuthority?.Invoke();
     }
@@ -62,9 +62,6 @@ internal sealed class ApiClient : RegionClient
         if (jobNamespace != JobId.DefaultNamespace || await HasOtherNamespacesAsync(cancellation).ConfigureAwait(false))
             _notices.WriteLine($"Namespace  {jobNamespace}");
     }
-
-    /// <inheritdoc cref="AgentConnection.UseMachineToken"/>
-    public void UseTokenOf(CliContext cli) => UseMachineToken(cli.TokenFile);
 
     /// <inheritdoc cref="AgentConnection.OpenAsync"/>
     public Task<Stream> OpenConnectionAsync(CancellationToken cancellation) => Connection.OpenAsync(cancellation);
@@ -105,6 +102,9 @@ internal sealed class ApiClient : RegionClient
             return false;
         }
     }
+
+    private static RegionContext? ContextOf(Invocation invocation) =>
+        invocation is { Server: { } server, Context: { } context } ? context with { Servers = [server] } : invocation.Context;
 
     private static string ReasonOf(HttpRequestException e) => e.InnerException is SocketException socket ? socket.Message : e.Message;
 }

@@ -43,7 +43,8 @@ internal sealed class CommandRunner(Invocation mcp, TimeSpan timeout)
         };
         using var limit = new CancellationTokenSource(timeout, cli.Time);
         using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, limit.Token);
-        var code = await Pbm.RunAsync([call.Command, .. call.Flags, "--", .. call.Arguments], cli, either.Token).ConfigureAwait(false);
+        string[] server = mcp.Server is null ? [] : [mcp.Server];
+        var code = await Pbm.RunAsync([.. server, call.Command, .. call.Flags, "--", .. call.Arguments], cli, either.Token).ConfigureAwait(false);
         cancellation.ThrowIfCancellationRequested();
         var (text, failed) = (output.ToString().TrimEnd(), code > call.HighestSuccess);
         if (failed && limit.IsCancellationRequested)

@@ -1,17 +1,27 @@
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
+using Actors.Deploy.Compose;
 
 namespace Actors.Commands.Petabridge;
 
-/// <summary>The prompt: reads command lines, has the server carry them out, and remembers them for as long as it is open.</summary>
-internal sealed class PetabridgePrompt(ApiClient api, CliContext cli)
+/// <summary>The prompt of <c>pbm host:port</c>: runs commands with that server, and remembers them for as long as it is open.</summary>
+/// <param name="options">The general options that each command gets.</param>
+internal sealed class PetabridgePrompt(string server, IReadOnlyList<string> options, CliContext cli)
 {
+    public const string Name = "<host:port>";
+
     private const int HistorySize = 500;
     private readonly List<string> _history = [];
 
+    public static Command Make(IReadOnlyList<string> options) => new(Name, "", "Open a prompt for the commands of pbm.", [], 0, 0, async invocation =>
+    {
+        using var api = new ApiClient(invocation);
+        return await new PetabridgePrompt(invocation.Server!, options, invocation.Cli).RunAsync(api, invocation.Cancellation);
+    });
+
     /// <summary>Reads and carries out until <c>exit</c>, <c>quit</c>, the end of the input, or Ctrl-C.</summary>
-    public async Task<int> RunAsync(CancellationToken cancellation)
+    private async Task<int> RunAsync(ApiClient api, CancellationToken cancellation)
     {
         // Typing nothing else is of use before it is known that somebody answers.
         await api.Agent.ListPeersAsync(cancellation).ConfigureAwait(false);
@@ -43,17 +53,19 @@ internal sealed class PetabridgePrompt(ApiClient api, CliContext cli)
 
     private async Task ExecuteAsync(string line, CancellationToken cancellation)
     {
-        try
+        if (ShellWords.Split(line, out var isCut) is not { Count: > 0 } words || isCut || words[0].Length == 0 || words[0].StartsWith('-'))
         {
-            await PetabridgeCommand.ExecuteAsync(api, line, cli, cancellation).ConfigureAwait(false);
-            if (line == "help")
-                await cli.Out.WriteLineAsync("history — list the previous commands\nexit — leave the prompt").ConfigureAwait(false);
+            await cli.Error.WriteLineAsync(cli.Paint(Paint.Red, "Error: ") + "Expected one command with closed quotes. \"help\" lists the commands.");
+            return;
         }
-        catch (Exception e) when (e is CommandFailedException or ApiException or IOException)
-        {
-            // One line that fails does not end the prompt.
-            await cli.Error.WriteLineAsync(cli.Paint(Paint.Red, "Error: ") + e.Message).ConfigureAwait(false);
-        }
+
+        if (Catalogue.Find(words) is (not null, var nameLength))
+            words.InsertRange(nameLength, options);
+
+        // One line that fails does not end the prompt.
+        await Pbm.RunAsync([server, .. words], cli, cancellation);
+        if (line == "help")
+            await cli.Out.WriteLineAsync("history — list the previous commands\nexit — leave the prompt");
     }
 
     private void Remember(string line)

@@ -26,6 +26,8 @@ public sealed class AgentOperations(RegionClient client) : ApiArea(client)
         .With("server_id", request.ServerId)
         .OpenAsync(cancellation);
 
+    public Task<AnswerStream> OpenRecentLogAsync(CancellationToken cancellation) => Get("/v1/agent/monitor/recent").OpenAsync(cancellation);
+
     public Task<ApiServers> GetMembersAsync(CancellationToken cancellation) => Get("/v1/agent/members").ReadAsync<ApiServers>(cancellation);
 
     /// <returns>The RPC address of the leader, or "".</returns>

@@ -3,7 +3,7 @@ using System.Text;
 namespace Actors.Deploy.Compose;
 
 /// <summary>Splits commands as Docker Compose does, and joins them for a POSIX shell.</summary>
-internal static class ShellWords
+public static class ShellWords
 {
     /// <param name="isCut">An operator of shells ends the command early.</param>
     /// <returns>The words, or null if a quote is never closed.</returns>

@@ -521,9 +521,9 @@ public sealed class OutputSpecs
     {
         await using var agent = await RecordedAgent.StartAsync();
         agent.Answers("/v1/status/peers", "[]").Answers("/v1/operator/cmd", "unknown command", 400);
-        var run = await PbmRun.InProcessAsync([new Uri(agent.Address).Authority], input: "cluster shwo\nhistory\n\nexit\nnever\n");
+        var run = await PbmRun.InProcessAsync([new Uri(agent.Address).Authority], input: "cluster show\nhistory\n\nexit\nnever\n");
         Assert.Equal(0, run.ExitCode);
         Assert.Equal("Error: unknown command\n", run.Error);
-        Assert.Equal("   1  cluster shwo\n   2  history\n", run.Output);
+        Assert.Equal("   1  cluster show\n   2  history\n", run.Output);
     }
 }

@@ -79,6 +79,18 @@ public sealed class CatalogueSpecs : TwoRegions
     }
 
     [Fact]
+    public async Task A_leading_server_gets_the_requests_of_every_command()
+    {
+        foreach (var (name, command) in Runnable)
+        {
+            var run = await RunAsync($"{new Uri(Test.Address).Authority} {name} {ArgumentsOf(command)}");
+            Assert.True(Prod.Asked.Count == 0, $"{name}: {run}");
+            if (TakesJob(command))
+                Assert.True(Test.Asked.Exists(request => !request.Contains("/v1/operator/cmd")), $"{name}: {run}");
+        }
+    }
+
+    [Fact]
     public async Task In_the_folder_of_staging_only_Nomads_commands_reach_production_and_they_warn()
     {
         Write("deploy.hcl", StagingByDefault);

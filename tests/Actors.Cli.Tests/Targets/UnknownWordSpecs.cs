@@ -7,6 +7,8 @@ public sealed class UnknownWordSpecs : TwoRegions
     [InlineData("cluster down-unreachable --help", 0)]
     [InlineData("cluster leave akka.tcp://actors@127.0.0.1:1", 1)]
     [InlineData("cluster leave -a", 1)]
+    [InlineData("cluster leave -a=", 1)]
+    [InlineData("cluster leave -a one -a two", 1)]
     [InlineData("actor hierarchy -d 1", 1)]
     public async Task A_server_of_an_earlier_release_gets_no_line_that_it_would_misread(string line, int exitCode)
     {
@@ -20,6 +22,10 @@ public sealed class UnknownWordSpecs : TwoRegions
     [InlineData("node drain -enable -yes -self other", "found -self and the node other")]
     [InlineData("alloc restart -task web aaaaaaaa db", "found the tasks web and db")]
     [InlineData("exec shop web -help", "Options of pbm must precede")]
+    [InlineData("cluster leave", "No server is named")]
+    [InlineData("127.0.0.1:1 status -address 127.0.0.1:2", "Leave out one of them")]
+    [InlineData("127.0.0.1:1 stop -yes -context prod shop", "does not answer as a server of context")]
+    [InlineData("127.0.0.1:1 agent -dev", "takes no server")]
     [InlineData("deploy", "pbm up")]
     [InlineData("rollback shop", "pbm undo")]
     [InlineData("secret set key", "pbm var import")]
