@@ -1,12 +1,19 @@
 # Prometheus, which collects the metrics of all agents. The node needs Debian's package: apt install prometheus
 #
 #   pbm run prometheus.nomad.hcl                                            then open http://localhost:9090
-#   pbm run -var 'agents=["10.0.0.11:4646","10.0.0.12:4646"]' prometheus.nomad.hcl
+#
+# That is enough for "pbm agent -dev". README.md has the commands for a region with encryption and tokens.
 
 variable "agents" {
   description = "The HTTP addresses of the agents, servers and clients."
   type        = list(string)
   default     = ["127.0.0.1:4646"]
+}
+
+variable "ca" {
+  description = "The text of the region's CA certificate. Empty: the agents are asked without TLS."
+  type        = string
+  default     = ""
 }
 
 variable "port" {
@@ -60,6 +67,16 @@ job "prometheus" {
         ]
       }
 
+      # The task's own token. metrics-policy.hcl lets it read metrics.
+      identity {
+        file = true
+      }
+
+      template {
+        destination = "local/ca.pem"
+        data        = "${var.ca}\n"
+      }
+
       template {
         destination = "local/prometheus.yml"
         data        = <<-EOT
@@ -70,6 +87,11 @@ job "prometheus" {
               metrics_path: /v1/metrics
               params:
                 format: [prometheus]
+              scheme: ${var.ca == "" ? "http" : "https"}
+              tls_config:
+                ca_file: "${var.ca == "" ? "" : "ca.pem"}"
+              authorization:
+                credentials_file: ../secrets/nomad_token
               # The labels "job" and "instance" are Actors' own here, such as the job of a task.
               honor_labels: true
               static_configs:
