@@ -51,7 +51,7 @@ find_missing_programs() {
         need_machines; need pebble pebble; need restic restic; need chattr e2fsprogs; need runc runc; need curl curl; need jq jq; need_conda weed seaweedfs
         need podman podman; need javac default-jdk-headless; need qemu-system-x86_64 qemu-system-x86
         need vde_switch vde-switch; need wirefilter vde-wirefilter; need_compiler; need_postgres; need tcpdump tcpdump; need_engine
-        need_conda pg_combinebackup postgresql=18 ;;
+        need prometheus prometheus; need_conda pg_combinebackup postgresql=18 ;;
       Actors.Releases.Tests) need_processes; need python3 python3; need restic restic ;;
       Actors.Windows.Tests) need_processes; need_wine; need zip zip ;;
       Actors.Sdk.Tests) need_processes; need_network; need curl curl ;;

@@ -6,6 +6,7 @@ using Actors.Proxy;
 namespace Actors.Cli.Commands.Ingress;
 
 /// <summary><c>pbm proxy</c>.</summary>
+/// <remarks>It is not in the native program, where it needs 0.42 times the memory, but answers only 0.90 times as many requests.</remarks>
 internal static class ProxyCommand
 {
     public static Command Make() => new(
