@@ -22,6 +22,7 @@ internal static class CommandPointers
         "rollback" or "revert" or "job rollback" or "deployment rollback" =>
             "To bring back the previous release, use: pbm undo. For another version: pbm job revert <job> <version>",
         "secret" or "secrets" => "To set secrets, use: pbm var import <file>, or pbm var set nomad/jobs/<job> <key>=<value>. To list them: pbm var list",
+        "log" => "For the logs of a job, use: pbm logs <job>. For those of an agent: pbm log peek, or pbm log tail",
         "destroy" or "uninstall" => "To remove an application with its data, use: pbm remove",
         "ssh" or "console" => "To open a shell in a service, use: pbm exec <job>/<service> sh",
         "psql" or "db psql" or "db connect" => "To open psql, use: pbm db shell",

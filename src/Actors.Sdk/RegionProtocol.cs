@@ -10,7 +10,8 @@ namespace Actors.Sdk;
 
 /// <summary>
 /// <see cref="RegionActor"/> is simpler, and changes servers when one fails.
-/// This is for services that have an <c>ActorSystem</c> of their own and want to send messages to the region themselves. Start the system with <see cref="Configuration"/>
+/// This is for services that have an <c>ActorSystem</c> of their own and want to send messages to the region themselves.
+/// Start the system with <see cref="Configuration"/>
 /// and send an <see cref="IRegionCommand"/> or a <see cref="RegionQuery"/> to <see cref="ActorPath"/>, either through a <see cref="ClusterClient"/> whose
 /// initial contacts are <c>akka.tcp://actors@SERVER:4648/system/receptionist</c>, or to the actor selection <c>akka.tcp://actors@SERVER:4648/user/region</c>.
 /// When the region requires tokens, send a <see cref="RequestWithToken"/> with the command or query in it.

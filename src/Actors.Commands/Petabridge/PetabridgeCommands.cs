@@ -42,7 +42,8 @@ internal static class PetabridgeCommands
 
     public static Command MakeShards() => Make("cluster-sharding list-shards", "Show which server has which shard.");
 
-    public static Command MakeHierarchy() => Make("actor hierarchy", "List the actors of a server.", Flag.List("s", "path", "Only the actors below this path."));
+    public static Command MakeHierarchy() =>
+        Make("actor hierarchy", "List the actors of a server.", Flag.List("s", "path", "Only the actors below this path."));
 
     public static Command MakeAlive() =>
         Make("actor alive", "Check that a server has an actor. Otherwise, the exit code is 1.", Flag.List("p", "path", "Path, such as /user/region."));

@@ -26,8 +26,10 @@ internal static class ActorHierarchy
     {
         if (path is null)
             throw new ArgumentException("expected actor alive -p <path>, found no path");
-        var actor = system.Provider.RootGuardian.GetChild(path.Split('/', StringSplitOptions.RemoveEmptyEntries));
-        return actor.IsNobody() ? throw new ArgumentException($"This server has no actor {path}. \"actor hierarchy\" lists its actors.") : actor;
+        IActorRef? actor = system.Provider.RootGuardian;
+        foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
+            actor = (actor as ActorRefWithCell)?.Children.FirstOrDefault(child => child.Path.Name == name);
+        return actor ?? throw new ArgumentException($"This server has no actor {path}. \"actor hierarchy\" lists its actors.");
     }
 
     private static void Walk(IActorRef actor, int depth, string? under, List<string> lines)

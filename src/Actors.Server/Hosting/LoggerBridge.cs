@@ -46,7 +46,8 @@ internal sealed class LoggerBridge : UntypedActor, IRequiresMessageQueue<ILogger
             return true;
 
         // Servers start one after another. Akka warns of each attempt to reach one, and the server itself logs whom it waits for.
-        var isAboutPeers = log.LogClass?.Namespace is "Akka.Remote" or "Akka.Cluster.Sharding" || log.LogSource.StartsWith("remoting", StringComparison.Ordinal);
+        var isAboutPeers = log.LogClass?.Namespace is "Akka.Remote" or "Akka.Cluster.Sharding"
+            || log.LogSource.StartsWith("remoting", StringComparison.Ordinal);
         var isRetry = log is Warning || (log is Error { Cause: null } && log.LogClass?.Name == "DDataShardCoordinator");
         return isAboutPeers && isRetry && !_setup.Started.IsCompleted;
     }

@@ -246,7 +246,8 @@ internal sealed class ServerNode(
         while (await timer.WaitForNextTickAsync().ConfigureAwait(false))
         {
             var isUsual = !Ready.IsCompleted && time.GetElapsedTime(began) < UsualStartTime;
-            _log.Log(isUsual ? LogLevel.Information : LogLevel.Warning, "Server {Name} is still starting. Waiting for {Reason}", options.Name, system.WaitingFor);
+            var level = isUsual ? LogLevel.Information : LogLevel.Warning;
+            _log.Log(level, "Server {Name} is still starting. Waiting for {Reason}", options.Name, system.WaitingFor);
         }
     }
 

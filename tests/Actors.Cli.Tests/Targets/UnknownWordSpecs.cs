@@ -26,6 +26,7 @@ public sealed class UnknownWordSpecs : TwoRegions
     [InlineData("127.0.0.1:1 status -address 127.0.0.1:2", "Leave out one of them")]
     [InlineData("127.0.0.1:1 stop -yes -context prod shop", "does not answer as a server of context")]
     [InlineData("127.0.0.1:1 agent -dev", "takes no server")]
+    [InlineData("log shop", "pbm logs")]
     [InlineData("deploy", "pbm up")]
     [InlineData("rollback shop", "pbm undo")]
     [InlineData("secret set key", "pbm var import")]
