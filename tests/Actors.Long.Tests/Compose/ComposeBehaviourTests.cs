@@ -162,6 +162,33 @@ public sealed class ComposeBehaviourTests(ComposeRegion region, ITestOutputHelpe
     }
 
     [Fact]
+    public async Task A_renamed_service_begins_empty_only_on_request_and_an_undo_returns_to_its_data()
+    {
+        WriteService("first");
+        await UpAsync("renamed");
+        var file = WriteService("second");
+        var (code, refusal) = await PbmProcess.RunAsync(["up", "-yes", file], Region.User, Patience);
+        Assert.True(code == 1, refusal);
+        var volume = refusal.Split("-leave-volume ")[1].Split('\n', '.')[0];
+
+        Assert.Contains($"The data in volume {volume} stays behind", await UpAsync("renamed", "-leave-volume", volume), StringComparison.Ordinal);
+        Assert.Equal("second", await AskAsync(8109));
+        await UntilSaysAsync($"No job uses volume {volume}", "doctor");
+        await UntilSaysAsync($"No job uses volume {volume}", "why", "renamed");
+
+        // The same files are no further release.
+        await UpAsync("renamed");
+        await PbmAsync("undo", "-yes", "renamed");
+        Assert.Equal("first\nfirst", await AskAsync(8109));
+
+        string WriteService(string name)
+        {
+            var program = Shell($"echo {name} >> /data/index.html; exec httpd -f -p 80 -h /data");
+            return Write("renamed", "compose.yaml", $"services:\n  {name}: {{ {program}, ports: ['8109:80'], volumes: ['/data'] }}");
+        }
+    }
+
+    [Fact]
     public async Task A_newer_image_of_a_tag_is_named_taken_with_pull_and_undone()
     {
         // Nothing listens there, so the image of this machine is taken.

@@ -137,7 +137,7 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
     private async Task FollowDeployedNameAsync()
     {
         var groups = (await Region.GetAsync("/v1/job/desk"))["TaskGroups"]!.AsArray();
-        App.Database = groups.Select(group => (string)group!["Name"]!).Single(name => name != "web");
+        App.Database = groups.Select(group => (string)group!["Name"]!).Single(name => !name.StartsWith("web", StringComparison.Ordinal));
         App.DataName = FirstName;
     }
 
