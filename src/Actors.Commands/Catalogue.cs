@@ -1,5 +1,6 @@
 using Actors.Commands.Access;
 using Actors.Commands.Allocations;
+using Actors.Commands.Changes;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Databases;
 using Actors.Commands.Deploy;
@@ -46,6 +47,8 @@ internal static class Catalogue
         new("undo", "Bring back the previous release", UndoCommand.Make),
         new("refresh", "Give one environment the data of another", RefreshCommand.Make),
         new("remove", "Remove an application with its data", RemoveCommand.Make),
+        new("change status", "Show and follow the changes of an application", ChangeCommands.MakeStatus),
+        new("change cancel", "Cancel the running change of an application", ChangeCommands.MakeCancel),
         new("init", "Create a sample job file", JobInitCommand.Make),
         new("run", "Run or update a job", JobRunCommand.Make),
         new("plan", "Preview the changes of a job file", JobPlanCommand.Make),

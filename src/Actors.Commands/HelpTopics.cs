@@ -7,7 +7,7 @@ internal static class HelpTopics
     [
         ("Common commands", ["quickstart", "up", "undo", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
         ("Jobs", ["init", "validate", "fmt", "job", "alloc", "action", "deployment", "eval", "scaling", "follow"]),
-        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "db", "image", "refresh", "remove"]),
+        ("Services and storage", ["service", "ingress", "forward", "var", "volume", "db", "image", "refresh", "remove", "change"]),
         ("Cluster", ["machine", "agent", "node", "server", "agent-info", "monitor", "alert", "operator", "system", "config", "proxy"]),
         ("Akka.NET", ["cluster", "cluster-sharding", "actor", "remote", "log"]),
         ("Access", ["context", "login", "acl", "namespace", "quota", "tls"]),
@@ -19,6 +19,7 @@ internal static class HelpTopics
         ["job"] = "Manage jobs: versions, scaling, restarts and more",
         ["alloc"] = "Manage allocations: logs, files, restarts and more",
         ["deployment"] = "Monitor, promote and fail deployments",
+        ["change"] = "Follow and cancel an undo, a refresh, a removal and other changes",
         ["eval"] = "Show evaluations",
         ["scaling"] = "Show scaling policies",
         ["follow"] = "Run the job files of a git repository",

@@ -39,6 +39,7 @@ public abstract class RegionClient : IDisposable
     public JobOperations Jobs => new(this);
 
     public ReleaseOperations Releases => new(this);
+    public ChangeOperations Changes => new(this);
 
     public EvaluationOperations Evaluations => new(this);
 

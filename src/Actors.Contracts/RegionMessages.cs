@@ -19,6 +19,10 @@ public sealed record CommandContext(string RequestId, DateTimeOffset Deadline, s
     /// <summary>The newest index that the caller has seen: the command is decided on a state at least as new, so that nobody is refused what they have just made.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public ulong SeenIndex { get; init; }
+
+    /// <summary>The <see cref="Jobs.AppChange.ModifyIndex"/> of the change whose step the command is; 0 for other commands.</summary>
+    [Feature(Jobs.AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ulong ChangeIndex { get; init; }
 }
 
 /// <summary>A wish to change something in the region, sent to the aggregate that owns it.</summary>

@@ -1,11 +1,11 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
+using Actors.Api.Changes;
 using Actors.Api.Endpoints;
 using Actors.Api.Http;
 using Actors.Api.Jobs;
 using Actors.Api.Models;
-using Actors.Api.Releases;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
@@ -32,6 +32,7 @@ internal static class Changes
         ["jobs", "run"] => RegisterAsync(visit),
         ["jobs", var job, "restart"] => RestartAsync(visit, visit.Job(job)),
         ["jobs", var job, "undo"] => UndoAsync(visit, visit.Job(job)),
+        ["jobs", var job, "cancel-change"] => CancelChangeAsync(visit, visit.Job(job)),
         ["jobs", var job, var change] => JobAsync(visit, visit.Job(job), change),
         ["clients", var node, var change] => NodeAsync(visit, visit.Node(node), change),
         ["allocations", var allocation, var change] => AllocationAsync(visit, visit.Allocation(allocation), change),
@@ -52,7 +53,7 @@ internal static class Changes
             "start" => new RevertJob(context, job.Id, job.Versions.FirstOrDefault(v => v.Stop != true)?.Version ?? throw ApiException.BadRequest("It has no version that can be started. Run its job file again.")),
             "launch" => new LaunchJob(context, job.Id, Due: null),
             "scale" => new ScaleJob(context, job.Id, await visit.FieldAsync("group"), Number(await visit.FieldAsync("count")), "Changed in the web UI"),
-            "revert" => new RevertJob(context, job.Id, (ulong)Number(await visit.FieldAsync("version"))),
+            "revert" => visit.Api.Caller.Sign(new RevertJob(context, job.Id, (ulong)Number(await visit.FieldAsync("version"))), visit.Api.Region),
             _ => throw NoForm(visit),
         };
         await visit.Api.SendAnyAsync(command);
@@ -64,7 +65,15 @@ internal static class Changes
         var text = await visit.FieldAsync("data");
         if (!Enum.TryParse<DataChoice>(text, out var data) || !Enum.IsDefined(data))
             throw ApiException.BadRequest($"Expected None, Keep or Return, found \"{text}\".");
-        await ReleaseEndpoints.OrderUndoAsync(visit.Api, job.Id, new UndoChoice(data, Secrets: false), (ulong)Number(await visit.FieldAsync("version")));
+        var plan = visit.Releases.PlanUndo(visit.State, job);
+        ChangeEndpoints.DemandVersion((ulong)Number(await visit.FieldAsync("version")), plan.Release.Version);
+        await ChangeEndpoints.BeginAsync(visit.Api, visit.State, job, plan.ToPlan(new UndoChoice(data, Secrets: false)));
+        return Links.Job(job.Id);
+    }
+
+    private static async Task<string> CancelChangeAsync(PageRequest visit, JobState job)
+    {
+        await ChangeEndpoints.CancelAsync(visit.Api, job.Id, await visit.FieldAsync("change"));
         return Links.Job(job.Id);
     }
 

@@ -123,6 +123,8 @@ internal static class Routes
             ["scale"] when ScaleOf(visit, job) is { } confirm => Page.Of<ConfirmPage>($"Scale {name}", Sections.Jobs, confirm),
             ["restart"] => Page.Of<ConfirmPage>($"Restart {name}", Sections.Jobs, JobQuestions.Restart(visit.State, job)),
             ["undo"] => Page.Of<UndoPage>($"Undo {name}", Sections.Jobs, UndoPageModel.Of(job.Id, visit.Releases.PlanUndo(visit.State, job))),
+            ["revert"] when RevertOf(visit, job) is { } confirm => Page.Of<ConfirmPage>($"Revert {name}", Sections.Jobs, confirm),
+            ["cancel-change"] when job.RunningChange is { } change => Page.Of<ConfirmPage>(name, Sections.Jobs, JobQuestions.Cancel(job, change)),
             ["purge"] => Page.Of<ConfirmPage>($"Remove {name}", Sections.Jobs, JobQuestions.Remove(job)),
 
             // Nomad's address for a group.
@@ -143,6 +145,10 @@ internal static class Routes
         var group = visit.Query("group");
         return new JobAllocationsModel(JobHeadModel.Of(visit.State, job, "allocations", visit.Now), group, AllocationsModel.Of(visit.State.AllocationsOfJob(job.Id).Where(a => group.Length == 0 || a.TaskGroup == group), PageNumber(visit), visit.Now));
     }
+
+    private static Confirm? RevertOf(PageRequest visit, JobState job) => Number(visit, "version") is { } number && job.FindVersion(number) is { } version
+        ? JobQuestions.Revert(job, version, visit.Releases.WarnOfReturn(visit.State, job, version))
+        : null;
 
     private static Confirm? ScaleOf(PageRequest visit, JobState job)
     {

@@ -42,6 +42,11 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
     /// <summary>What every command is refused with; null: commands are carried out.</summary>
     public CommandRefused? Refusal { get; set; }
 
+    /// <summary>How many more commands are carried out, as by a server that dies then; negative once one was lost; null: all are.</summary>
+    public int? WritesLeft { get; set; }
+
+    public bool HasBackupTarget { get; init; }
+
     public string? WriteProblem { get; set; }
 
     WriteProblem? IReplica.WriteProblem => null;
@@ -165,7 +170,8 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
 
     public Task<ICommandReply> SendAsync(IRegionCommand command, CancellationToken cancellationToken)
     {
-        if (Leader is null)
+        WritesLeft--;
+        if (Leader is null || WritesLeft < 0)
             return Task.FromResult<ICommandReply>(new CommandRefused(RefusalKind.Unavailable, "no server leads"));
         if (Refusal is { } refusal)
             return Task.FromResult<ICommandReply>(refusal);

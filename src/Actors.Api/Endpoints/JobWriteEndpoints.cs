@@ -39,6 +39,21 @@ internal static class JobWriteEndpoints
         routes.Put("/v1/job/{id}/wake", "Starts groups that have scaled to zero, and lists those that do not serve yet", WakeAsync).Answers<WakeResponse>();
     }
 
+    /// <summary>The registration that a body asks for, with the name of its caller.</summary>
+    public static RegisterJob ToCommand(ApiRequest request, JobRegisterRequest body)
+    {
+        var (id, job) = JobOf(request, body.Job, body.Namespace);
+        var command = new RegisterJob(
+            request.NewCommand(),
+            id,
+            job,
+            body.EnforceIndex ? body.JobModifyIndex : null,
+            body.PreserveCounts,
+            Priority(body.EvalPriority),
+            JobSubmissions.Of(body.Submission));
+        return request.Caller.Sign(command, request.Region, JobSubmissions.Short(body.Submission?.StartedBy));
+    }
+
     private static async Task RegisterAsync(ApiRequest request)
     {
         var body = await request.ReadJsonAsync<JobRegisterRequest>(request.Options.MaxJobBytes, "a job");
@@ -48,21 +63,12 @@ internal static class JobWriteEndpoints
             return;
         }
 
-        var (id, job) = JobOf(request, body.Job, body.Namespace);
-
         // An image may have been pushed to another server a moment ago.
-        if (ImageUse.ImagesOf(job).Any())
+        if (body.Job is not null && ImageUse.ImagesOf(body.Job).Any())
             await request.ReadOnceAsync();
-        var command = new RegisterJob(
-            request.NewCommand(),
-            id,
-            job,
-            body.EnforceIndex ? body.JobModifyIndex : null,
-            body.PreserveCounts,
-            Priority(body.EvalPriority),
-            JobSubmissions.Of(body.Submission));
-        var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(command, request.Region, JobSubmissions.Short(body.Submission?.StartedBy)));
-        await ReleaseEndpoints.RecordsOf(request).CatchUpAsync(id, request.Aborted);
+        var command = ToCommand(request, body);
+        var changed = await request.SendAsync<JobChanged>(command);
+        await ReleaseEndpoints.RecordsOf(request).CatchUpAsync(command.JobId, request.Aborted);
         await request.WriteJsonAsync(JobMapping.ToResponse(changed), changed.Index);
     }
 
@@ -154,11 +160,12 @@ internal static class JobWriteEndpoints
         var body = await request.ReadJsonAsync<JobRevertRequest>(request.Options.MaxBodyBytes, "a revert request");
         SameJob(request, body.JobId);
         var state = request.Region.State;
-        var schema = state.FindJob(request.JobId) is { } job && job.FindVersion(body.JobVersion) is { } version
-            ? ReleaseEndpoints.RecordsOf(request).DescribeSchema(state, job, version)
-            : null;
-        var changed = await request.SendAsync<JobChanged>(new RevertJob(request.NewCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion));
-        if (schema is not null) changed = changed with { Warnings = [.. changed.Warnings, schema] };
+        List<string> warnings = state.FindJob(request.JobId) is { } job && job.FindVersion(body.JobVersion) is { } version
+            ? [.. ReleaseEndpoints.RecordsOf(request).WarnOfReturn(state, job, version)]
+            : [];
+        var revert = new RevertJob(request.NewCommand(), request.JobId, body.JobVersion, body.EnforcePriorVersion);
+        var changed = await request.SendAsync<JobChanged>(request.Caller.Sign(revert, request.Region));
+        changed = changed with { Warnings = [.. changed.Warnings, .. warnings] };
         await request.WriteJsonAsync(JobMapping.ToResponse(changed), changed.Index);
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Actors.Api.Changes;
 using Actors.Api.Http;
 using Actors.Api.Models;
 using Actors.Ingress;
@@ -43,7 +44,9 @@ internal sealed class MaintenanceEndpoints(RegionRecords records)
 
     private async Task PauseAsync(ApiRequest request)
     {
-        var key = JobPause.KeyOf((await FindJobAsync(request)).Id);
+        var job = await FindJobAsync(request);
+        ChangeEndpoints.DemandIdle(job);
+        var key = JobPause.KeyOf(job.Id);
         await records.ChangeAsync(key, _ => new JobPause(request.Time.GetUtcNow() + JobPause.Longest), request.Aborted);
         request.SetIndex(request.Region.State.Index);
     }

@@ -49,6 +49,8 @@ public static class ActorsApiExtensions
         services.TryAddSingleton<Keyring>();
         services.TryAddSingleton<RegionRecords>();
         services.TryAddSingleton<Server.Releases.ReleaseRecords>();
+        services.TryAddSingleton<Server.Releases.AppRemovals>();
+        services.TryAddSingleton<Server.Changes.AppChanges>();
         services.TryAddSingleton(new MachineOptions());
         services.TryAddSingleton<MachineAdvisor>();
         services.TryAddSingleton<Server.Alerts.AlertSurvey>();
@@ -92,6 +94,7 @@ public static class ActorsApiExtensions
         IngressEndpoints.Map(routes);
         new MaintenanceEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         Releases.ReleaseEndpoints.Map(routes);
+        Changes.ChangeEndpoints.Map(routes);
         new Releases.AppPartsEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         ExplainEndpoints.Map(routes);
         HealthEndpoints.Map(routes);

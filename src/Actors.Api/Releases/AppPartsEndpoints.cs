@@ -1,7 +1,8 @@
+using Actors.Api.Changes;
 using Actors.Api.Http;
 using Actors.Contracts.Nodes;
-using Actors.Contracts.Variables;
 using Actors.Contracts.Volumes;
+using Actors.Operations.Changes;
 using Actors.Operations.Volumes;
 using Actors.Server.Releases;
 using Actors.Server.Variables;
@@ -27,8 +28,7 @@ internal sealed class AppPartsEndpoints(RegionRecords records)
         routes.Put(Route, "Restores the variables and volumes of a removed job", RestoreAsync).Answers<AppPartsModel>();
     }
 
-    private static IAppRemovals RemovalsOf(ApiRequest request) =>
-        request.Http.RequestServices.GetService<IAppRemovals>() ?? throw ApiException.NotFound("This agent is no server");
+    private static AppRemovals RemovalsOf(ApiRequest request) => request.Http.RequestServices.GetRequiredService<AppRemovals>();
 
     private static JobState FindJob(ApiRequest request, RegionState state) => state.FindJob(request.JobId) ?? throw ApiException.NotFound("job not found");
 
@@ -43,16 +43,13 @@ internal sealed class AppPartsEndpoints(RegionRecords records)
     {
         var state = await request.ReadOnceAsync();
         var job = FindJob(request, state);
+        ChangeEndpoints.DemandIdle(job);
         if (job.Job.Stop != true) throw new ApiException(409, "The job runs. Stop it first");
         var parts = RemovalsOf(request).Find(state, job);
 
         // Whoever cannot finish the removal must not begin it.
-        var deletions = parts.Variables.Select(values => new DeleteVariable(request.NewCommand(), job.Id.Namespace, values.Path)).ToList();
-        foreach (var deletion in deletions) request.Demand(Requirement.OfVariable(deletion.Namespace, deletion.Path, Capabilities.Destroy));
-        if (parts.Volumes.Count > 0) request.Demand(Requirement.InNamespace(job.Id.Namespace, Capabilities.HostVolumeDelete));
-
-        await RemovalsOf(request).RetireAsync(state, job.Id, parts, request.Aborted);
-        foreach (var deletion in deletions) await request.SendAuthorizedAsync(deletion);
+        foreach (var right in RemovalOrder.RightsFor(job, parts)) request.Demand(right);
+        await RemovalsOf(request).RetireAsync(job.Id, parts, request.Aborted);
         request.SetIndex(request.Region.State.Index);
     }
 
@@ -102,7 +99,7 @@ internal sealed class AppPartsEndpoints(RegionRecords records)
             volume.Namespace,
             state.NodeNameOf(volume),
             HasBackup: volume.LastBackup() is not null,
-            CanBackUp: request.Region.HasBackupTarget && volume.WantsBackups() && state.StatusOf(volume) == HostVolumes.Ready,
+            CanBackUp: request.Region.HasBackupTarget && RemovalOrder.CanBackUp(state, volume),
             volume.Data?.Operation?.Id ?? ""));
         var model = new AppPartsModel([.. volumes], [.. parts.Variables.Select(values => values.Path)], parts.Images, parts.Hosts);
         return request.WriteJsonAsync(model, state.Index);

@@ -40,6 +40,9 @@ internal sealed record ReleaseModel
     /// <summary>The region can keep the standby of a database.</summary>
     public bool Standbys { get; init; }
 
+    /// <summary>The region carries out changes: see <c>/v1/changes/{id}</c>.</summary>
+    public bool RecordsChanges { get; init; }
+
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>
     public required string SchemaNote { get; init; }
 
@@ -59,29 +62,29 @@ internal sealed record ReleaseModel
     /// <summary>Why that undo waits or has failed, or "".</summary>
     public required string UndoProblem { get; init; }
 
-    public static ReleaseModel Of(ReleaseRecord record, JobState? job) => new()
+    public static ReleaseModel Of(ReleaseRecord record, JobState? job)
     {
-        Version = record.Latest?.Version,
-        Verdict = (record.Latest?.Verdict ?? ReleaseVerdict.None).ToString(),
-        Finding = record.Latest?.Finding ?? "",
-        RollsBack = record.RollsBack,
-        SchemaNote = (job is null || record.Undo is { IsRunning: true } ? null : NewerSchema.Describe(job.Job, record, job)) ?? "",
-        UndoneCommits = [.. record.Releases.Where(release => release.IsUndone).Select(release => release.Commit).OfType<string>()],
-        IsMarking = record.Next is { Wanted.Count: > 0, Problem: null },
-        MarkedVolumes = [.. record.Next?.Marks.Select(mark => mark.Volume) ?? []],
-        MarkProblem = record.Next?.Problem ?? "",
-        UndoStep = record.Undo?.Step.ToString() ?? "",
-        UndoProblem = record.Undo?.Problem ?? "",
-    };
+        var undo = job?.Changes?.FirstOrDefault(change => change.Kind == AppChangeKind.Undo);
+        var isMarking = job?.RunningChange?.Kind == AppChangeKind.Backup || record.Next is { Wanted.Count: > 0, Problem: null };
+        return new ReleaseModel
+        {
+            Version = record.Latest?.Version,
+            Verdict = (record.Reported?.Verdict ?? ReleaseVerdict.None).ToString(),
+            Finding = record.Reported?.Finding ?? "",
+            RollsBack = record.RollsBack,
+            SchemaNote = (job is null || record.WhyBusy(job) is not null ? null : NewerSchema.Describe(job.Job, record, job)) ?? "",
+            UndoneCommits = [.. record.Releases.Where(release => release.IsUndone).Select(release => release.Commit).OfType<string>()],
+            IsMarking = isMarking,
+            MarkedVolumes = [.. record.Next?.Marks.Select(mark => mark.Volume) ?? []],
+            MarkProblem = record.Next?.Problem ?? "",
+            UndoStep = StepOf(undo?.Phase ?? record.Undo?.Step),
+            UndoProblem = (undo is null ? record.Undo?.Problem : undo.Problem) ?? "",
+        };
+    }
+
+    // Programs know only the steps that are documented here.
+    private static string StepOf(AppChangePhase? phase) => phase is AppChangePhase.Stopping or AppChangePhase.Reverting ? "Switching" : $"{phase}";
 }
-
-/// <summary>What an undo does.</summary>
-/// <param name="Version">That of the release which it undoes.</param>
-/// <param name="Obstacle">Why it cannot be done like this, or "".</param>
-internal sealed record UndoModel(ulong Version, IReadOnlyList<UndoLine> Lines, string Obstacle);
-
-/// <param name="Topic">Code, Secrets or Data.</param>
-internal sealed record UndoLine(string Topic, string Text);
 
 /// <param name="IsComplete">False: the nodes still fetch. Ask again.</param>
 internal sealed record PrefetchModel(bool IsComplete);

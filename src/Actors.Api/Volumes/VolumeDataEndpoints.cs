@@ -80,18 +80,15 @@ internal static class VolumeDataEndpoints
         DemandFiles(request, volume, Capabilities.MountReadWrite);
         request.Demand(Requirement.InNamespace(volume.Namespace, Capabilities.SubmitJob));
         if (!request.Region.Supports(DatabaseUpgrade.Feature)) throw ApiException.BadRequest("Some servers run a release that cannot upgrade databases");
-        var upgrade = new DatabaseUpgrade(Text("image") ?? throw ApiException.BadRequest("image: expected the name of an image"), Folder("folder"))
+        var upgrade = new DatabaseUpgrade(request.Parameter("image"), request.Parameter("folder"))
         {
-            DataFolder = Text("data_folder") is null ? null : Folder("data_folder"),
+            DataFolder = Text("data_folder"),
             Migration = Text("migration"),
         };
+        if (UpgradeRules.WhyInvalid(upgrade) is { } invalid) throw ApiException.BadRequest(invalid);
         await BeginAsync(request, state, new VolumeOrder(VolumeOperationKind.Upgrade) { Upgrade = upgrade });
 
         string? Text(string name) => request.Parameter(name) is { Length: > 0 } text ? text : null;
-
-        string Folder(string name) => Text(name) is ['/', _, ..] path && !path.Contains(':', StringComparison.Ordinal)
-            ? path
-            : throw ApiException.BadRequest($"{name}: found \"{Text(name)}\", expected a folder such as /var/lib/postgresql");
     }
 
     // The record and its operation are stored together, and the node first offers the restored files. So no task finds the volume empty.

@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Actors.Commands.Allocations;
+using Actors.Commands.Changes;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Terminal;
 using Actors.Deploy.Databases;
@@ -63,6 +64,7 @@ internal static class DatabaseCommands
         var dump = DumpFile.Inspect(input.FullPath, input.Name);
         var database = await session.ChooseDatabaseAsync().ConfigureAwait(false);
         Confirmation.Demand(session.Invocation, $"Replace the database {database} of {session.Job.Id} in the namespace {session.Job.Namespace}?");
+        await new ChangeSession(session.Invocation, session.Job).DemandIdleAsync();
 
         var loaded = session.NameBeside(database, "load");
         await session.RunAsync("create a database", PostgresCommands.Create(loaded, dump.Roles)).ConfigureAwait(false);

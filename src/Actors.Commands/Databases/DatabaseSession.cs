@@ -3,6 +3,7 @@ using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Deploy;
 using Actors.Deploy.Databases;
+using Actors.State.Jobs;
 
 namespace Actors.Commands.Databases;
 

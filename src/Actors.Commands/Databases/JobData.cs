@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Deploy;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Databases;
 using Actors.State.Jobs;
 
 namespace Actors.Commands.Databases;
@@ -11,7 +10,7 @@ namespace Actors.Commands.Databases;
 internal sealed class JobData(Invocation invocation, ProjectJob job, Job definition)
 {
     /// <summary>A database from a backup first recovers, as it does after a crash.</summary>
-    public static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan StartLimit = TimeSpan.FromMinutes(5);
 
     public static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
 
@@ -29,7 +28,7 @@ internal sealed class JobData(Invocation invocation, ProjectJob job, Job definit
         return new JobData(invocation, job, found?.ToJob() ?? throw new CommandFailedException($"Job \"{job.Id}\" was removed"));
     }
 
-    public async Task<List<ApiAllocation>> ListLiveAsync() =>
+    private async Task<List<ApiAllocation>> ListLiveAsync() =>
     [
         .. (await job.Api.Jobs.ListAllocationsAsync(job.Id, job.Namespace, _cancellation).ConfigureAwait(false))
             .Where(allocation => allocation is { DesiredStatus: "run", ClientStatus: "running" or "pending" or "failed", NextAllocation: "" }),
@@ -39,26 +38,10 @@ internal sealed class JobData(Invocation invocation, ProjectJob job, Job definit
     public async Task<ApiAllocation?> FindAsync(PostgresServer server) => (await ListLiveAsync().ConfigureAwait(false))
         .Find(allocation => allocation.TaskGroup == server.Group && allocation.TaskStates.Find(server.Task.Name)?.State == "running");
 
-    /// <summary>Waits until each PostgreSQL runs and has the password of its task. What does not start is reported by <see cref="VerifyAsync"/>.</summary>
-    public async Task WaitForDatabasesAsync()
-    {
-        var begun = Stopwatch.GetTimestamp();
-        foreach (var server in PostgresServer.Of(definition))
-        {
-            while (!await IsHealthyAsync(server.Group).ConfigureAwait(false) && Stopwatch.GetElapsedTime(begun) < StartLimit)
-                await Task.Delay(Pause, _cancellation).ConfigureAwait(false);
-            await WaitForPasswordAsync(server).ConfigureAwait(false);
-        }
-
-        async Task<bool> IsHealthyAsync(string group) => (await job.Api.Jobs.ListHealthAsync(job.Id, job.Namespace, _cancellation).ConfigureAwait(false))
-            .All(health => health.Group != group || health.Healthy >= health.Wanted);
-    }
-
     /// <summary>Their migrations must run on the new data, and they must forget what they have read of the old.</summary>
     public async Task RestartProgramsAsync()
     {
-        var databases = JobSchema.DatabasesOf(definition).Select(database => database.Task.Name).ToHashSet();
-        var programs = definition.TaskGroups.Where(group => !group.Tasks.Any(task => databases.Contains(task.Name))).Select(group => group.Name).ToHashSet();
+        var programs = JobSchema.ProgramGroupsOf(definition).ToHashSet();
         foreach (var allocation in (await ListLiveAsync().ConfigureAwait(false)).Where(allocation => programs.Contains(allocation.TaskGroup)))
             await job.Api.Allocations.StopAsync(allocation.Id, noShutdownDelay: false, _cancellation).ConfigureAwait(false);
     }
@@ -76,12 +59,13 @@ internal sealed class JobData(Invocation invocation, ProjectJob job, Job definit
 
     /// <summary>Returns at once if the database does not run.</summary>
     /// <exception cref="CommandFailedException">It has another password than its task.</exception>
-    public async Task WaitForPasswordAsync(PostgresServer server)
+    private async Task WaitForPasswordAsync(PostgresServer server)
     {
         for (var begun = Stopwatch.GetTimestamp(); ; await Task.Delay(Pause, _cancellation).ConfigureAwait(false))
         {
             if (await FindAsync(server).ConfigureAwait(false) is not { } running) return;
-            var (state, message) = PostgresServer.PasswordOf(running.TaskStates.Find(server.Task.Name)!);
+            var events = running.TaskStates.Find(server.Task.Name)!.Events;
+            var (state, message) = PostgresServer.PasswordOf(events.Select(happened => (happened.Type, happened.DisplayMessage)));
             if (state is PasswordState.Untouched or PasswordState.Set or PasswordState.Kept) return;
             if (state == PasswordState.Pending && Stopwatch.GetElapsedTime(begun) < StartLimit) continue;
             throw new CommandFailedException($"{server.Task.Name}: {message.TrimEnd('.')}. "

@@ -60,13 +60,19 @@ internal static class UpCommand
         UpTerminal.ShowResult(invocation.Cli, result);
         if (!invocation.Flags.IsOn("watch") || result is not { End: RolloutEnd.Succeeded, Groups.Count: > 0 })
             return (int)result.End;
-        return await WatchAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace)).ConfigureAwait(false);
+        return await WatchAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace), user.IsUnchanged).ConfigureAwait(false);
     }
 
-    private static async Task<int> WatchAsync(Invocation invocation, ProjectJob job)
+    private static async Task<int> WatchAsync(Invocation invocation, ProjectJob job, bool isUnchanged)
     {
         Output.Say(invocation.Cli, "Watching the requests of this release");
         var release = await job.ReadReleaseAsync().ConfigureAwait(false);
+        if (isUnchanged && release is { Verdict: "RolledBack", IsUndoing: false })
+        {
+            Output.Say(invocation.Cli, "A rollback had brought this version back already");
+            return 0;
+        }
+
         while (release is { Verdict: "Pending" } or { IsUndoing: true })
         {
             await Task.Delay(WatchPause, invocation.Cancellation).ConfigureAwait(false);

@@ -22,6 +22,9 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     private readonly CliContext _cli = invocation.Cli;
     private IReadOnlyList<Diagnostic> _planWarnings = [];
 
+    /// <summary>The plan has found nothing to change.</summary>
+    public bool IsUnchanged { get; private set; }
+
     public ComposeFile ReadCompose(string path) => ComposeProject.Read(invocation, path);
 
     public async Task<JobDocument> ParseJobAsync(string name, string text) =>
@@ -75,6 +78,7 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     public Task<bool> ConfirmAsync(DeploymentPlan plan)
     {
         UpPlan.Show(invocation, plan);
+        IsUnchanged = plan.IsUnchanged;
         _planWarnings = [.. plan.Changes.Warnings.Select(text => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, text))];
         return Task.FromResult(plan.IsUnchanged || Confirmation.Ask(invocation));
     }

@@ -1,3 +1,4 @@
+using Actors.Commands.Changes;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Deploy;
 
@@ -17,7 +18,7 @@ internal static class UndoCommand
             Flag.Switch("data", "Return the databases to the backup before the migrations. Later changes are lost, and the site pauses."),
             Flag.Switch("keep-data", "Leave the data as it is."),
             Flag.Switch("secrets", "Give changed secrets their earlier values."),
-            Flag.Switch("detach", "Exit as soon as the region has accepted it."),
+            ChangeSession.Detach,
             Confirmation.Yes,
         ],
         0,
@@ -32,17 +33,12 @@ internal static class UndoCommand
     {
         var request = ReadRequest(invocation);
         using var job = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
-        var releases = job.Api.Releases;
-        var release = await releases.FindAsync(job.Id, job.Namespace, invocation.Cancellation).ConfigureAwait(false)
-            ?? throw new CommandFailedException($"The servers cannot undo releases. Upgrade them, or use: pbm job revert {job.Argument} <version>");
-        if (release.IsUndoing)
-            invocation.Cli.Out.WriteLine("An undo is running already.");
-        else
-            await OrderAsync(invocation, job, request).ConfigureAwait(false);
-        if (invocation.Flags.IsOn("detach"))
+        var session = new ChangeSession(invocation, job);
+        var changeId = await BeginAsync(invocation, job, session, request);
+        if (invocation.Flags.IsOn(ChangeSession.Detach.Name))
             return 0;
-        await FollowAsync(invocation, job).ConfigureAwait(false);
-        return await job.VerifyAsync().ConfigureAwait(false);
+        await (changeId.Length > 0 ? session.FollowAsync(changeId) : WaitForEarlierServersAsync(invocation, job));
+        return await job.VerifyAsync();
     }
 
     private static UndoRequest ReadRequest(Invocation invocation)
@@ -54,42 +50,33 @@ internal static class UndoCommand
         return new UndoRequest(returnsData || keepsData ? returnsData : null, invocation.Flags.IsOn("secrets"));
     }
 
-    private static async Task OrderAsync(Invocation invocation, ProjectJob job, UndoRequest request)
+    /// <returns>The ID of the change; "" if the servers record none.</returns>
+    private static async Task<string> BeginAsync(Invocation invocation, ProjectJob job, ChangeSession session, UndoRequest request)
     {
-        var plan = await job.Api.Releases.PlanUndoAsync(job.Id, request, job.Namespace, invocation.Cancellation).ConfigureAwait(false);
-        foreach (var topic in plan.Lines.GroupBy(line => line.Topic))
+        var releases = job.Api.Releases;
+        var release = await releases.FindAsync(job.Id, job.Namespace, invocation.Cancellation)
+            ?? throw new CommandFailedException($"The servers cannot undo releases. Upgrade them, or use: pbm job revert {job.Argument} <version>");
+        if (release.IsUndoing)
         {
-            foreach (var (index, line) in topic.Index())
-                invocation.Cli.Out.WriteLine($"{(index == 0 ? topic.Key : ""),-9}{invocation.Cli.QualifyHints(line.Text)}");
+            invocation.Cli.Out.WriteLine("An undo is running already.");
+            return release.RecordsChanges && await session.ListAsync() is [var running, ..] ? running.Id : "";
         }
 
-        if (plan.Obstacle.Length > 0)
-            throw new CommandFailedException($"Nothing was changed. {plan.Obstacle.TrimEnd('.')}.");
-        Confirmation.Demand(invocation, $"Undo version {plan.Version}?");
-        await job.Api.Releases.UndoAsync(job.Id, request, plan.Version, job.Namespace, invocation.Cancellation).ConfigureAwait(false);
+        var plan = await releases.PlanUndoAsync(job.Id, request, job.Namespace, invocation.Cancellation);
+        session.Confirm(plan, $"Undo version {plan.Version}?");
+        return (await releases.UndoAsync(job.Id, request, plan.Version, job.Namespace, invocation.Cancellation)).ChangeId;
     }
 
-    private static async Task FollowAsync(Invocation invocation, ProjectJob job)
+    private static async Task WaitForEarlierServersAsync(Invocation invocation, ProjectJob job)
     {
-        var shown = new HashSet<string> { "" };
-        while (true)
+        var release = await job.ReadReleaseAsync();
+        while (release is { IsUndoing: true })
         {
-            var release = await job.ReadReleaseAsync().ConfigureAwait(false);
-            if (release is null or { UndoStep: "Failed" or "" })
-                throw new CommandFailedException($"The undo failed. {release?.UndoProblem.TrimEnd('.', ' ')}. For details: pbm why {job.Argument}");
-            foreach (var line in new[] { Describe(release.UndoStep), release.UndoProblem }.Where(shown.Add))
-                Output.Say(invocation.Cli, line);
-            if (!release.IsUndoing)
-                return;
-            await Task.Delay(Pause, invocation.Cancellation).ConfigureAwait(false);
+            await Task.Delay(Pause, invocation.Cancellation);
+            release = await job.ReadReleaseAsync();
         }
-    }
 
-    private static string Describe(string step) => step switch
-    {
-        "Staging" => "Fetching the backup while the site runs",
-        "Switching" => "Showing the maintenance page, stopping the job, and replacing its data",
-        "Starting" => "Starting the earlier version",
-        _ => "",
-    };
+        if (release?.UndoStep != "Done")
+            throw new CommandFailedException($"The undo failed. {release?.UndoProblem.TrimEnd('.', ' ')}. For details: pbm why {job.Argument}");
+    }
 }

@@ -4,6 +4,7 @@ public sealed class ApiRelease : ApiObject
 {
     public bool Archives => Json.Flag("Archives");
     public bool Standbys => Json.Flag("Standbys");
+    public bool RecordsChanges => Json.Flag("RecordsChanges");
     public string Finding => Json.Text("Finding");
     public bool IsMarking => Json.Flag("IsMarking");
     public IReadOnlyList<string> MarkedVolumes => Texts("MarkedVolumes");
@@ -18,24 +19,41 @@ public sealed class ApiRelease : ApiObject
     public bool IsUndoing => UndoStep is not ("" or "Done" or "Failed");
 }
 
-public sealed class ApiUndo : ApiObject
+public sealed class ApiChangePlan : ApiObject
 {
-    public IReadOnlyList<ApiUndoLine> Lines => List<ApiUndoLine>("Lines");
+    public IReadOnlyList<ApiChangePlanLine> Lines => List<ApiChangePlanLine>("Lines");
+    public string ChangeId => Json.Text("ChangeID");
+    public IReadOnlyList<string> MissingRules => Texts("MissingRules");
     public string Obstacle => Json.Text("Obstacle");
     public long Version => Json.Number("Version");
 }
 
-public sealed class ApiUndoLine : ApiObject
+public sealed class ApiChangePlanLine : ApiObject
 {
     public string Text => Json.Text("Text");
     public string Topic => Json.Text("Topic");
 }
 
+/// <summary>A change that the region records and carries out.</summary>
+public sealed class ApiAppChange : ApiObject
+{
+    public string Author => Json.Text("Author");
+    public DateTimeOffset? Deadline => Json.Time("Deadline");
+    public string Description => Json.Text("Description");
+    public string Id => Json.Text("ID");
+    public bool IsRunning => Json.Flag("IsRunning");
+    public string Kind => Json.Text("Kind");
+    public string Phase => Json.Text("Phase");
+    public string Problem => Json.Text("Problem");
+    public DateTimeOffset? StartedAt => Json.Time("StartedAt");
+
+    public bool HasFailed => Phase == "Failed";
+    public string Summary => Problem.Length == 0 ? $"{Description}." : $"{Description}. {Problem}.";
+}
+
 /// <summary>What belongs to the application of a job.</summary>
 public sealed class ApiAppParts : ApiObject
 {
-    public IReadOnlyList<string> Certificates => Texts("Certificates");
-    public IReadOnlyList<string> Images => Texts("Images");
     public IReadOnlyList<string> Variables => Texts("Variables");
     public IReadOnlyList<ApiAppVolume> Volumes => List<ApiAppVolume>("Volumes");
 }
@@ -44,6 +62,5 @@ public sealed class ApiAppVolume : ApiVolume
 {
     public bool CanBackUp => Json.Flag("CanBackUp");
     public bool HasBackup => Json.Flag("HasBackup");
-    public string NodeName => Json.Text("NodeName");
     public string OperationId => Json.Text("OperationID");
 }

@@ -1,6 +1,3 @@
-using System.Text.Json;
-using System.Text.Json.Nodes;
-
 namespace Actors.Connection.Answers;
 
 /// <summary>The answer to a command that changes a job, an allocation or a deployment.</summary>
@@ -12,13 +9,6 @@ public sealed class ApiChange : ApiObject
     public string NoEffect => Json.Text("NoEffect");
     public long? RevertedJobVersion => OptionalNumber("RevertedJobVersion");
     public IEnumerable<string> Warnings => Bullets("Warnings");
-
-    public ApiChange WithEvaluationOf(ApiChange later)
-    {
-        var members = JsonObject.Create(Json)!;
-        members["EvalID"] = later.EvalId;
-        return new ApiChange { Json = JsonElement.Parse(members.ToJsonString()) };
-    }
 }
 
 public sealed class ApiPlan : ApiObject

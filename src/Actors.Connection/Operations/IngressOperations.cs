@@ -28,11 +28,4 @@ public sealed class IngressOperations(RegionClient client) : ApiArea(client)
 
     public Task EndMaintenanceAsync(string jobId, string? jobNamespace, CancellationToken cancellation) =>
         Delete($"/v1/ingress/maintenance/{jobId}").In(jobNamespace).SendAsync(cancellation);
-
-    /// <summary>Lets the HTTP requests of a job wait until <see cref="ResumeAsync"/>, for at most 90 s.</summary>
-    public Task PauseAsync(string jobId, string? jobNamespace, CancellationToken cancellation) =>
-        Put($"/v1/ingress/pause/{jobId}").In(jobNamespace).SendAsync(cancellation);
-
-    public Task ResumeAsync(string jobId, string? jobNamespace, CancellationToken cancellation) =>
-        Delete($"/v1/ingress/pause/{jobId}").In(jobNamespace).SendAsync(cancellation);
 }

@@ -250,7 +250,7 @@ public sealed class JobOperations(RegionClient client) : ApiArea(client)
         return json;
     }
 
-    private static void Write(Utf8JsonWriter json, RegisterRequest request)
+    internal static void Write(Utf8JsonWriter json, RegisterRequest request)
     {
         Write(json, request.Job);
         if (request.ExpectedIndex is { } index)

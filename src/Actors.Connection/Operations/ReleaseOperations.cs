@@ -56,20 +56,16 @@ public sealed class ReleaseOperations(RegionClient client) : ApiArea(client)
         Put($"/v1/job/{job.Id}/database-check").In(jobNamespace).Members(writer => Write(writer, new ReleaseRequest(job)))
             .ReadAsync<ApiDatabaseCheck>(cancellation);
 
-    public Task<ApiUndo> PlanUndoAsync(string id, UndoRequest request, string? jobNamespace, CancellationToken cancellation) =>
-        Undo(id, request, jobNamespace).With("dry_run", true).ReadAsync<ApiUndo>(cancellation);
+    public Task<ApiChangePlan> PlanUndoAsync(string id, UndoRequest request, string? jobNamespace, CancellationToken cancellation) =>
+        Undo(id, request, jobNamespace).With("dry_run", true).ReadAsync<ApiChangePlan>(cancellation);
 
     /// <param name="version">That of the plan.</param>
-    public Task UndoAsync(string id, UndoRequest request, long version, string? jobNamespace, CancellationToken cancellation) =>
-        Undo(id, request, jobNamespace).With("version", version).SendAsync(cancellation);
+    public Task<ApiChangePlan> UndoAsync(string id, UndoRequest request, long version, string? jobNamespace, CancellationToken cancellation) =>
+        Undo(id, request, jobNamespace).With("version", version).ReadAsync<ApiChangePlan>(cancellation);
 
     /// <summary>What belongs to a job and to no other one.</summary>
     public Task<ApiAppParts> ListPartsAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
         Get($"/v1/job/{id}/parts").In(jobNamespace).ReadAsync<ApiAppParts>(cancellation);
-
-    /// <summary>Deletes the variables and certificates of a job that has ended. They and the backups of its volumes can be restored for some days.</summary>
-    public Task RetireAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
-        Delete($"/v1/job/{id}/parts").In(jobNamespace).SendAsync(cancellation);
 
     /// <summary>Brings back the variables of a removed job, and begins to restore its volumes.</summary>
     public Task<ApiAppParts> RestorePartsAsync(string id, string? jobNamespace, CancellationToken cancellation) =>

@@ -127,12 +127,11 @@ public sealed class VolumeOperations(RegionClient client) : ApiArea(client)
             .With("dry_run", request.IsDryRun)
             .NoMembers().ReadAsync<ApiVolumePlan>(cancellation);
 
-    public Task<ApiVolumePlan> UpgradeAsync(ApiVolume volume, DatabaseUpgrade upgrade, CancellationToken cancellation) =>
+    public Task<ApiVolumePlan> RehearseUpgradeAsync(ApiVolume volume, DatabaseUpgrade upgrade, CancellationToken cancellation) =>
         Put($"/v1/volume/host/{volume.Id}/upgrade").In(volume.Namespace)
             .With("image", upgrade.Image)
             .With("folder", upgrade.Folder)
             .With("data_folder", upgrade.DataFolder)
-            .With("migration", upgrade.Migration)
             .NoMembers().ReadAsync<ApiVolumePlan>(cancellation);
 
     public Task CancelAsync(ApiVolume volume, CancellationToken cancellation) =>

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Deployments;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Jobs;
 
@@ -68,7 +69,12 @@ public sealed record EvaluateJob(CommandContext Context, JobId JobId, bool Force
 /// <param name="JobId">The job.</param>
 /// <param name="Version">The version to go back to.</param>
 /// <param name="EnforcePriorVersion">Only if the current version is this.</param>
-public sealed record RevertJob(CommandContext Context, JobId JobId, ulong Version, ulong? EnforcePriorVersion = null) : IJobCommand;
+public sealed record RevertJob(CommandContext Context, JobId JobId, ulong Version, ulong? EnforcePriorVersion = null) : IJobCommand
+{
+    /// <summary>The person or CI system that asks for it; null keeps the name of whoever first deployed that version.</summary>
+    [Feature(AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? SubmittedBy { get; init; }
+}
 
 /// <summary>Say whether a version is known to be good. Answered with <see cref="CommandAccepted"/>.</summary>
 /// <param name="Context">Request id, deadline, trace.</param>

@@ -40,6 +40,8 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(JobLaunchSkipped))]
 [JsonSerializable(typeof(JobVersionTagged))]
 [JsonSerializable(typeof(JobScaled))]
+[JsonSerializable(typeof(AppChangeRecorded))]
+[JsonSerializable(typeof(RecordAppChange))]
 [JsonSerializable(typeof(LaunchJob))]
 [JsonSerializable(typeof(DispatchJob))]
 [JsonSerializable(typeof(TagJobVersion))]

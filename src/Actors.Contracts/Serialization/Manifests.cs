@@ -32,6 +32,8 @@ public static class Manifests
         ("job-launch-skipped/1", typeof(JobLaunchSkipped)),
         ("job-version-tagged/1", typeof(JobVersionTagged)),
         ("job-scaled/1", typeof(JobScaled)),
+        ("app-change-recorded/1", typeof(AppChangeRecorded)),
+        ("record-app-change/1", typeof(RecordAppChange)),
         ("launch-job/1", typeof(LaunchJob)),
         ("dispatch-job/1", typeof(DispatchJob)),
         ("tag-job-version/1", typeof(TagJobVersion)),

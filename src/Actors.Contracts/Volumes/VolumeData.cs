@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
@@ -72,6 +73,11 @@ public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, 
     [Feature(MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? KeptUntil { get; init; }
 
+    /// <summary>The ID of the <see cref="AppChange"/> that it was made for, or null.</summary>
+    [Feature(AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonPropertyName("ChangeID")]
+    public string? ChangeId { get; init; }
+
     /// <summary>The target did not have it at the last check.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsMissing { get; init; }
@@ -135,6 +141,11 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     /// <summary>Set only for <see cref="VolumeOperationKind.Upgrade"/>.</summary>
     [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DatabaseUpgrade? Upgrade { get; init; }
+
+    /// <summary>The ID of the <see cref="AppChange"/> whose step it is, or null.</summary>
+    [Feature(AppChange.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonPropertyName("ChangeID")]
+    public string? ChangeId { get; init; }
 
     /// <summary>The region began it, and repeats it if it fails.</summary>
     public bool IsAutomatic { get; init; }

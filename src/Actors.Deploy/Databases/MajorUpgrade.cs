@@ -1,9 +1,7 @@
 using System.Globalization;
 using Actors.Connection.Answers;
 using Actors.Connection.Operations;
-using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Volumes;
 using Actors.Deploy.Deploying;
 using Actors.State.Jobs;
 using Actors.State.Volumes;
@@ -43,38 +41,30 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
     /// <exception cref="DeployException">The upgrade would fail.</exception>
     public async Task<string> RehearseAsync()
     {
+        if (await target.Region.Releases.FindAsync(target.JobId, target.Namespace, target.Cancellation).ConfigureAwait(false) is not { RecordsChanges: true })
+            throw new DeployException($"Cannot upgrade {fit.Task}, because a server runs an earlier release of Actors. Nothing was changed.");
         user.ShowNote($"Rehearsing the upgrade of {fit.Task} on a fresh copy of its files. The database goes on meanwhile.");
-        await BeginAsync(migration: null).ConfigureAwait(false);
-        var ended = await FollowAsync(untilStaged: false, "Nothing was changed").ConfigureAwait(false);
+        await BeginRehearsalAsync().ConfigureAwait(false);
+        var ended = FindEnded(await WatchAsync(volume => FindEnded(volume) is not null).ConfigureAwait(false))!;
+        if (ended.Problem.Length > 0) throw new DeployException($"Cannot upgrade {fit.Task}. {ended.Problem}. Nothing was changed.");
         var seconds = Math.Ceiling(ended.ExpectedPause.GetValueOrDefault().TotalSeconds);
         return string.Create(
             CultureInfo.InvariantCulture, $"{fit.Task}: {fit.Files} → {fit.Program}. Expected pause: {seconds} s, plus the stop and start of the database");
     }
 
-    /// <summary>Stops the database, converts its files, and registers the job. If that does not happen, the earlier version starts again.</summary>
+    /// <summary>Lets the region stop the database, convert its files, and register the job. If that fails, the earlier version starts again.</summary>
     /// <exception cref="DeployException">The upgrade has failed.</exception>
-    public async Task<Registration> RunAsync(Func<Task<Registration>> register)
+    public async Task<ApiChange> RegisterAsync(RegisterRequest registration)
     {
-        user.ShowNote($"Stopping {fit.Task}, and converting its files.");
-        await BeginAsync(_migration.Id).ConfigureAwait(false);
-        Registration? registration = null;
-        try
-        {
-            await FollowAsync(untilStaged: true, $"{fit.Files} runs with all its rows").ConfigureAwait(false);
-            registration = await register().ConfigureAwait(false);
-        }
-        finally
-        {
-            if (registration is null) await CancelAsync().ConfigureAwait(false);
-        }
-
-        await FollowAsync(untilStaged: false, "The files are as before, and the deployment fails").ConfigureAwait(false);
+        var changes = target.Region.Changes;
+        var request = new AppChangeRequest(AppChangeKind.Upgrade) { Volume = fit.Volume, Registration = registration };
+        var begun = await changes.BeginAsync(target.JobId, request, target.Namespace, target.Cancellation).ConfigureAwait(false);
+        var ended = await changes.FollowAsync(target.JobId, begun.ChangeId, target.Namespace, user.ShowNote, target.Cancellation).ConfigureAwait(false);
+        if (ended is not { HasFailed: false }) throw new DeployException(ended?.Summary ?? $"Job {target.JobId} was removed meanwhile.");
         user.ShowNote($"{fit.Task} has the files of {fit.Program}. Those of {fit.Files} are kept for 7 days.");
 
-        // The evaluation of the registration has found the volume closed.
-        await WatchAsync(volume => volume.State != HostVolumes.Pending).ConfigureAwait(false);
-        var again = await target.Region.Jobs.EvaluateAsync(target.JobId, forceReschedule: false, target.Namespace, target.Cancellation).ConfigureAwait(false);
-        return registration with { Change = registration.Change.WithEvaluationOf(again) };
+        // The caller follows the rollout by an evaluation.
+        return await target.Region.Jobs.EvaluateAsync(target.JobId, forceReschedule: false, target.Namespace, target.Cancellation).ConfigureAwait(false);
     }
 
     private static Job WithMigrations(Job job, Func<PostgresServer, IEnumerable<SchemaChange>> more)
@@ -89,21 +79,20 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
         }
     }
 
-    private async Task BeginAsync(string? migration)
+    private async Task BeginRehearsalAsync()
     {
         var volumes = await Volumes.ListStatusAsync(target.Namespace, target.Cancellation).ConfigureAwait(false);
         _volume = volumes.FirstOrDefault(volume => volume.Name == fit.Volume && volume.Jobs.Contains(target.JobId))
             ?? throw new DeployException($"The token may not read volume {fit.Volume}, so it cannot upgrade {fit.Task}. Nothing was changed.");
-        var write = next.TaskGroups.SelectMany(PostgresTasks.WritesOf).First(found => found.Request.Source == fit.Volume);
-        var upgrade = new DatabaseUpgrade(fit.Image, write.Folder) { DataFolder = write.Task.Env.GetValueOrDefault("PGDATA"), Migration = migration };
+        var upgrade = UpgradeRules.Describe(next, fit.Volume);
 
-        // The backup for the undo may still be ending, and the region begins others by itself.
+        // The region begins backups by itself.
         for (var attempt = 1; ; attempt++)
         {
             await WatchAsync(volume => volume.Data.Operation is not ({ IsAutomatic: true } or { Kind: "Backup" })).ConfigureAwait(false);
             try
             {
-                _operation = (await Volumes.UpgradeAsync(_volume, upgrade, target.Cancellation).ConfigureAwait(false)).OperationId;
+                _operation = (await Volumes.RehearseUpgradeAsync(_volume, upgrade, target.Cancellation).ConfigureAwait(false)).OperationId;
                 return;
             }
             catch (ApiException e) when (e.IsConflict && attempt < Attempts)
@@ -111,15 +100,6 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
                 await Task.Delay(Wait / 10, target.Cancellation).ConfigureAwait(false);
             }
         }
-    }
-
-    /// <param name="consequence">What the user is told if it has failed.</param>
-    private async Task<ApiVolumeOperation> FollowAsync(bool untilStaged, string consequence)
-    {
-        bool IsStaged(ApiVolumeStatus found) => found.Data.Operation is { IsStaged: true } own && own.Id == _operation;
-        var volume = await WatchAsync(found => FindEnded(found) is not null || (untilStaged && IsStaged(found))).ConfigureAwait(false);
-        var operation = FindEnded(volume) ?? volume.Data.Operation!;
-        return operation.Problem.Length == 0 ? operation : throw new DeployException($"Cannot upgrade {fit.Task}. {operation.Problem}. {consequence}.");
     }
 
     private ApiVolumeOperation? FindEnded(ApiVolumeStatus volume) => volume.Data.Ended.FirstOrDefault(ended => ended.Id == _operation);
@@ -141,21 +121,6 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
             {
                 await Task.Delay(Wait / 10, target.Cancellation).ConfigureAwait(false);
             }
-        }
-    }
-
-    // Otherwise the database would stay down until the conversion has ended, and the leader has given up waiting for the job.
-    private async Task CancelAsync()
-    {
-        using var deadline = new CancellationTokenSource(Wait);
-        try
-        {
-            var found = await Volumes.ListStatusAsync(target.Namespace, deadline.Token, _volume.Id).ConfigureAwait(false);
-            if (found.Any(volume => volume.Data.Operation?.Id == _operation)) await Volumes.CancelAsync(_volume, deadline.Token).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is ApiException or OperationCanceledException)
-        {
-            user.ShowWarning($"The upgrade of {fit.Task} could not be cancelled: {e.Message}");
         }
     }
 }

@@ -42,13 +42,6 @@ public static partial class PostgresCommands
         SQL
         """;
 
-    private const string RenameScript = """
-        sql -d template1 -v old="$1" -v new="$2" <<'SQL'
-        SELECT format('ALTER DATABASE %I RENAME TO %I', datname, :'new') FROM pg_database
-        WHERE datname = :'old' AND NOT EXISTS (SELECT FROM pg_database WHERE datname = :'new') \gexec
-        SQL
-        """;
-
     /// <summary>Prints a line for each database.</summary>
     public static IReadOnlyList<string> List { get; } =
         PostgresTasks.Command("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
@@ -77,9 +70,6 @@ public static partial class PostgresCommands
     public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => PostgresTasks.Command(SwapScript, database, loaded, kept);
 
     public static IReadOnlyList<string> Drop(string database) => PostgresTasks.Command(DropScript, database);
-
-    /// <summary>Does nothing if the first name is unknown, or the second is taken.</summary>
-    public static IReadOnlyList<string> Rename(string from, string to) => PostgresTasks.Command(RenameScript, from, to);
 
     [GeneratedRegex(@"\bcopy\b.*\bfrom\s+(p?stdin\b|'/dev/stdin')", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
     private static partial Regex CopyFromInput();

@@ -30,12 +30,16 @@ public sealed class DeployRights(DeployTarget target)
         var rules = await FindRulesAsync(required).ConfigureAwait(false);
         if (rules.Count == 0)
             return;
-        var all = rules.Union(await FindRulesAsync(likely).ConfigureAwait(false));
-        var block = string.Join('\n', all.Order(StringComparer.Ordinal).Select(rule => $"  {rule}"));
-        throw new DeployException($"Permission denied (403). Nothing was changed. A policy of this token needs these rules:\n\n{block}");
+        throw new DeployException(DescribeMissing(rules.Union(await FindRulesAsync(likely).ConfigureAwait(false))));
 
         Task<IReadOnlyList<string>> FindRulesAsync(IEnumerable<Requirement> rights) =>
             region.Access.ListMissingRulesAsync(rights.Select(right => new Right(right.Kind, right.Name, right.AnyOf)), cancellation);
+    }
+
+    public static string DescribeMissing(IEnumerable<string> rules)
+    {
+        var block = string.Join('\n', rules.Order(StringComparer.Ordinal).Select(rule => $"  {rule}"));
+        return $"Permission denied (403). Nothing was changed. A policy of this token needs these rules:\n\n{block}";
     }
 
     public Task CheckJobAsync(Job job) => CheckAsync([Submit, .. MessageRequirements.OfVolumes(job)], []);

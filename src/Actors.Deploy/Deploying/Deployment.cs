@@ -32,7 +32,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan, release).ConfigureAwait(false);
-            var registration = await (_upgrade?.RunAsync(() => RegisterAsync(plan, origin)) ?? RegisterAsync(plan, origin)).ConfigureAwait(false);
+            var registration = await RegisterAsync(plan, origin).ConfigureAwait(false);
             var result = await VerifyAsync(plan, registration).ConfigureAwait(false);
             if (result.Rollout == RolloutEnd.Succeeded)
                 await _confinement.ApplyAsync().ConfigureAwait(false);
@@ -122,7 +122,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private async Task<Registration> RegisterAsync(DeploymentPlan plan, SourceOrigin origin)
     {
         var document = await input.CompleteAsync(plan.Document).ConfigureAwait(false);
-        return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin)).ConfigureAwait(false));
+        return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin), _upgrade).ConfigureAwait(false));
     }
 
     private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration)

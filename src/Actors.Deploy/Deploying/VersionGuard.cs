@@ -1,6 +1,7 @@
 using Actors.Connection.Answers;
 using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Databases;
 using Actors.Deploy.Jobs;
 
 namespace Actors.Deploy.Deploying;
@@ -30,8 +31,9 @@ internal sealed class VersionGuard(DeployTarget target, Action<string> note)
     }
 
     /// <summary>Registers the job, unless it was overtaken.</summary>
+    /// <param name="upgrade">The upgrade of a database that must come first, or null.</param>
     /// <exception cref="DeployException">The job has a version that must not be replaced.</exception>
-    public async Task<ApiChange> RegisterAsync(RegisterRequest request)
+    public async Task<ApiChange> RegisterAsync(RegisterRequest request, MajorUpgrade? upgrade)
     {
         while (true)
         {
@@ -39,7 +41,8 @@ internal sealed class VersionGuard(DeployTarget target, Action<string> note)
             try
             {
                 var guarded = request with { ExpectedIndex = IsOn ? expected : null };
-                return await Jobs.RegisterAsync(guarded, target.Namespace, target.Cancellation).ConfigureAwait(false);
+                var registration = upgrade?.RegisterAsync(guarded) ?? Jobs.RegisterAsync(guarded, target.Namespace, target.Cancellation);
+                return await registration.ConfigureAwait(false);
             }
             catch (ApiException e) when (e.IsJobIndexOutdated)
             {

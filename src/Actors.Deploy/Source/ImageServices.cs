@@ -1,4 +1,3 @@
-using System.Security.Cryptography;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
@@ -6,6 +5,7 @@ using Actors.Deploy.Deploying;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
+using Actors.State.Variables;
 
 namespace Actors.Deploy.Source;
 
@@ -19,7 +19,10 @@ public static class ImageServices
     public static IReadOnlyList<AppSecret> CreatePasswords(AppModel app) =>
     [
         .. app.Services.Where(service => service.Database is not null).Select(service =>
-            new AppSecret(JobSecrets.PathOf(app.Id), PasswordItem(service), CreatePassword(), IsGiven: false) { Volume = service.Volumes[0].Source }),
+            new AppSecret(JobSecrets.PathOf(app.Id), PasswordItem(service), GeneratedPasswords.Create(), IsGiven: false)
+            {
+                Volume = service.Volumes[0].Source,
+            }),
     ];
 
     internal static string PasswordItem(AppService service) => PasswordItem(service.Name, service.Settings);
@@ -31,9 +34,6 @@ public static class ImageServices
     /// <exception cref="DeployException">The settings cannot be met.</exception>
     internal static List<AppService> Read(SourceTarget target, AppReport report) =>
         [.. target.Settings.Services.Where(service => service.Value.Image.Length > 0).Select(service => Read(service.Key, service.Value, target, report))];
-
-    /// <summary>It needs no escapes in a connection string, and has the three kinds of characters that SQL Server demands.</summary>
-    public static string CreatePassword() => "Pw1" + RandomNumberGenerator.GetHexString(40, lowercase: true);
 
     private static string PasswordItem(string service, ServiceSettings settings) => $"{SourceVolume.DataNameOf(service, settings).Replace('-', '_')}_password";
 

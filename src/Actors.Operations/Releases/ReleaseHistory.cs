@@ -2,6 +2,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Operations.Releases;
 
@@ -9,7 +10,7 @@ namespace Actors.Operations.Releases;
 public static class ReleaseHistory
 {
     /// <summary>How long marks and earlier secrets are kept.</summary>
-    public static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
+    public static readonly TimeSpan KeptFor = BackupRules.KeptForChanges;
 
     private const int MostKept = 10;
 
@@ -27,7 +28,7 @@ public static class ReleaseHistory
             record = Begin(record, job, secrets);
         foreach (var version in job.Versions.Where(version => !(version.Version <= record.SeenVersion) && version.Stop != true).Reverse().ToList())
             record = Add(record, job, version, secrets);
-        if (now - record.Next?.At > NextWithin)
+        if (now - record.Next?.At > NextWithin && job.RunningChange is null)
             record = record with { Next = null };
         var releases = record.Releases.Select(release => WithReports(release, state, job)).ToList();
         return record with { SeenVersion = job.Job.Version, Releases = [.. WithoutExpired(releases, secrets, now)] };
@@ -53,16 +54,21 @@ public static class ReleaseHistory
 
         // A deployment that tries the migrations of a failed release again has marks of its own.
         var isReturn = next is not { Migrations.Count: > 0 } && earlier.Exists(other => JobDecisions.IsSameRelease(other, version));
+        record = record.WithEach(WithoutWatch);
         if (isReturn && record.Latest is { } latest)
-            return record.WithLatest(AfterReturn(latest, job, version));
+        {
+            var entry = ReleaseOf(job, version, []) with { Migrations = [] };
+            return record.With(AfterReturn(latest, job, version)) with { Returns = [entry, .. record.Returns.Take(MostKept - 1)] };
+        }
+
         var release = ReleaseOf(job, version, secrets) with { Marks = next?.Marks ?? [] };
-        return record with { Releases = [release, .. record.Releases.Select(WithoutWatch)], Next = next is null ? record.Next : null };
+        return record with { Releases = [release, .. record.Releases], Next = next is null ? record.Next : null };
     }
 
     private static JobRelease AfterReturn(JobRelease latest, JobState job, Job version)
     {
         if (job.FindVersion(latest.Version) is not { } own || !JobDecisions.IsSameRelease(own, version))
-            return WithoutWatch(latest) with { IsReplaced = true };
+            return latest with { IsReplaced = true };
 
         // It runs again, and so do its migrations.
         return latest with { IsReplaced = false, IsUndone = false, Data = DataChoice.None, Applied = new Dictionary<string, bool>() };

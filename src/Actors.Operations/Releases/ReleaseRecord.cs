@@ -1,5 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Operations.Changes;
 using Actors.State.Jobs;
 
 namespace Actors.Operations.Releases;
@@ -22,16 +24,61 @@ public sealed record ReleaseRecord(JobId Job)
     /// <summary>The release that a deployment is about to register, or null.</summary>
     public NextRelease? Next { get; init; }
 
-    /// <summary>The latest undo, also one that has ended.</summary>
-    public UndoOrder? Undo { get; init; }
+    /// <summary>The versions that brought back earlier code, the newest first. They are watched as releases are.</summary>
+    public IReadOnlyList<JobRelease> Returns { get; init => field = value ?? []; } = [];
+
+    public EarlierUndo? Undo { get; init; }
 
     [JsonIgnore]
     public JobRelease? Latest => Releases.Count > 0 ? Releases[0] : null;
 
-    public ReleaseRecord WithLatest(JobRelease latest) => this with { Releases = [latest, .. Releases.Skip(1)] };
+    /// <summary>Releases and returns, the newest first.</summary>
+    [JsonIgnore]
+    public IEnumerable<JobRelease> Timeline => Releases.Concat(Returns).OrderByDescending(entry => entry.Version);
+
+    /// <summary>The entry of the code that the job has now.</summary>
+    [JsonIgnore]
+    public JobRelease? Current => Timeline.FirstOrDefault();
+
+    /// <summary>The entry whose verdict people are told. After a rollback it is the failed one, unless the earlier code fails too.</summary>
+    [JsonIgnore]
+    public JobRelease? Reported
+    {
+        get
+        {
+            var previous = Timeline.ElementAtOrDefault(1);
+            var isRollback = previous?.Verdict == ReleaseVerdict.RolledBack && Current!.Version != Latest!.Version;
+            return isRollback && Current!.Verdict != ReleaseVerdict.Failing ? previous : Current;
+        }
+    }
+
+    /// <summary>Why no change of the job can begin; null if one can.</summary>
+    public string? WhyBusy(JobState job) =>
+        AppChangeRules.WhyBusy(job) ?? (Undo is { IsRunning: true } ? $"Version {Undo.Release} is being undone. Wait until that has ended" : null);
+
+    public ReleaseRecord With(JobRelease changed) => WithEach(entry => entry.Version == changed.Version ? changed : entry);
+
+    public ReleaseRecord WithEach(Func<JobRelease, JobRelease> change) =>
+        this with { Releases = [.. Releases.Select(change)], Returns = [.. Returns.Select(change)] };
+
+    /// <summary>The latest verdict on the code of a version, if it says that the code fails its users.</summary>
+    public JobRelease? FindFailure(JobState job, Job version)
+    {
+        var judged = Timeline.Where(entry => entry.HasFailed || entry.Verdict == ReleaseVerdict.Confirmed);
+        var latest = judged.FirstOrDefault(entry => HasCodeOf(entry, job, version));
+        return latest is { HasFailed: true } ? latest : null;
+    }
+
+    // The history may have dropped the entry's own version, and kept one that scaling or a start has made of it.
+    private bool HasCodeOf(JobRelease entry, JobState job, Job version)
+    {
+        var end = Timeline.LastOrDefault(later => later.Version > entry.Version)?.Version ?? ulong.MaxValue;
+        var own = job.Versions.LastOrDefault(other => other.Version >= entry.Version && other.Version < end);
+        return own is not null && JobDecisions.IsSameRelease(own, version);
+    }
 }
 
-/// <summary>A version that brought other code or settings. Scaling, a stop and a return to an earlier version are none.</summary>
+/// <summary>A version that brought other code or settings. Scaling and a stop are none.</summary>
 public sealed record JobRelease(ulong Version, DateTimeOffset At)
 {
     public string? Commit { get; init; }
@@ -68,6 +115,13 @@ public sealed record JobRelease(ulong Version, DateTimeOffset At)
 
     /// <summary>What else was broken while it was watched, or null.</summary>
     public string? Disturbance { get; init; }
+
+    /// <summary>The requests of the last good release, by service; null until it is watched.</summary>
+    public IReadOnlyDictionary<string, RequestCount>? Baseline { get; init; }
+
+    /// <summary>It fails its users, and nothing else explains that.</summary>
+    [JsonIgnore]
+    public bool HasFailed => Verdict is ReleaseVerdict.Failing or ReleaseVerdict.RolledBack && Disturbance is null;
 }
 
 [JsonConverter(typeof(JsonStringEnumConverter<DataChoice>))]
@@ -100,10 +154,14 @@ public enum ReleaseVerdict
 public sealed record DataMark(string VolumeId, string Volume, string BackupId, DateTimeOffset At);
 
 /// <param name="CreateIndex">Tells the variable from a later one with the same path.</param>
-public sealed record SecretValues(string Path, ulong CreateIndex, IReadOnlyDictionary<string, string> Items);
+public sealed record SecretValues(string Path, ulong CreateIndex, IReadOnlyDictionary<string, string> Items)
+{
+    /// <summary>In a stored record of releases: the ID of the record that has the items; null if they are here.</summary>
+    public string? StoredAs { get; init; }
+}
 
 /// <param name="Migrations">The IDs of those that the job lacks.</param>
-/// <param name="Wanted">The volumes that still need a mark.</param>
+/// <param name="Wanted">The volumes for which a server of Actors 0.2 has promised a mark. Later ones begin a recorded change instead.</param>
 public sealed record NextRelease(DateTimeOffset At, IReadOnlyList<string> Migrations, IReadOnlyList<WantedMark> Wanted)
 {
     public IReadOnlyList<DataMark> Marks { get; init; } = [];
@@ -112,65 +170,4 @@ public sealed record NextRelease(DateTimeOffset At, IReadOnlyList<string> Migrat
     public string? Problem { get; init; }
 }
 
-public sealed record WantedMark(string VolumeId)
-{
-    /// <summary>The backup that was begun for it, or null.</summary>
-    public string? OperationId { get; init; }
-
-    /// <summary>The newest backup before that one, or null.</summary>
-    public string? EarlierBackupId { get; init; }
-}
-
-/// <summary>An undo that the leader carries out. Each step can be repeated, so that the next leader continues it.</summary>
-/// <param name="Release">The version of the release that is undone.</param>
-/// <param name="Target">The version that runs afterwards.</param>
-public sealed record UndoOrder(ulong Release, ulong Target, DateTimeOffset At)
-{
-    public UndoStep Step { get; init; }
-
-    /// <summary>The version that ran when it was ordered.</summary>
-    public ulong From { get; init; }
-
-    public DataChoice Data { get; init; }
-
-    /// <summary>The oldest release whose migrations the <see cref="Restores"/> take back.</summary>
-    public ulong DataRelease { get; init; }
-
-    public IReadOnlyList<DataRestore> Restores { get; init; } = [];
-
-    /// <summary>The items that get their earlier values.</summary>
-    public IReadOnlyList<SecretValues> Secrets { get; init; } = [];
-
-    /// <summary>It shows the maintenance page, and so ends it too.</summary>
-    public bool OwnsMaintenance { get; init; }
-
-    /// <summary>When its step began.</summary>
-    public DateTimeOffset StepAt { get; init; }
-
-    /// <summary>Why it waits, or has failed; null: nothing is wrong.</summary>
-    public string? Problem { get; init; }
-
-    [JsonIgnore]
-    public bool IsRunning => Step is not (UndoStep.Done or UndoStep.Failed);
-}
-
-/// <param name="Generation">That of the volume before the restore.</param>
-public sealed record DataRestore(DataMark Mark, long Generation);
-
-[JsonConverter(typeof(JsonStringEnumConverter<UndoStep>))]
-public enum UndoStep
-{
-    /// <summary>The nodes fetch the backups while the site runs.</summary>
-    Staging,
-
-    /// <summary>The job is stopped, and its volumes change.</summary>
-    Switching,
-
-    /// <summary>The secrets and the earlier version are stored.</summary>
-    Registering,
-
-    /// <summary>That version starts.</summary>
-    Starting,
-    Done,
-    Failed,
-}
+public sealed record WantedMark(string VolumeId);

@@ -1,6 +1,9 @@
 using System.Globalization;
+using System.Text.Json.Serialization;
 using Actors.Contracts.Deployments;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Operations.Changes;
 using Actors.Operations.Health;
 using Actors.State;
 using Actors.State.Jobs;
@@ -10,6 +13,7 @@ namespace Actors.Operations.Releases;
 /// <summary>What went through the ingress to one service in some time.</summary>
 public readonly record struct RequestCount(long Requests, long Errors)
 {
+    [JsonIgnore]
     public double ErrorShare => Requests == 0 ? 0 : (double)Errors / Requests;
 }
 
@@ -23,7 +27,7 @@ public interface IJobTraffic
     IReadOnlyDictionary<string, RequestCount> Count(DateTimeOffset from, DateTimeOffset until);
 }
 
-/// <summary>Decides whether a release fails its users, by comparing its errors with those before it.</summary>
+/// <summary>Decides whether a release fails its users, by comparing its errors with those of the last good one.</summary>
 public static class ReleaseWatch
 {
     public static readonly TimeSpan Duration = TimeSpan.FromMinutes(10);
@@ -35,36 +39,83 @@ public static class ReleaseWatch
     private const double Factor = 3;
     private const double Margin = 0.05;
 
+    /// <summary>From this share of errors on, a release fails whatever came before it.</summary>
+    private const double UnacceptableShare = 0.5;
+
     /// <summary>The errors of an outage arrive before the failed checks and heartbeats that explain them.</summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
-    public static bool IsWorse(RequestCount before, RequestCount after) =>
-        after.Errors >= FewestErrors && after.ErrorShare >= (Factor * before.ErrorShare) + Margin;
+    private static readonly UndoChoice PlainUndo = new(DataChoice.None, Secrets: false);
 
-    /// <summary>The record after a look at its latest release. It has an undo if that release must be rolled back.</summary>
-    /// <param name="record">In step with the job.</param>
-    public static ReleaseRecord Look(ReleaseRecord record, RegionState state, JobState job, IJobTraffic traffic, DateTimeOffset now)
+    // Three times a third could never be reached, so it is also enough to lose half of the requests that succeeded.
+    public static bool IsWorse(RequestCount before, RequestCount after)
     {
-        if (record.Latest is not { Verdict: ReleaseVerdict.Pending } release || record.Undo is { IsRunning: true })
-            return record;
-        if (job.Job.Stop == true)
-            return record.WithLatest(release with { Verdict = ReleaseVerdict.None });
-        if (release.WatchedFrom is not { } from)
-            return HasTakenOver(state, job, release) ? record.WithLatest(release with { WatchedFrom = now }) : record;
+        var limit = Math.Min(Factor * before.ErrorShare, (1 + before.ErrorShare) / 2) + Margin;
+        return after.Errors >= FewestErrors && after.ErrorShare >= limit;
+    }
 
-        var before = traffic.Count(release.At - Baseline, release.At);
+    /// <summary>Looks at the code that a job has now, however it came there.</summary>
+    /// <param name="record">In step with the job.</param>
+    /// <param name="obstacle">Why the region cannot undo any release now, or null.</param>
+    /// <returns>The record afterwards, and the undo that must begin, if any.</returns>
+    public static (ReleaseRecord Record, UndoOrder? Rollback) Look(
+        ReleaseRecord record, RegionState state, JobState job, IJobTraffic traffic, DateTimeOffset now, string? obstacle = null)
+    {
+        if (record.Current is not { Verdict: ReleaseVerdict.Pending } release || job.RunningChange?.Kind == AppChangeKind.Undo)
+            return (record, null);
+        if (job.Job.Stop == true)
+            return (record.With(release with { Verdict = ReleaseVerdict.None }), null);
+        if (release.WatchedFrom is not { } from)
+        {
+            var isRolledOut = job.RunningChange is null && HasTakenOver(state, job, release);
+            return (record.With(release with { Baseline = FindBaseline(record, traffic), WatchedFrom = isRolledOut ? now : null }), null);
+        }
+
+        var before = release.Baseline ?? FindBaseline(record, traffic);
         var after = traffic.Count(from, now);
-        var failing = after.Keys.Where(name => IsWorse(before.GetValueOrDefault(name), after[name])).Order(StringComparer.Ordinal).FirstOrDefault();
+        var comparisons = after.Keys.Order(StringComparer.Ordinal).Select(name => new Comparison(name, before.GetValueOrDefault(name), after[name])).ToList();
+        var failing = comparisons.Find(found => IsWorse(found.Before, found.After)) ?? comparisons.Find(found => IsUnacceptable(found.After));
         release = release with
         {
             Disturbance = release.Disturbance ?? FindDisturbance(state, job, release, traffic, now),
             FailingSince = failing is null ? null : release.FailingSince ?? now,
         };
         if (failing is null)
-            return record.WithLatest(now - from < Duration ? release : Conclude(release, after.Values));
-        if (now - release.FailingSince < Patience)
-            return record.WithLatest(release);
-        return Fail(record.WithLatest(release), state, job, new Comparison(failing, before.GetValueOrDefault(failing), after[failing]), now);
+            return (record.With(now - from < Duration ? release : Conclude(release, after.Values)), null);
+        if (now - release.FailingSince < Patience || job.RunningChange is not null)
+            return (record.With(release), null);
+        return Fail(record.With(release), state, job, failing, obstacle, now);
+    }
+
+    /// <summary>
+    /// The versions that count as stable although they fail their users, so that a failed deployment would return to them. They stay so if no other
+    /// version fits the database.
+    /// </summary>
+    public static IEnumerable<Job> FindFalselyStable(ReleaseRecord record, RegionState state, JobState job, DateTimeOffset now)
+    {
+        if (record.Current is not { HasFailed: true, IsReplaced: false }) return [];
+        var plan = new UndoPlan(state, job, record, [], now);
+        if (plan.LeftData is not null || plan.FindObstacle(PlainUndo) is not null) return [];
+        return job.Versions.Where(version => version.Stable == true && JobDecisions.IsSameRelease(version, job.Job));
+    }
+
+    private static bool IsUnacceptable(RequestCount count) => count.Errors >= FewestErrors && count.ErrorShare >= UnacceptableShare;
+
+    private static IReadOnlyDictionary<string, RequestCount> FindBaseline(ReleaseRecord record, IJobTraffic traffic)
+    {
+        var at = record.Current!.At;
+        if (record.Timeline.ElementAtOrDefault(1) is not { } previous) return traffic.Count(at - Baseline, at);
+
+        // Errors with which a team has lived for days are its normal ones.
+        if (previous is { HasFailed: true, Baseline.Count: > 0 } && at - previous.At < ReleaseHistory.KeptFor) return previous.Baseline;
+        var since = previous.WatchedFrom ?? previous.At;
+        if (at - since >= Baseline) return traffic.Count(at - Baseline, at);
+        var measured = traffic.Count(since, at);
+        if (previous.Verdict == ReleaseVerdict.Confirmed || previous.Baseline is null) return measured;
+
+        // Nobody knows whether a release was good that ran only for minutes.
+        return measured.Concat(previous.Baseline).Where(service => service.Value.Requests > 0)
+            .OrderBy(service => service.Value.ErrorShare).DistinctBy(service => service.Key).ToDictionary();
     }
 
     private static bool HasTakenOver(RegionState state, JobState job, JobRelease release) =>
@@ -74,6 +125,8 @@ public static class ReleaseWatch
     // Groups that the release has changed may be down because of it.
     private static string? FindDisturbance(RegionState state, JobState job, JobRelease release, IJobTraffic traffic, DateTimeOffset now)
     {
+        if (job.RunningChange is { Kind: not AppChangeKind.Backup } change)
+            return $"a {change.Kind.Noun()} ran";
         var lost = state.Nodes.FirstOrDefault(node =>
             node.Status is NodeStatus.Down or NodeStatus.Disconnected && node.StatusUpdatedAt >= release.At.ToUnixTimeSeconds());
         if ((lost?.Name ?? traffic.SilentNode) is { } name)
@@ -97,28 +150,33 @@ public static class ReleaseWatch
             : release with { Verdict = ReleaseVerdict.Confirmed, Finding = $"Version {release.Version} is confirmed: {Describe(all)}." };
     }
 
-    private static ReleaseRecord Fail(ReleaseRecord record, RegionState state, JobState job, Comparison found, DateTimeOffset now)
+    private static (ReleaseRecord, UndoOrder?) Fail(
+        ReleaseRecord record, RegionState state, JobState job, Comparison found, string? obstacle, DateTimeOffset now)
     {
-        var release = record.Latest!;
-        var plan = new UndoPlan(state, job, record, [], now);
-        var choice = new UndoChoice(DataChoice.None, Secrets: false);
+        var release = record.Current! with { Verdict = ReleaseVerdict.Failing };
+        var plan = new UndoPlan(state, job, record.With(release), [], now);
         var earlier = found.Before.Requests == 0 ? "there were none before" : $"{found.Before.Errors} of {found.Before.Requests} before";
         var rates = $"{Describe(found.After)} at service {found.Service}, and {earlier}.";
-        if ((WhyOnlyAlert(record, plan, found) ?? plan.FindObstacle(choice)) is { } reason)
-        {
-            var finding = $"Version {release.Version} fails its users: {rates} It was not rolled back. {reason}.";
-            return record.WithLatest(release with { Verdict = ReleaseVerdict.Failing, Finding = finding });
-        }
-
-        var rolledBack = release with { Verdict = ReleaseVerdict.RolledBack, Finding = $"Rolled back to version {plan.Target!.Version}: {rates}" };
-        return record.WithLatest(rolledBack) with { Undo = plan.ToOrder(choice) };
+        if ((WhyOnlyAlert(record, job, plan, found) ?? plan.FindObstacle(PlainUndo) ?? obstacle) is { } reason)
+            return (record.With(release with { Finding = $"Version {release.Version} fails its users: {rates} It was not rolled back. {reason}." }), null);
+        var verdict = new RollbackVerdict(release.Version, $"Rolled back to version {plan.Target!.Version}: {rates}");
+        return (record, plan.ToOrder(PlainUndo) with { Rollback = verdict });
     }
 
-    private static string? WhyOnlyAlert(ReleaseRecord record, UndoPlan plan, Comparison found)
+    private static string? WhyOnlyAlert(ReleaseRecord record, JobState job, UndoPlan plan, Comparison found)
     {
+        var release = record.Current!;
+        if (job.LatestChange is { Kind: AppChangeKind.Undo, Problem: not null } undo && undo.StartedAt >= release.FailingSince) return undo.Problem;
+
+        // Otherwise one outage could lead back through all versions.
+        var before = job.Versions.FirstOrDefault(version => version.Version < release.Version);
+        var leadsFurther = plan.Target is not null && before is not null && !JobDecisions.IsSameRelease(before, plan.Target);
+        if (release.Version != record.Latest!.Version && leadsFurther) return "It is itself a return to an earlier version";
         if (plan.Schema.IsBreaking) return $"{plan.Schema.Summary}, so the earlier version may fail too";
-        if (plan.Release.Disturbance is { } disturbance) return $"The cause may be another one: {disturbance}";
+        if (plan.LeftData is not null) return "The earlier version lacks a volume of this one";
+        if (release.Disturbance is { } disturbance) return $"The cause may be another one: {disturbance}";
         if (found.Before.Requests == 0) return "There is nothing to compare it with";
+        if (!IsWorse(found.Before, found.After)) return "The version before was no better";
         return record.RollsBack ? null : "For that, set rollback = true in deploy.hcl";
     }
 

@@ -2,7 +2,9 @@ using System.Globalization;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
+using Actors.Operations.Changes;
 using Actors.State;
+using Actors.State.Access;
 using Actors.State.Jobs;
 using Actors.State.Variables;
 
@@ -31,8 +33,8 @@ public sealed class UndoPlan
         _job = job;
         _record = record;
         _now = now;
-        Release = record.Latest!;
-        Target = Release.IsReplaced ? job.Job : FindPrevious(job, Release);
+        Release = record.Latest!.IsReplaced && record.Current!.Verdict == ReleaseVerdict.Failing ? record.Current : record.Latest;
+        Target = Release.IsReplaced ? job.Job : FindPrevious();
         Schema = Target is null ? new NewerSchema([], IsCertain: true, Origin: null) : NewerSchema.Than(Target, record, job);
         var earlierSecrets = EarlierSecrets().Where(earlier => earlier.Path != DeployedSecrets.PathOf(job.Id.Id));
         _changed = [.. earlierSecrets.Select(earlier => Changed(earlier, secrets)).Where(changed => changed.Items.Count > 0)];
@@ -45,6 +47,9 @@ public sealed class UndoPlan
 
     public NewerSchema Schema { get; }
 
+    /// <summary>Says which volumes the earlier version does not use; null if it uses all.</summary>
+    public string? LeftData => Target is null ? null : DataGuard.DescribeLeftData(_job.Job, Target);
+
     /// <summary>Why the data cannot be returned; null: it can.</summary>
     public string? DataObstacle
     {
@@ -52,7 +57,9 @@ public sealed class UndoPlan
         {
             if (Schema.Changes.Count == 0) return $"Version {Release.Version} has left no change in the schema";
             if (Marks.Count == 0) return "No backup was made before its migrations";
-            var lost = Marks.FirstOrDefault(mark => VolumeOf(mark)?.Data?.Backups.Any(backup => backup.Id == mark.BackupId && !backup.IsMissing) != true);
+            if (Marks.FirstOrDefault(mark => BackupOf(mark) is { IsDump: true }) is { } dumped)
+                return $"The backup of {dumped.Volume} from before its migrations is a dump. Restore it with -as, and load it with: pbm db load";
+            var lost = Marks.FirstOrDefault(mark => BackupOf(mark) is not { IsMissing: false });
             return lost is null ? null : $"The backup of {lost.Volume} from before its migrations does not exist any more";
         }
     }
@@ -64,27 +71,41 @@ public sealed class UndoPlan
     /// <summary>Why it cannot be done like this; null: it can.</summary>
     public string? FindObstacle(UndoChoice choice)
     {
-        if (_record.Undo is { IsRunning: true } running) return $"Version {running.Release} is being undone already";
-        if (_job.Job.Stop == true) return $"The job is stopped. Start it first: pbm job start {JobArgument}";
+        if (_record.WhyBusy(_job) is { } busy) return busy;
+        if (AppChangeRules.WhyStopped(_job) is { } stopped) return stopped;
         if (Target is null) return $"The region has no earlier version than {Release.Version} that has worked";
         if (choice.Data == DataChoice.Return && DataObstacle is { } obstacle) return obstacle;
         if (choice.Data == DataChoice.None && Schema.IsBreaking) return DataObstacle is null ? "Choose -data or -keep-data" : "Confirm that with -keep-data";
         if (FindOlderDatabase(choice) is { } database) return database;
         var changesNothing = Release.IsReplaced && choice.Data == DataChoice.None && ReturnedSecrets(choice).Count == 0;
-        return changesNothing ? $"Version {Release.Version} does not run any more. For an earlier version, see: pbm job history {JobArgument}" : null;
+        if (changesNothing) return $"Version {Release.Version} does not run any more. For an earlier version, see: pbm job history {JobArgument}";
+        return Rehearse(ToOrder(choice));
+    }
+
+    public ChangePlan ToPlan(UndoChoice choice)
+    {
+        if (FindObstacle(choice) is { } obstacle) return ChangePlan.Refuse(obstacle) with { Lines = Describe(choice) };
+        var order = ToOrder(choice);
+        return new ChangePlan(order)
+        {
+            Lines = Describe(choice),
+            Rights =
+            [
+                Requirement.InNamespace(_job.Id.Namespace, Capabilities.SubmitJob, Capabilities.RevertJob),
+                .. order.Restores.Select(_ => Requirement.InNamespace(_job.Id.Namespace, Capabilities.HostVolumeWrite)),
+                .. order.Secrets.Select(values => Requirement.OfVariable(_job.Id.Namespace, values.Path, Capabilities.Write)),
+            ],
+        };
     }
 
     public UndoOrder ToOrder(UndoChoice choice)
     {
-        var returnsData = choice.Data == DataChoice.Return;
-        return new UndoOrder(Release.Version, Target!.Version, _now)
+        var marks = choice.Data == DataChoice.Return ? Marks : [];
+        return new UndoOrder(Release.Version, Target!.Version)
         {
-            Step = returnsData ? UndoStep.Staging : UndoStep.Registering,
-            StepAt = _now,
-            From = _job.Job.Version,
             Data = choice.Data,
             DataRelease = Schema.Origin?.Version ?? Release.Version,
-            Restores = returnsData ? [.. Marks.Select(mark => new DataRestore(mark, VolumeOf(mark)!.Generation))] : [],
+            Restores = [.. marks.Select(mark => new PlannedRestore(mark.VolumeId, mark.Volume, VolumeOf(mark)!.Generation, mark.BackupId))],
             Secrets = ReturnedSecrets(choice),
         };
     }
@@ -93,12 +114,28 @@ public sealed class UndoPlan
     public IReadOnlyList<(string Topic, string Text)> Describe(UndoChoice choice) =>
         Target is null ? [] : [("Code", DescribeCode(Target)), ("Secrets", DescribeSecrets(choice)), .. DescribeData(choice).Select(text => ("Data", text))];
 
-    /// <summary>The newest version before a release that has worked, or any if the job has no deployments to tell.</summary>
-    private static Job? FindPrevious(JobState job, JobRelease release)
+    /// <summary>The newest version with other code that has worked, or any if the job has no deployments to tell.</summary>
+    private Job? FindPrevious()
     {
-        var earlier = job.Versions.Where(version => version.Version < release.Version && version.Stop != true).ToList();
-        earlier.RemoveAll(version => JobDecisions.IsSameRelease(version, job.Job));
-        return earlier.Find(version => version.Stable == true) ?? (job.Job.Type == JobTypes.Service ? null : earlier.FirstOrDefault());
+        var earlier = EarlierVersions().Where(version => _record.FindFailure(_job, version) is null).ToList();
+        return earlier.Find(version => version.Stable == true) ?? (_job.Job.Type == JobTypes.Service ? null : earlier.FirstOrDefault());
+    }
+
+    private IEnumerable<Job> EarlierVersions() => _job.Versions.Where(version => version.Stop != true && !JobDecisions.IsSameRelease(version, _job.Job));
+
+    private string? Rehearse(UndoOrder order)
+    {
+        if (order.Secrets.FirstOrDefault(values => _state.Operator.Variables.Find(_job.Id.Namespace, values.Path)?.Lock is not null) is { } locked)
+            return $"The variable {locked.Path} is locked";
+        List<HostVolume> staged = [];
+        foreach (var restore in order.Restores)
+        {
+            var (planned, problem) = VolumeSteps.Rehearse(VolumeSteps.OrderOf(_state, restore), _state, _state.FindVolume(restore.VolumeId)!, _now);
+            if (planned.Count == 0) return problem;
+            staged.AddRange(planned);
+        }
+
+        return order.RehearseRevert(_state, _job, staged, _now);
     }
 
     private static SecretValues Changed(SecretValues earlier, IReadOnlyList<SecretValues> now)
@@ -113,6 +150,8 @@ public sealed class UndoPlan
     private static string KeysOf(IEnumerable<SecretValues> all) => string.Join(", ", all.SelectMany(values => values.Items.Keys).Distinct());
 
     private HostVolume? VolumeOf(DataMark mark) => _state.Operator.HostVolumes.GetValueOrDefault(mark.VolumeId);
+
+    private VolumeBackup? BackupOf(DataMark mark) => VolumeOf(mark)?.Data?.Backups.FirstOrDefault(backup => backup.Id == mark.BackupId);
 
     private IReadOnlyList<SecretValues> EarlierSecrets()
     {
@@ -153,7 +192,9 @@ public sealed class UndoPlan
         if (Release.IsReplaced)
             return $"version {target.Version} stays. It has replaced version {Release.Version}";
         var commit = _job.FindSubmission(target.Version)?.Commit;
-        return $"version {_job.Job.Version} → {target.Version}{(commit is null ? "" : $" (commit {commit})")}";
+        var code = $"version {_job.Job.Version} → {target.Version}{(commit is null ? "" : $" (commit {commit})")}";
+        var failed = EarlierVersions().FirstOrDefault(version => version.Version > target.Version && _record.FindFailure(_job, version) is not null);
+        return failed is null ? code : $"{code}. Version {failed.Version} is passed over, because it failed its users";
     }
 
     private string DescribeSecrets(UndoChoice choice)
@@ -169,9 +210,10 @@ public sealed class UndoPlan
 
     private IEnumerable<string> DescribeData(UndoChoice choice)
     {
+        if (LeftData is { } left) yield return left;
         if (Schema.Changes.Count == 0)
         {
-            yield return "It stays. The schema has not changed.";
+            if (LeftData is null) yield return "It stays. The schema has not changed.";
             yield break;
         }
 

@@ -20,7 +20,7 @@ public static class SleepRules
 
     /// <summary>The groups in which a backup that is under way has to run its dump.</summary>
     public static IEnumerable<GroupNeed> OfDump(RegionState state, HostVolume volume) =>
-        volume is not { Backup.Dump.Count: > 0, Data.Operation.Kind: VolumeOperationKind.Backup }
+        volume is not { Backup.Dump.Count: > 0, Data.Operation: { Kind: VolumeOperationKind.Backup, ChangeId: null } }
             ? []
             : from sleeper in SleepersIn(state, volume.Namespace)
               where sleeper.Group.VolumesWrittenBy(0).Contains(volume.Name)

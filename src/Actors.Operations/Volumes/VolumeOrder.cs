@@ -35,6 +35,9 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
 
     public DatabaseUpgrade? Upgrade { get; init; }
 
+    /// <inheritdoc cref="VolumeOperation.ChangeId"/>
+    public string? ChangeId { get; init; }
+
     /// <returns>The volumes with their operation; or none, and why it cannot be done.</returns>
     public (IReadOnlyList<HostVolume> Volumes, string Problem) Plan(RegionState region, HostVolume volume, Guid id, DateTimeOffset now)
     {
@@ -48,6 +51,7 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
             IsMachineOff = IsMachineOff && Kind == VolumeOperationKind.Restore && region.NodeOf(volume) is not { Status: NodeStatus.Ready },
             MaxPause = MaxPause,
             Upgrade = Upgrade,
+            ChangeId = ChangeId,
         };
 
         var (planned, problem) = CopyGeneration is null ? WithBackups(volume, members, operation, now) : WithCopies(region, volume, members, operation);

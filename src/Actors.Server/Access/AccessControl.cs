@@ -35,6 +35,12 @@ public sealed record Caller(AccessToken? Token, Rights Rights)
         ? command with { Submission = submission with { SubmittedBy = startedBy is null ? Name : $"{Name} ({startedBy})" } }
         : command;
 
+    /// <summary>A revert with the name of this caller as the one who deployed its version.</summary>
+    public RevertJob Sign(RevertJob command, IRegion region) => region.Supports(AppChange.Feature) ? command with { SubmittedBy = Author } : command;
+
+    /// <summary>Its <see cref="Name"/>; null if it has none.</summary>
+    public string? Author => Name.Length > 0 ? Name : null;
+
     public DateTimeOffset? ExpiresAt => Token?.ExpiresAt ?? Workload?.ExpiresAt;
 }
 

@@ -42,6 +42,8 @@ public sealed record AlertKind(string Name, string Several)
 
     public static AlertKind ReleaseFailed { get; } = new("release-failed", "releases fail their users");
 
+    public static AlertKind ChangeFailed { get; } = new("change-failed", "changes of applications failed or are late");
+
     public static AlertKind PeriodicFailed { get; } = new("periodic-job-failed", "runs of periodic jobs failed");
 
     public static AlertKind PeriodicStuck { get; } = new("periodic-job-stuck", "periodic jobs are stuck");

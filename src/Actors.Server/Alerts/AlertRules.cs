@@ -6,6 +6,7 @@ using Actors.Contracts.Text;
 using Actors.Operations.Capacity;
 using Actors.Operations.Health;
 using Actors.Operations.Releases;
+using Actors.Server.Changes;
 using Actors.Server.Following;
 using Actors.Server.Releases;
 using Actors.Server.Usage;
@@ -102,6 +103,7 @@ public static class AlertRules
         .. OutageAlerts.Combine(facts, [.. LostNodes(facts), .. LostServers(facts), .. FullDisks(facts), .. BackupAlerts.Find(facts)]),
         .. FailedDeployments(facts, settings),
         .. ReleaseAlerts.Find(facts),
+        .. ChangeAlerts.Find(facts),
         .. FailedRuns(facts, settings),
         .. PeriodicAlerts.Find(facts),
         .. PeriodicAlerts.FindFailedCommands(facts),

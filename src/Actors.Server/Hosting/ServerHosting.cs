@@ -3,6 +3,7 @@ using Actors.Server.Admission;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
 using Actors.Server.Certificates;
+using Actors.Server.Changes;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
 using Actors.Server.Images;
@@ -93,7 +94,10 @@ public static class ServerHosting
             .AddDuty<ReleaseKeeper>()
             .AddHostedService(provider => provider.GetRequiredService<ReleaseKeeper>())
             .AddDuty<AppRemovals>()
-            .AddSingleton<IAppRemovals>(provider => provider.GetRequiredService<AppRemovals>())
+            .AddSingleton<AppChanges>()
+            .AddSingleton<ChangeEffects>()
+            .AddSingleton<EarlierChanges>()
+            .AddDuty<ChangeRunner>()
             .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton<CertificateStore>()
             .AddDuty<CertificateKeeper>()

@@ -26,9 +26,13 @@ public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
 
         JobClaim? ClaimOf(JobState job)
         {
-            var claim = JobClaim.Of(job.Job, hasAny ? FindPage(state, records, job) : null);
+            var change = job.RunningChange;
+            var page = hasAny ? FindPage(state, records, job) : null;
+            if (change is { ShowsMaintenance: true }) page ??= new MaintenancePage("", []);
+            var pausedUntil = change?.PausedUntil ?? (hasPauses ? JobPause.FindEnd(state, records, job.Id) : null);
+            var claim = JobClaim.Of(job.Job, page);
             if (claim is not null && restarts?.FindEnd(job.Id) is { } end) claim = claim with { HeldUntil = end };
-            return hasPauses && claim is not null ? claim with { PausedUntil = JobPause.FindEnd(state, records, job.Id) } : claim;
+            return claim is not null && pausedUntil is not null ? claim with { PausedUntil = pausedUntil } : claim;
         }
     }
 

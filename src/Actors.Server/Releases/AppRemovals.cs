@@ -2,8 +2,10 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Serialization;
+using Actors.Contracts.Variables;
 using Actors.Contracts.Volumes;
 using Actors.Ingress;
+using Actors.Operations.Changes;
 using Actors.Operations.Releases;
 using Actors.Server.Certificates;
 using Actors.Server.Leader;
@@ -14,12 +16,6 @@ using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Server.Releases;
-
-/// <summary>What belongs to the application of a job, and to no other job.</summary>
-/// <param name="Images">The names of their repositories.</param>
-/// <param name="Hosts">Those with an automatic certificate.</param>
-public sealed record AppParts(
-    IReadOnlyList<HostVolume> Volumes, IReadOnlyList<SecretValues> Variables, IReadOnlyList<string> Images, IReadOnlyList<string> Hosts);
 
 /// <summary>What is needed to bring the data of a removed application back.</summary>
 /// <param name="Volumes">The JSON of each volume that had a backup.</param>
@@ -36,17 +32,8 @@ public sealed record RemovedApp(JobId Job, DateTimeOffset At, IReadOnlyList<stri
     internal static RecordKey<RemovedApp> KeyOf(string name) => new(Prefix + name, ReleaseJson.Default.RemovedApp);
 }
 
-public interface IAppRemovals
-{
-    AppParts Find(RegionState state, JobState job);
-
-    /// <summary>Remembers the backups and variables of an application for some days, and deletes its certificates.</summary>
-    Task RetireAsync(RegionState state, JobId job, AppParts parts, CancellationToken cancellationToken);
-}
-
 /// <summary>Finds the parts of applications, and forgets the removed ones after some days.</summary>
-internal sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRecords releases, CertificateStore certificates, TimeProvider time)
-    : IAppRemovals, ILeaderDuty
+public sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRecords releases, TimeProvider time) : ILeaderDuty
 {
     public string Purpose => "forget removed applications";
 
@@ -76,7 +63,9 @@ internal sealed class AppRemovals(IRegion region, RegionRecords records, Release
         return new AppParts([.. volumes], [.. variables], [.. images], [.. hosts]);
     }
 
-    public async Task RetireAsync(RegionState state, JobId job, AppParts parts, CancellationToken cancellationToken)
+    /// <summary>Remembers the backups and variables of an application for some days, and deletes its variables and certificates.</summary>
+    /// <exception cref="RegionUnavailableException">The region does not accept changes now.</exception>
+    public async Task RetireAsync(JobId job, AppParts parts, CancellationToken cancellationToken)
     {
         var saved = parts.Volumes.Where(volume => volume.LastBackup() is not null)
             .Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.HostVolume));
@@ -85,8 +74,12 @@ internal sealed class AppRemovals(IRegion region, RegionRecords records, Release
         // A removal that is repeated finds less than the first one did.
         await records.ChangeAsync(RemovedApp.KeyOf(job), earlier => earlier is null ? removed : Join(removed, earlier), cancellationToken)
             .ConfigureAwait(false);
-        foreach (var host in parts.Hosts)
-            await certificates.DeleteAsync(state, host, cancellationToken).ConfigureAwait(false);
+        var certificates = parts.Hosts.Select(host => (JobId.DefaultNamespace, CertificateStore.PathOf(host)));
+        foreach (var (home, path) in certificates.Concat(parts.Variables.Select(values => (job.Namespace, values.Path))))
+        {
+            var reply = await region.SendAsync(new DeleteVariable(records.NewCommand(), home, path), cancellationToken).ConfigureAwait(false);
+            if (reply is CommandRefused { Kind: not RefusalKind.NotFound } refused) throw new RegionUnavailableException($"Variable {path}: {refused.Message}");
+        }
     }
 
     public async Task StepAsync(CancellationToken cancellationToken)

@@ -4,14 +4,14 @@ using Actors.Server.Alerts;
 
 namespace Actors.Server.Releases;
 
-/// <summary>Releases that fail their users, versions that may not fit their database, and undos that failed.</summary>
+/// <summary>Releases that fail their users, and versions that may not fit their database.</summary>
 internal static class ReleaseAlerts
 {
     public static IEnumerable<Finding> Find(AlertFacts facts)
     {
         foreach (var record in facts.Releases)
         {
-            if (facts.State.FindJob(record.Job) is not { Job.Stop: not true } job || record.Latest is not { } release) continue;
+            if (facts.State.FindJob(record.Job) is not { Job.Stop: not true } job || record.Reported is not { } release) continue;
             var name = $"job {job.Id.Id}{AlertRules.In(job.Id.Namespace)}";
             var key = $"{job.Id} {job.Job.CreateIndex} {release.Version}";
             Finding Of(string kind, string title, string text) =>
@@ -29,9 +29,7 @@ internal static class ReleaseAlerts
                 yield return release.Disturbance is null ? failing : failing with { ExplainedBy = [.. services], Delay = AlertRules.MachineDelay };
             }
 
-            if (record.Undo is { Step: UndoStep.Failed } failed && failed.Release == release.Version)
-                yield return Of("undo", $"Version {release.Version} of {name} could not be undone", $"{failed.Problem}");
-            var isUndecided = release is { IsReplaced: true, Data: DataChoice.None } && record.Undo is not { IsRunning: true };
+            var isUndecided = record.Latest is { IsReplaced: true, Data: DataChoice.None } && record.WhyBusy(job) is null;
             if (isUndecided && NewerSchema.Than(job.Job, record, job).IsBreaking)
                 yield return Of("schema", $"The database of {name} is newer than its code", NewerSchema.Describe(job.Job, record, job)!);
         }

@@ -1,23 +1,29 @@
+using Actors.Contracts.Jobs;
+using Actors.Operations.Changes;
 using Actors.Operations.Releases;
+using Actors.Server.Changes;
 using Actors.Server.Leader;
 using Actors.Server.Usage;
 using Actors.Server.Variables;
-using Actors.Server.Volumes;
 using Actors.State;
+using Actors.State.Jobs;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Releases;
 
-/// <summary>Records the releases of jobs, makes their marks, watches them, and undoes them.</summary>
+/// <summary>Records the releases of jobs, watches them, and begins the undo of those that fail their users.</summary>
 internal sealed class ReleaseKeeper(
-    IRegion region, RegionRecords records, ReleaseRecords releases, VolumeRecords volumes, RegionUsage usage, TimeProvider time, ILogger<ReleaseKeeper> log)
-    : ILeaderDuty, IHostedService
+    IRegion region, RegionRecords records, ReleaseRecords releases, AppChanges changes, EarlierChanges earlierChanges, RegionUsage usage,
+    TimeProvider time, ILogger<ReleaseKeeper> log) : ILeaderDuty, IHostedService
 {
+    private const string RollbackAuthor = "the automatic rollback";
+
     /// <summary>Earlier secrets expire without an event in the log.</summary>
     private static readonly TimeSpan LookAtAllEvery = TimeSpan.FromHours(1);
 
     private readonly ReleaseTraffic _traffic = new();
+    private readonly ReleaseSecrets _secrets = new(records);
     private ulong _variablesIndex;
     private DateTimeOffset _lookedAtAll;
 
@@ -42,35 +48,50 @@ internal sealed class ReleaseKeeper(
         var due = ReleaseRecords.All(records, state).Where(record => looksAtAll || IsDue(state, record));
         await Task.WhenAll(due.Select(record => StepAsync(state, record, now, cancellationToken))).ConfigureAwait(false);
         if (!looksAtAll) return;
+        await _secrets.DeleteOrphansAsync(state, now, cancellationToken).ConfigureAwait(false);
         _variablesIndex = state.Operator.Variables.ModifyIndex;
         _lookedAtAll = now;
     }
 
-    private static bool IsDue(RegionState state, ReleaseRecord record) => state.FindJob(record.Job)?.Job.Version != record.SeenVersion
-        || record.Next is { Wanted.Count: > 0, Problem: null } || record.Undo is { IsRunning: true } || record.Latest?.Verdict == ReleaseVerdict.Pending;
+    private static bool IsDue(RegionState state, ReleaseRecord record)
+    {
+        var job = state.FindJob(record.Job)?.Job;
+        if (job?.Version != record.SeenVersion || EarlierChanges.AreIn(record)) return true;
 
-    // Nothing is done on the strength of a record before it is stored: of two servers that believe that they lead, only one can store it.
+        // Each deployment that succeeds makes its version stable again, also one that only scales.
+        return record.Current?.Verdict == ReleaseVerdict.Pending || (record.Current is { HasFailed: true } && job?.Stable == true);
+    }
+
     private async Task StepAsync(RegionState state, ReleaseRecord stored, DateTimeOffset now, CancellationToken cancellationToken)
     {
-        var key = ReleaseRecords.KeyOf(stored.Job);
         var job = state.FindJob(stored.Job);
         if (ReleaseHistory.IsOrphan(stored, job, now))
         {
-            await records.DeleteAsync(state, key, cancellationToken).ConfigureAwait(false);
+            await _secrets.DeleteAsync(ReleaseSecrets.IdsIn(stored), cancellationToken).ConfigureAwait(false);
+            await records.DeleteAsync(state, ReleaseRecords.KeyOf(stored.Job), cancellationToken).ConfigureAwait(false);
             return;
         }
 
         if (job is null) return;
         var record = releases.Read(state, job.Id);
-        if (record.Undo is { IsRunning: true })
-            record = await new UndoRun(region, records, releases, volumes, now, cancellationToken).ContinueAsync(record).ConfigureAwait(false);
-        else if (record.Next is { Wanted.Count: > 0, Problem: null } next)
-            record = record with { Next = await new MarkRun(volumes, now, cancellationToken).ContinueAsync(state, next).ConfigureAwait(false) };
-        else
-            record = ReleaseWatch.Look(record, state, job, _traffic.Of(job.Id), now);
-
-        var isStored = await records.TryWriteAsync(state, key, record, cancellationToken).ConfigureAwait(false);
-        if (isStored && record.Latest is { Verdict: ReleaseVerdict.Failing or ReleaseVerdict.RolledBack } failed && failed.Finding != stored.Latest?.Finding)
+        record = EarlierChanges.AreIn(record)
+            ? await earlierChanges.TakeOverAsync(state, job, record, cancellationToken).ConfigureAwait(false)
+            : await WatchAsync(state, job, record, now, cancellationToken).ConfigureAwait(false);
+        var isStored = await releases.TryWriteAsync(state, record, cancellationToken).ConfigureAwait(false);
+        if (isStored && record.Current is { Verdict: ReleaseVerdict.Failing } failed && failed.Finding != stored.Current?.Finding)
             log.LogWarning("Job {JobId}: {Finding}", job.Id, failed.Finding);
+    }
+
+    private async Task<ReleaseRecord> WatchAsync(RegionState state, JobState job, ReleaseRecord record, DateTimeOffset now, CancellationToken cancellationToken)
+    {
+        foreach (var version in ReleaseWatch.FindFalselyStable(record, state, job, now))
+            await region.SendAsync(new SetJobStability(records.NewCommand(), job.Id, version.Version, Stable: false), cancellationToken).ConfigureAwait(false);
+        var obstacle = region.Supports(AppChange.Feature) ? null : AppChanges.NeedsUpgrade;
+        var (watched, rollback) = ReleaseWatch.Look(record, state, job, _traffic.Of(job.Id), now, obstacle);
+        if (rollback is null) return watched;
+        var change = AppChangeRules.Begin(rollback, job, Guid.NewGuid(), RollbackAuthor, now);
+        if (await changes.BeginAsync(state, job.Id, change, rollback, cancellationToken).ConfigureAwait(false) is null)
+            log.LogWarning("Job {JobId}: {Finding}", job.Id, rollback.Rollback!.Finding);
+        return watched;
     }
 }

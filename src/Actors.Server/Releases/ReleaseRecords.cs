@@ -2,6 +2,7 @@ using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Variables;
+using Actors.Operations.Changes;
 using Actors.Operations.Releases;
 using Actors.Server.Variables;
 using Actors.State;
@@ -14,13 +15,15 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
 {
     internal const string Prefix = "release/";
 
+    private readonly ReleaseSecrets _secrets = new(records);
+
     public static RecordKey<ReleaseRecord> KeyOf(JobId job) => KeyOf(RegionRecords.NameOf(job));
 
     /// <summary>The record in step with the job, whether or not the leader has stored that yet.</summary>
     /// <exception cref="KeyringException">This server cannot decrypt it.</exception>
     public ReleaseRecord Read(RegionState state, JobId id)
     {
-        var stored = records.Find(state, KeyOf(id)) ?? new ReleaseRecord(id);
+        var stored = records.Find(state, KeyOf(id)) is { } found ? _secrets.Expand(state, found) : new ReleaseRecord(id);
         if (state.FindJob(id) is { } job)
             return ReleaseHistory.Follow(stored, state, job, SecretsOf(state, id), time.GetUtcNow());
         return stored.JobCreateIndex == 0 ? stored : new ReleaseRecord(id);
@@ -28,17 +31,29 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
 
     public UndoPlan PlanUndo(RegionState state, JobState job) => new(state, job, Read(state, job.Id), SecretsOf(state, job.Id), time.GetUtcNow());
 
-    /// <summary>Says that the database is newer than a version of a job, and whether that version fits; null: it is not.</summary>
-    public string? DescribeSchema(RegionState state, JobState job, Job version) =>
-        TryRead(state, job) is { } record ? NewerSchema.Describe(version, record, job) : null;
+    /// <summary>What speaks against a return to a version: its verdict, and how it fits the database.</summary>
+    public IEnumerable<string> WarnOfReturn(RegionState state, JobState job, Job version)
+    {
+        if (TryRead(state, job) is not { } record) yield break;
+        if (record.FindFailure(job, version) is { } failure) yield return $"Version {version.Version} has failed its users before. {failure.Finding}";
+        if (NewerSchema.Describe(version, record, job) is { } schema) yield return schema;
+        if (JobSchema.Added(job.Job, version) is [_, ..] added)
+            yield return $"Its migrations run without a new backup: {string.Join(", ", added)}. To get one, deploy that code instead.";
+    }
 
-    /// <summary>What is wrong with the latest release of a job.</summary>
+    /// <summary>What is wrong with the latest release of a job, and what is being changed.</summary>
     public IEnumerable<string> Explain(RegionState state, JobState job)
     {
-        if (TryRead(state, job) is not { Latest: { } latest } record) yield break;
+        if ((job.RunningChange ?? AppChangeRules.FindTroubled(job, time.GetUtcNow())) is { } change)
+        {
+            if (change.IsRunning) yield return $"{ChangeTexts.Busy(job.Id, change)}.";
+            yield return $"{change.Describe()}. {change.Problem}".TrimEnd();
+        }
+
+        if (TryRead(state, job) is not { Reported: { } latest } record) yield break;
         if (latest.Verdict is ReleaseVerdict.Failing or ReleaseVerdict.RolledBack) yield return latest.Finding;
         if (record.Undo is { IsRunning: true } undo) yield return $"Version {undo.Release} is being undone. {undo.Problem}".TrimEnd();
-        else if (NewerSchema.Describe(job.Job, record, job) is { } schema) yield return schema;
+        else if (job.RunningChange is null && NewerSchema.Describe(job.Job, record, job) is { } schema) yield return schema;
     }
 
     /// <summary>Changes a record. The change is made again if somebody else was faster.</summary>
@@ -48,7 +63,7 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
         {
             var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
             var changed = change(state, Read(state, id));
-            if (await records.TryWriteAsync(state, KeyOf(id), changed, cancellationToken).ConfigureAwait(false)) return changed;
+            if (await TryWriteAsync(state, changed, cancellationToken).ConfigureAwait(false)) return changed;
         }
     }
 
@@ -81,13 +96,29 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
             throw new RegionUnavailableException($"Variable {values.Path}: {refused.Message}");
     }
 
+    /// <summary>Stores a record, unless it has changed since a state.</summary>
+    internal async Task<bool> TryWriteAsync(RegionState read, ReleaseRecord record, CancellationToken cancellationToken)
+    {
+        var key = KeyOf(record.Job);
+        var stored = records.Find(read, key);
+
+        // Servers of earlier releases look for the secrets in the record.
+        if (region.Supports(AppChange.Feature)) record = await _secrets.ExtractAsync(read, record, stored, cancellationToken).ConfigureAwait(false);
+        var isStored = await records.TryWriteAsync(read, key, record, cancellationToken).ConfigureAwait(false);
+        var before = ReleaseSecrets.IdsIn(stored);
+        var after = ReleaseSecrets.IdsIn(record);
+        await _secrets.DeleteAsync(isStored ? before.Except(after) : after.Except(before), cancellationToken).ConfigureAwait(false);
+        return isStored;
+    }
+
     internal static bool Exists(RegionState state, JobId job) => state.Operator.Variables.Find(JobId.DefaultNamespace, KeyOf(job).Path) is not null;
 
     /// <summary>As they are stored.</summary>
     internal static IEnumerable<ReleaseRecord> All(RegionRecords records, RegionState state) =>
         RegionRecords.NamesIn(state, Prefix).Select(name => records.Find(state, KeyOf(name))).OfType<ReleaseRecord>();
 
-    internal List<SecretValues> SecretsOf(RegionState state, JobId job)
+    /// <summary>The variables of a job that are not locked.</summary>
+    public IReadOnlyList<SecretValues> SecretsOf(RegionState state, JobId job)
     {
         var variables = state.Operator.Variables;
         var own = $"nomad/jobs/{job.Id}/";

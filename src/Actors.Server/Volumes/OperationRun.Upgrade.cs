@@ -5,7 +5,7 @@ using Actors.State.Volumes;
 namespace Actors.Server.Volumes;
 
 /// <summary>
-/// An upgrade. The node converts a copy, so the present files never change. The caller then registers the job with the new image, and only that leads
+/// An upgrade. The node converts a copy, so the present files never change. The change then registers the job with the new image, and only that leads
 /// to the switch. Without it, the database starts again as it was.
 /// </summary>
 internal sealed partial class OperationRun
@@ -48,9 +48,10 @@ internal sealed partial class OperationRun
         return new VolumeWork([volume with { Backup = settings }]) { Images = images };
     }
 
+    // A recorded change registers the job or ends the operation. An earlier pbm, which registers it by itself, may be gone.
     private async Task WaitForJobAsync()
     {
-        for (var began = services.Time.GetTimestamp(); services.Time.GetElapsedTime(began) < RegisterWithin;)
+        for (var began = services.Time.GetTimestamp(); Operation.ChangeId is not null || services.Time.GetElapsedTime(began) < RegisterWithin;)
         {
             var state = _region.State;
             if (OwnVolumes(state).Any(volume => UpgradeRules.IsRegistered(state, volume))) return;

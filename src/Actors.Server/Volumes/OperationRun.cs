@@ -109,6 +109,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
 
         await WaitForSleepersAsync().ConfigureAwait(false);
+        _volumes = [.. _volumes.Select(volume => BackupRules.AsCaptured(_region.State, volume))];
         var answer = await AskWithRepositoriesAsync(VolumeMethods.Backup).ConfigureAwait(false);
         var made = before.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
         await ChangeAsync((state, volume, _) => BackupInventory.Add(volume, made[volume.Id], MayDelete(state, volume))).ConfigureAwait(false);

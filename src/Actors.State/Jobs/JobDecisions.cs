@@ -16,6 +16,12 @@ public static partial class JobDecisions
     {
         if (state?.FindRequest(command.Context.RequestId) is { } handled && !IsForgotten(handled, region, command)) return Again(handled, command);
         if (Malformed(command) is { } problem) return Decision.Refuse(RefusalKind.Invalid, problem);
+        if (FindConflict(state, command) is { } conflict) return Decision.Refuse(RefusalKind.Conflict, conflict);
+        return KeepStopped(state, command, DecideByKind(state, region, command, context), context);
+    }
+
+    private static Decision DecideByKind(JobState? state, RegionState region, IJobCommand command, DecisionContext context)
+    {
         if (command is RegisterJob register) return Register(state, region, register, context);
         if (state is null || (state.Purged && command is not ChangeDeployment))
             return Decision.Refuse(RefusalKind.NotFound, $"job \"{command.JobId.Id}\" in namespace \"{command.JobId.Namespace}\" not found");
@@ -34,6 +40,7 @@ public static partial class JobDecisions
             UntagJobVersion untag => Untag(state, untag, context),
             ChangeDeployment change => Change(state, region, change, context),
             OperateDeployment operate => Operate(state, region, operate, context),
+            RecordAppChange record => Record(state, record, context),
             _ => throw new ArgumentException($"{command.GetType().Name} is no command that a job knows", nameof(command)),
         };
     }
@@ -68,7 +75,7 @@ public static partial class JobDecisions
         EvaluationId? evaluation = handled.Evaluations.Count > 0 ? handled.Evaluations[0] : null;
         return Decision.Nothing(_ => command switch
         {
-            SetJobStability or CollectJob or TagJobVersion or UntagJobVersion => new CommandAccepted(handled.Index),
+            SetJobStability or CollectJob or TagJobVersion or UntagJobVersion or RecordAppChange => new CommandAccepted(handled.Index),
             LaunchJob or DispatchJob => new ChildLaunched(handled.Index, handled.Child is { } child ? command.JobId with { Id = child } : null, evaluation),
             _ => new JobChanged(handled.Index, handled.JobModifyIndex, evaluation, []),
         });
@@ -132,6 +139,7 @@ public static partial class JobDecisions
 
         var version = AsVersionOf(SingleWriters.Limit(region, ScaledCounts.Keep(state, earlier)) with { Stop = false }, state, region, context);
         var submission = state.FindSubmission(command.Version);
+        if (submission is not null && command.SubmittedBy is { } author) submission = submission with { SubmittedBy = author };
         var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, submission: submission);
         return decision with { Reply = index => WithWarning(decision.Reply(index), DataGuard.DescribeLeftData(current, earlier)) };
     }

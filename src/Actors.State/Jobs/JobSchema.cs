@@ -40,6 +40,10 @@ public static class JobSchema
     public static IEnumerable<(JobTask Task, string Volume)> DatabasesOf(Job job) =>
         job.TaskGroups.SelectMany(VolumeWriters.WritesOf).Where(write => write.Writer != ImageKind.Other).Select(write => (write.Task, write.Request.Source));
 
+    /// <summary>The names of the groups that run no database.</summary>
+    public static IEnumerable<string> ProgramGroupsOf(Job job) =>
+        job.TaskGroups.Where(group => VolumeWriters.WritesOf(group).All(write => write.Writer == ImageKind.Other)).Select(group => group.Name);
+
     private static IReadOnlyList<SchemaChange> Parse(string? text) =>
     [
         .. (text ?? "").Split(';', StringSplitOptions.RemoveEmptyEntries).Select(item => item.Split('=', 2))

@@ -13,6 +13,9 @@ public sealed record JobState
     /// <summary>How many scaling events of a group are kept, as Nomad does.</summary>
     public const int TrackedScalings = 20;
 
+    /// <summary>How many recorded changes are kept.</summary>
+    public const int TrackedChanges = 5;
+
     public required Job Job { get; init; }
 
     /// <summary>Earlier versions, the newest first. (Versions that are no longer listed, but run somewhere, are found by <see cref="RegionState.FindJobVersion"/> only.)</summary>
@@ -38,6 +41,15 @@ public sealed record JobState
 
     /// <inheritdoc cref="JobRegistered.SubmittedCounts"/>
     public EquatableMap<int>? SubmittedCounts { get; init; }
+
+    /// <summary>The latest recorded changes, the newest first; null if there was none.</summary>
+    public EquatableList<AppChange>? Changes { get; init; }
+
+    [JsonIgnore]
+    public AppChange? LatestChange => Changes?[0];
+
+    [JsonIgnore]
+    public AppChange? RunningChange => !Purged && LatestChange is { IsRunning: true } ? LatestChange : null;
 
     /// <summary>Of a periodic job: launches after this time are yet to be made.</summary>
     [JsonIgnore]

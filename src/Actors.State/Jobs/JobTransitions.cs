@@ -21,6 +21,7 @@ public static class JobTransitions
             JobLaunchSkipped skipped => Launched(Existing(state, happened, index), skipped.Due) with { SkippedLaunch = new SkippedLaunch(skipped.Due, skipped.Reason) },
             JobVersionTagged tagged => WithTag(Existing(state, happened, index), tagged, index),
             JobScaled scaled => WithScaling(Existing(state, happened, index), scaled.Scaling with { CreateIndex = index }),
+            AppChangeRecorded recorded => WithChange(Existing(state, happened, index), recorded.Change with { ModifyIndex = index }),
             DeploymentChanged deployment => AfterDeployment(Existing(state, happened, index), deployment, index),
             _ => throw new InvalidOperationException($"index {index}: {happened.GetType().Name} of job {happened.JobId} is no event that a job knows"),
         };
@@ -42,6 +43,8 @@ public static class JobTransitions
         };
         // After a purge the versions count on (old ones may still run), but the history starts anew.
         EquatableList<Job> earlier = continues ? Keep(job, state!.Versions) : [];
+        if (state?.RunningChange?.KeptVersion is { } needed && state.FindVersion(needed) is { } kept)
+            earlier = [.. earlier.Append(kept).DistinctBy(version => version.Version).OrderByDescending(version => version.Version)];
         return new JobState
         {
             Job = job,
@@ -51,6 +54,7 @@ public static class JobTransitions
             SkippedLaunch = continues && job.Periodic is not null ? state!.SkippedLaunch : null,
             Submissions = Keep(continues ? state!.Submissions : null, earlier, job.Version, submission),
             Scalings = continues ? state!.Scalings : null,
+            Changes = continues ? state!.Changes : null,
             SubmittedCounts = submittedCounts ?? (continues ? state!.SubmittedCounts : null),
         };
     }
@@ -84,6 +88,9 @@ public static class JobTransitions
         Job Mark(Job job) => job.Version == happened.Version ? job with { VersionTag = happened.Tag, ModifyIndex = index } : job;
         return state with { Job = Mark(state.Job), Earlier = state.Earlier.Map(Mark) };
     }
+
+    private static JobState WithChange(JobState state, AppChange change) =>
+        state with { Changes = [.. (state.Changes ?? []).Where(other => other.Id != change.Id).Prepend(change).Take(JobState.TrackedChanges)] };
 
     private static JobState WithScaling(JobState state, ScalingEvent scaling)
     {

@@ -27,6 +27,7 @@ public static class BackupInventory
     public static HostVolume Add(HostVolume volume, VolumeBackup added, bool mayExpire)
     {
         var data = volume.Data!;
+        if (data.Operation?.ChangeId is { } change) added = added with { ChangeId = change, KeptUntil = added.At + BackupRules.KeptForChanges };
         var kept = mayExpire ? BackupRules.Keep(volume, added) : [added, .. data.Backups];
         List<string> expired = [.. data.Expired ?? [], .. data.Backups.Except(kept).Select(backup => backup.Id)];
         return volume with { Data = data with { Backups = kept, Expired = expired.Count > 0 ? [.. expired] : null } };

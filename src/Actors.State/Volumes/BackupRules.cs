@@ -29,6 +29,17 @@ public static class BackupRules
     /// <summary>How long a backup may be overdue before it is too old.</summary>
     private static readonly TimeSpan Grace = TimeSpan.FromHours(2);
 
+    /// <summary>How long the backup that a change has made is kept, whatever the retention says.</summary>
+    public static TimeSpan KeptForChanges { get; } = TimeSpan.FromDays(7);
+
+    /// <summary>A volume with the settings for its running backup. No database starts on a dump, and a stopped one makes none.</summary>
+    public static HostVolume AsCaptured(RegionState region, HostVolume volume)
+    {
+        var isStopped = region.UsersOf(volume).Select(user => user.Job.Stop == true).DefaultIfEmpty(false).All(stopped => stopped);
+        var needsFiles = volume.Data?.Operation?.ChangeId is not null || isStopped;
+        return needsFiles && volume.Backup is { } settings ? volume with { Backup = settings with { Dump = [] } } : volume;
+    }
+
     public static bool WantsBackups(this HostVolume volume) => volume.Backup is { } settings ? !settings.Disabled : volume.HostPath.Length == 0;
 
     /// <summary>The newest backup that the target has.</summary>

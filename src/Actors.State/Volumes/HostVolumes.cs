@@ -1,5 +1,6 @@
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Log;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 
@@ -25,6 +26,15 @@ public static class HostVolumes
         var node when LacksDirectory(node, volume) => Unavailable,
         _ => Pending,
     };
+
+    /// <summary>The state as it would be if volumes were so. Plans try their later steps on it.</summary>
+    public static RegionState Assuming(this RegionState region, IEnumerable<HostVolume> volumes, DateTimeOffset now)
+    {
+        var changed = new VolumeDataChanged([.. volumes], "", now);
+        if (changed.Volumes.IsEmpty) return region;
+        var owner = PersistenceIds.OwnerOf(changed);
+        return region.Apply([new LogEntry(region.Index + 1, owner, region.PositionOf(owner).SequenceNr + 1, changed)], out _);
+    }
 
     /// <summary>What a node has of a volume, in whatever generation; null: nothing.</summary>
     public static HostVolumeInfo? ShownBy(Node node, HostVolume volume) =>

@@ -1,3 +1,4 @@
+using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.State.Jobs;
@@ -7,6 +8,25 @@ namespace Actors.State.Volumes;
 /// <summary>Keeps the files of a database and the image of its job together, also across a major upgrade.</summary>
 public static class UpgradeRules
 {
+    /// <summary>The rehearsal of an upgrade to the PostgreSQL that a version of a job runs on a volume.</summary>
+    public static DatabaseUpgrade Describe(Job next, string volumeName)
+    {
+        var write = next.TaskGroups.SelectMany(PostgresTasks.WritesOf).First(found => found.Request.Source == volumeName);
+        var image = write.Task.Config.GetValueOrDefault("image")?.AsString() ?? "";
+        return new DatabaseUpgrade(image, write.Folder) { DataFolder = write.Task.Env.GetValueOrDefault("PGDATA") };
+    }
+
+    /// <summary>The folders become mounts of a container, in which a colon begins options.</summary>
+    public static string? WhyInvalid(DatabaseUpgrade upgrade)
+    {
+        if (upgrade.Image.Length == 0) return "image: expected the name of an image";
+        return Check("folder", upgrade.Folder) ?? Check("data_folder", upgrade.DataFolder ?? upgrade.Folder);
+
+        static string? Check(string name, string path) => path is ['/', _, ..] && !path.Contains(':', StringComparison.Ordinal)
+            ? null
+            : $"{name}: found \"{path}\", expected a folder such as /var/lib/postgresql";
+    }
+
     /// <summary>Why a volume's database cannot be upgraded; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume) =>
         region.ServerOf(volume) is null ? $"No job runs PostgreSQL on volume {volume.Name}" : VolumeOperations.WhyKeepsNoDatabases(region.NodeOf(volume)!);

@@ -1,5 +1,6 @@
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.State.Jobs;
 
 namespace Actors.State.Volumes;
 
@@ -9,6 +10,8 @@ public static class VolumeOperations
     private const int MostRestarts = 5;
 
     public static string Word(this VolumeOperationKind kind) => kind == VolumeOperationKind.Verify ? "verification" : kind.ToString().ToLowerInvariant();
+
+    public static bool OnlyReads(this VolumeOperationKind kind) => kind is VolumeOperationKind.Backup or VolumeOperationKind.Verify;
 
     public static VolumeOperation? Last(this HostVolume volume, VolumeOperationKind kind) => volume.Data?.Ended.FirstOrDefault(ended => ended.Kind == kind);
 
@@ -57,6 +60,7 @@ public static class VolumeOperations
     public static string? Obstacle(RegionState region, HostVolume volume, VolumeOperation operation)
     {
         var (kind, name, nodeName) = (operation.Kind, volume.Name, region.NodeNameOf(volume));
+        if (FindCompetingChange(region, volume, operation) is { } change) return change;
         if (volume.Data?.Operation is { } other && other.Id != operation.Id) return Busy(volume, other);
         var readsBackup = kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify && operation.CopyGeneration is null;
         if (readsBackup && operation.Backup is null) return $"Volume {name} has no backup";
@@ -66,8 +70,9 @@ public static class VolumeOperations
         if (readsFiles && volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
         if (kind != VolumeOperationKind.Backup && volume.HostPath.Length > 0)
             return $"Volume {name} is the registered directory {volume.HostPath}, which is never moved or replaced. Restore a backup with -as instead";
-        if (operation is { Backup.IsDump: true, SourceId: null })
-            return $"The backup of volume {name} is a dump, on which its program cannot start. Restore it with -as, and load it from there";
+        var isInUse = operation.SourceId is null || volume.Data?.Owners.Count > 0;
+        if (operation.Backup is { IsDump: true } && isInUse)
+            return $"The backup for volume {name} is a dump, on which its program cannot start. Restore it with -as, and load it from there";
 
         if (region.NodeOf(volume) is not { Status: NodeStatus.Ready } node)
         {
@@ -116,6 +121,16 @@ public static class VolumeOperations
         var operation = volume.Data!.Operation!;
         var marked = volume with { Data = volume.Data with { UpgradedAt = UpgradeRules.UpgradedAfter(volume, operation) } };
         return marked.SwitchTo(node, operation.Generation).End(null, now);
+    }
+
+    // What only reads the files competes with nothing, and neither does the recovery from a lost machine.
+    private static string? FindCompetingChange(RegionState region, HostVolume volume, VolumeOperation operation)
+    {
+        if (operation.Kind.OnlyReads()) return null;
+        if (operation.IsAutomatic || operation.IsMachineOff || volume.Data?.Operation?.Id == operation.Id) return null;
+        var jobs = region.UsersOf(volume).Select(user => region.FindJob(new JobId(volume.Namespace, user.Job.Id)));
+        var busy = jobs.FirstOrDefault(job => job?.RunningChange is { } running && running.Id != operation.ChangeId);
+        return busy is null ? null : ChangeTexts.Busy(busy.Id, busy.RunningChange!);
     }
 
     private static VolumeOperation NotRepeated(VolumeOperation ended) =>

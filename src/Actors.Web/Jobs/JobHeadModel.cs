@@ -1,4 +1,6 @@
 using Actors.Contracts;
+using Actors.Contracts.Jobs;
+using Actors.Operations.Changes;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.Web.Parts;
@@ -11,6 +13,11 @@ namespace Actors.Web.Jobs;
 public sealed record JobHeadModel(JobId Id, string State, Tone Tone, string Note, bool IsStopped, string Tab, IReadOnlyList<JobTab> Tabs)
 {
     public bool HasEarlierVersion { get; init; }
+
+    /// <summary>The change that runs or has failed, or null.</summary>
+    public AppChange? Change { get; init; }
+
+    public bool CanCancelChange { get; init; }
 
     public static JobHeadModel Of(RegionState state, JobState job, string tab, DateTimeOffset now)
     {
@@ -32,6 +39,8 @@ public sealed record JobHeadModel(JobId Id, string State, Tone Tone, string Note
             ])
         {
             HasEarlierVersion = job.Versions.Skip(1).Any(),
+            Change = job.RunningChange ?? AppChangeRules.FindTroubled(job, now),
+            CanCancelChange = job.RunningChange is { } running && AppChangeRules.WhyNotCancellable(running, now) is null,
         };
     }
 }

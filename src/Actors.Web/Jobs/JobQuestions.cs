@@ -51,6 +51,20 @@ internal static class JobQuestions
         return new Confirm(title, text ?? "", button, Links.Job(job.Id)) { Fields = [("group", group.Name), ("count", $"{count}")] };
     }
 
+    public static Confirm Revert(JobState job, Job version, IEnumerable<string> warnings)
+    {
+        var commit = job.FindSubmission(version.Version)?.Commit is { } known ? $" (commit {known})" : "";
+        var code = $"Version {version.Version}{commit} replaces version {job.Job.Version}. Secrets stay as they are.";
+        var data = DataGuard.DescribeLeftData(job.Job, version) ?? "So does the data.";
+        return Ask(job.Id, "Revert", "revert", string.Join(' ', [code, data, .. warnings])) with { Fields = [("version", $"{version.Version}")] };
+    }
+
+    public static Confirm Cancel(JobState job, AppChange change)
+    {
+        var text = $"{change.Describe()}. Data that it has replaced or deleted already does not return.";
+        return Ask(job.Id, $"Cancel the {change.Kind.Noun()} of", "cancel-change", text) with { Fields = [("change", change.Id)] };
+    }
+
     private static string DescribeLastStop(Job job, TaskGroup group)
     {
         var dependents = string.Join(" and ", NeededGroups.DependentsOf(job, group));

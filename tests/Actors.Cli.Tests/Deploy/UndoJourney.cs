@@ -31,7 +31,7 @@ public sealed class UndoJourney(UpVerdictJourney.Region region) : IClassFixture<
         await region.Api.PbmAsync("undo -yes -secrets shop");
         Assert.Equal("old", await ReadKeyAsync());
 
-        Assert.Contains("Variable     nomad/jobs/shop", await region.Api.PbmAsync("remove -yes shop"), StringComparison.Ordinal);
+        Assert.Contains("Variable  nomad/jobs/shop", await region.Api.PbmAsync("remove -yes shop"), StringComparison.Ordinal);
         await region.Api.PbmAsync("var get nomad/jobs/shop", 1);
         await region.Api.PbmAsync("remove -restore shop");
         Assert.Equal("old", await ReadKeyAsync());

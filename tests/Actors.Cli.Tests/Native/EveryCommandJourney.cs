@@ -40,6 +40,7 @@ public sealed class EveryCommandJourney(ITestOutputHelper output)
         ["cluster forget"] = OfServers,
         ["operator raft remove-peer"] = OfServers,
         ["operator raft transfer-leadership"] = OfServers,
+        ["change cancel"] = "The changes of this small job end within seconds. InterruptedChangeTests cancels one.",
         ["deployment unblock"] = OfServers,
         ["volume cancel"] = "It needs an operation that waits. The script expects the refusal.",
         ["node pool resume"] = "It needs a pool whose machines have failed. The script expects the refusal.",

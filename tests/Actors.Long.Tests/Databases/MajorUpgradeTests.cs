@@ -44,19 +44,13 @@ public sealed class MajorUpgradeTests(BaseImage dotnet, ITestOutputHelper log) :
     }
 
     [Fact]
-    public async Task After_an_interruption_at_any_step_the_old_version_runs_with_all_rows()
+    public async Task An_interrupted_conversion_leaves_the_old_version_and_a_new_leader_finishes_a_complete_one()
     {
         await PrepareAsync();
         await ShellAsync("CREATE TABLE ballast AS SELECT generate_series(1, 1000000) AS number");
 
         await InterruptAsync("the end of pbm in the rehearsal", "is rehearsed", _ => Task.CompletedTask);
-        await InterruptAsync("the end of pbm in the conversion", "converts", _ => Task.CompletedTask);
         await InterruptAsync("the end of the node's agent in the conversion", "converts", Region.CrashAgentAsync);
-        await InterruptAsync("the end of the leader before the registration", "converts", async _ =>
-        {
-            await WaitAsync("the files are staged", found => (bool?)found["Data"]!["Operation"]?["IsStaged"] == true);
-            await Region.CrashAgentAsync(await Region.FindLeaderAsync());
-        });
         await InterruptAsync("a power cut in the conversion", "converts", async node =>
         {
             await CutPowerAsync(node);
@@ -64,7 +58,13 @@ public sealed class MajorUpgradeTests(BaseImage dotnet, ITestOutputHelper log) :
             await PowerOnAsync(node);
         });
 
-        await App.PbmAsync(Upgrade);
+        await using var pbm = App.StartPbm(Upgrade);
+        var leader = await Region.FindLeaderAsync();
+        await WaitAsync("the files are staged", found => (bool?)found["Data"]!["Operation"]?["IsStaged"] == true);
+        await pbm.KillHardAsync();
+        await Region.CrashAgentAsync(leader);
+        await WaitForMachinesAsync();
+        await App.PbmAsync("change status -follow");
         await SettleAsync("the upgrade");
         await AssertVersionAsync(Later);
     }

@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Operations.Changes;
 using Actors.Operations.Releases;
 using Actors.Scheduling.Tests.Support;
 using Actors.State.Jobs;
@@ -16,6 +17,7 @@ public sealed class ReleaseSpecs
 
     private readonly Region _region = new();
     private ReleaseRecord _record = new(Any.IdOf(Any.Job()));
+    private UndoOrder? _rollback;
     private string _key = "old";
 
     public ReleaseSpecs()
@@ -35,6 +37,7 @@ public sealed class ReleaseSpecs
     [InlineData(0, 1000, 49, false)]
     [InlineData(6, 100, 22, false)]
     [InlineData(6, 100, 24, true)]
+    [InlineData(40, 100, 99, true)]
     public void A_release_is_worse_with_five_errors_and_three_times_the_share_plus_five_points(int percentBefore, int requests, int errors, bool isWorse) =>
         Assert.Equal(isWorse, ReleaseWatch.IsWorse(new RequestCount(100, percentBefore), new RequestCount(requests, errors)));
 
@@ -45,8 +48,8 @@ public sealed class ReleaseSpecs
 
         Watch(Calm, Failing);
 
-        Assert.Equal("Rolled back to version 0: 14 of 61 requests failed at service web, and 0 of 400 before.", _record.Latest!.Finding);
-        Assert.Equal((1UL, 0UL, DataChoice.None), (_record.Undo!.Release, _record.Undo.Target, _record.Undo.Data));
+        Assert.Equal("Rolled back to version 0: 14 of 61 requests failed at service web, and 0 of 400 before.", _rollback!.Rollback!.Finding);
+        Assert.Equal((1UL, 0UL, DataChoice.None), (_rollback.Release, _rollback.Target, _rollback.Data));
     }
 
     [Theory]
@@ -63,7 +66,7 @@ public sealed class ReleaseSpecs
 
         Assert.Equal(ReleaseVerdict.Failing, _record.Latest!.Verdict);
         Assert.Contains(reason, _record.Latest.Finding, StringComparison.Ordinal);
-        Assert.Null(_record.Undo);
+        Assert.Null(_rollback);
     }
 
     [Theory]
@@ -76,7 +79,68 @@ public sealed class ReleaseSpecs
         Watch(Calm, new RequestCount(requests, 0));
 
         Assert.Equal(verdict, _record.Latest!.Verdict);
-        Assert.Null(_record.Undo);
+        Assert.Null(_rollback);
+    }
+
+    [Fact]
+    public void A_release_after_a_failing_one_is_compared_with_the_last_good_one_and_returns_to_it()
+    {
+        DeployFailing("bad1");
+        Deploy("bad2");
+
+        Watch(before: Failing, Failing);
+
+        Assert.Equal("Rolled back to version 0: 14 of 61 requests failed at service web, and 0 of 400 before.", _rollback!.Rollback!.Finding);
+        Assert.Contains("Version 1 is passed over", Plan().Describe(Plain)[0].Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_release_that_fails_most_requests_is_never_confirmed()
+    {
+        Deploy("second");
+
+        Watch(new RequestCount(500, 499), new RequestCount(584, 583));
+
+        Assert.Contains("The version before was no better", _record.Latest!.Finding, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("first")]
+    [InlineData("mended")]
+    public void A_return_to_a_failed_version_is_watched_and_rolled_back_again(string between)
+    {
+        DeployFailing("bad");
+        Deploy(between);
+        Watch(before: Failing, Calm);
+        Deploy("bad");
+        Assert.Equal(ReleaseVerdict.Pending, _record.Reported!.Verdict);
+
+        Watch(Calm, Failing);
+
+        Assert.Equal((3UL, 2UL), (_rollback!.Rollback!.Version, _rollback.Target));
+    }
+
+    [Fact]
+    public void A_return_that_fails_too_does_not_lead_further_back()
+    {
+        Deploy("second");
+        DeployFailing("bad");
+        Deploy("second");
+
+        Watch(before: Failing, Failing);
+
+        Assert.Null(_rollback);
+        Assert.Contains("Version 3 fails its users", _record.Reported!.Finding, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 0)]
+    public void A_failed_deployment_does_not_return_to_a_failing_version_if_another_one_fits(bool isBreaking, int unmarked)
+    {
+        DeployFailing("bad", isBreaking ? Breaking : Additive);
+
+        Assert.Equal(unmarked, ReleaseWatch.FindFalselyStable(_record, _region.State, Job, _region.Now).Count());
     }
 
     [Fact]
@@ -142,9 +206,18 @@ public sealed class ReleaseSpecs
 
     private void Deploy(string build, params SchemaChange[] migrations)
     {
+        _region.Now += TimeSpan.FromMinutes(15);
         Register(build, migrations);
         _region.Settle();
         Follow();
+    }
+
+    private void DeployFailing(string build, params SchemaChange[] migrations)
+    {
+        _record = _record with { RollsBack = false };
+        Deploy(build, migrations);
+        Watch(Calm, Failing);
+        _record = _record with { RollsBack = true };
     }
 
     private void Register(string build, params SchemaChange[] migrations)
@@ -158,9 +231,9 @@ public sealed class ReleaseSpecs
 
     private void Watch(RequestCount before, RequestCount after, string? silentNode = null)
     {
-        var traffic = new Traffic(_record.Latest!.At, before, after, silentNode);
+        var traffic = new Traffic(_record.Current!.At, before, after, silentNode);
         for (var minute = 0; minute <= 11; minute++)
-            _record = ReleaseWatch.Look(_record, _region.State, Job, traffic, _region.Now.AddMinutes(minute));
+            (_record, _rollback) = ReleaseWatch.Look(_record, _region.State, Job, traffic, _region.Now.AddMinutes(minute));
     }
 
     private sealed record Traffic(DateTimeOffset Release, RequestCount Before, RequestCount After, string? SilentNode) : IJobTraffic

@@ -229,6 +229,7 @@ public sealed class JourneyTests(BrowserFixture browser) : IClassFixture<Browser
         await tab.ClickAsync("Versions");
         await tab.SeesAsync("group app · Count", ".diff");
         await tab.ClickAsync("Revert to version 0");
+        await tab.ClickAsync("Revert checkout");
 
         await tab.SeesAsync("version 2", ".title");
         Assert.Equal(6, host.Region.State.FindJob(Checkout)!.Job.TaskGroups[0].Count);

@@ -32,6 +32,7 @@ public sealed class UndoPageTests(BrowserFixture browser) : IClassFixture<Browse
         Assert.Equal("", await ReadStepAsync(host));
         (await host.PostAsync("jobs/web/undo", ("version", "1"), ("data", "Keep"))).Dispose();
         Assert.Equal("Registering", await ReadStepAsync(host));
+        Assert.Equal("The undo is running", (await host.GetAsync("jobs/web")).QuerySelector("#change h2")!.TextContent);
     }
 
     [Fact]
@@ -55,9 +56,26 @@ public sealed class UndoPageTests(BrowserFixture browser) : IClassFixture<Browse
         await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First"));
         await PutAsync(host, "jobs", Job.Replace("MIGRATIONS", "1_First;2_Drop=runs SQL"));
 
+        var question = (await host.GetAsync("jobs/web/revert?version=0")).Body!.TextContent;
         var answer = await PutAsync(host, "job/web/revert", """{"JobID": "web", "JobVersion": 0}""");
 
         Assert.Contains("The database is newer than version 0", answer, StringComparison.Ordinal);
+        Assert.Contains("The database is newer than version 0", question, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_browser_cancels_a_change_that_somebody_else_has_begun()
+    {
+        await using var host = await WebHost.StartAsync();
+        await DropColumnAsync(host);
+        await using var tab = await browser.OpenAsync(new Uri(host.Address, "jobs/web"));
+        await PutAsync(host, "changes/web", """{"Kind": "Remove"}""");
+
+        await tab.ClickAsync("Cancel the removal");
+        await tab.ClickAsync("Cancel the removal of web");
+
+        await tab.SeesAsync("Taking back what was begun");
+        Assert.Empty(tab.Problems);
     }
 
     private static async Task DropColumnAsync(WebHost host)

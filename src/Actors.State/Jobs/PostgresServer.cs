@@ -1,9 +1,8 @@
 using System.Text.RegularExpressions;
-using Actors.Connection.Answers;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 
-namespace Actors.Deploy.Databases;
+namespace Actors.State.Jobs;
 
 public enum PasswordState
 {
@@ -27,10 +26,10 @@ public sealed record PostgresServer(string Group, JobTask Task, string Volume)
         [.. job.TaskGroups.SelectMany(PostgresTasks.WritesOf, (group, write) => new PostgresServer(group.Name, write.Task, write.Request.Source))];
 
     /// <summary>What the node last said about the password.</summary>
-    public static (PasswordState State, string Message) PasswordOf(ApiTaskState task)
+    public static (PasswordState State, string Message) PasswordOf(IEnumerable<(string Type, string Message)> taskEvents)
     {
-        var last = task.Events.LastOrDefault(happened => StateOf(happened.Type) != PasswordState.Untouched);
-        return (StateOf(last?.Type), last?.DisplayMessage ?? "");
+        var (type, message) = taskEvents.LastOrDefault(happened => StateOf(happened.Type) != PasswordState.Untouched, (Type: "", Message: ""));
+        return (StateOf(type), message);
     }
 
     /// <summary>Whether a template puts an item of a variable into the password of the task.</summary>
@@ -44,7 +43,7 @@ public sealed record PostgresServer(string Group, JobTask Task, string Volume)
 
     private static bool Names(string text, string item) => Regex.IsMatch(text, $"[.\"]{Regex.Escape(item)}\\b", RegexOptions.NonBacktracking);
 
-    private static PasswordState StateOf(string? eventType) => eventType switch
+    private static PasswordState StateOf(string eventType) => eventType switch
     {
         PostgresTasks.PasswordPending => PasswordState.Pending,
         PostgresTasks.PasswordSet => PasswordState.Set,
