@@ -8,17 +8,15 @@ using Akka.Cluster;
 namespace Actors.Server.Hosting;
 
 /// <summary>Writes the members of the cluster, and then each change, for one caller of <c>cluster tail</c>.</summary>
-internal sealed class ClusterTail(ChannelWriter<string> lines) : UntypedActor
+internal static class ClusterTail
 {
     /// <summary>A reader that is more lines behind loses the oldest.</summary>
     private const int Backlog = 1000;
 
-    private readonly Cluster _cluster = Cluster.Get(Context.System);
-
     public static async IAsyncEnumerable<string> FollowAsync(ActorSystem system, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var channel = Channel.CreateBounded<string>(new BoundedChannelOptions(Backlog) { FullMode = BoundedChannelFullMode.DropOldest });
-        var tail = system.ActorOf(Props.Create(() => new ClusterTail(channel.Writer)));
+        var tail = system.ActorOf(Props.Create(() => new ClusterTailActor(channel.Writer)));
         try
         {
             await foreach (var line in channel.Reader.ReadAllAsync(cancellationToken).ConfigureAwait(false))
@@ -29,6 +27,11 @@ internal sealed class ClusterTail(ChannelWriter<string> lines) : UntypedActor
             system.Stop(tail);
         }
     }
+}
+
+internal sealed class ClusterTailActor(ChannelWriter<string> lines) : UntypedActor
+{
+    private readonly Cluster _cluster = Cluster.Get(Context.System);
 
     protected override void PreStart()
     {
