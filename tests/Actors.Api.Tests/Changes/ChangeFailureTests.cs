@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Actors.Api.Fixtures;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;

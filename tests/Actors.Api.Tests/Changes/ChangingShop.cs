@@ -1,6 +1,5 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using Actors.Api.Fixtures;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Operators;

@@ -1,4 +1,3 @@
-using Actors.Api.Fixtures;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Collections;
