@@ -80,6 +80,16 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
     /// <summary>Identities in order, so that answers are the same in every run.</summary>
     public Guid NewId() => new(Interlocked.Increment(ref _ids), 0x0bad, 0x4c0d, 0x80, 0, 0, 0, 0, 0, 0, 1);
 
+    /// <summary>Forgets all events.</summary>
+    public void Clear()
+    {
+        lock (_lock)
+        {
+            _state = RegionState.Empty;
+            _sequence.Clear();
+        }
+    }
+
     /// <summary>Writes events as their owners would.</summary>
     public void Append(params IRegionEvent[] events)
     {

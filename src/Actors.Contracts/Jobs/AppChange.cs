@@ -105,6 +105,9 @@ public enum AppChangePhase
     /// <summary>Databases start on their new files.</summary>
     Recovering,
 
+    /// <summary>The other services get their new files, and are replaced.</summary>
+    Restarting,
+
     /// <summary>A version or secrets are stored.</summary>
     Registering,
 

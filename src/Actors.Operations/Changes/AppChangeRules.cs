@@ -77,7 +77,7 @@ public static class AppChangeRules
     internal static string? WhyStopped(JobState job) =>
         job.Job.Stop == true ? $"The job is stopped. Start it first: pbm job start {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)}" : null;
 
-    private static bool OnlyWaits(AppChange change) => change.Phase == AppChangePhase.Starting && change.Kind != AppChangeKind.Refresh;
+    private static bool OnlyWaits(AppChange change) => change.Phase == AppChangePhase.Starting;
 
     private static TimeSpan TimeoutOf(AppChangeKind kind, AppChangePhase phase) => phase switch
     {

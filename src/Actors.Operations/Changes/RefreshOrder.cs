@@ -77,7 +77,8 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         AppChangePhase.Staging => VolumeSteps.Stage(facts, Restores) ?? BeginSwitch(facts),
         AppChangePhase.Switching => VolumeSteps.Switch(facts, RestoresOfDatabases(facts.Job.Job)) ?? facts.Enter(AppChangePhase.Recovering),
         AppChangePhase.Recovering => Recover(facts),
-        _ => VolumeSteps.Switch(facts, Restores) ?? RestartPrograms(facts),
+        AppChangePhase.Restarting => VolumeSteps.Switch(facts, Restores) ?? RestartPrograms(facts),
+        _ => Finish(facts),
     };
 
     internal override NextStep Revert(ChangeFacts facts)
@@ -157,7 +158,14 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
             where allocation is { ServerTerminal: false, NextAllocation: null } && programs.Contains(allocation.TaskGroup)
             where !allocation.ClientTerminal || allocation.ClientStatus == AllocationClientStatus.Failed
             select facts.Send(context => new StopAllocation(context, allocation.NodeId, allocation.Id));
-        return facts.Enter(AppChangePhase.Done, [.. stops]);
+        return facts.Enter(AppChangePhase.Starting, [.. stops]);
+    }
+
+    private static NextStep Finish(ChangeFacts facts)
+    {
+        var stopping = facts.State.LiveAllocationsOf(facts.Job).Where(allocation => allocation.StopRequested).Select(allocation => allocation.TaskGroup);
+        if (stopping.Concat(RunningDatabases.IncompleteGroups(facts)).FirstOrDefault() is not { } group) return facts.Enter(AppChangePhase.Done);
+        return facts.IsOverdue ? facts.Fail($"The job has the new data, but {group} has not become healthy") : facts.Wait();
     }
 
     private List<PlannedRestore> RestoresOfDatabases(Job job) =>
@@ -179,6 +187,6 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
             effects.Add(new ChangeEffect.RunInTask(running, name, command, $"rename the database {renamed.From}", MayRecover: !facts.IsOverdue));
         }
 
-        return facts.Enter(AppChangePhase.Starting, effects);
+        return facts.Enter(AppChangePhase.Restarting, effects);
     }
 }

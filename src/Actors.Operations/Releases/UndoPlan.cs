@@ -213,7 +213,7 @@ public sealed class UndoPlan
         if (LeftData is { } left) yield return left;
         if (Schema.Changes.Count == 0)
         {
-            if (LeftData is null) yield return "It stays. The schema has not changed.";
+            if (LeftData is null) yield return "It stays. The region knows of no migration since that version.";
             yield break;
         }
 

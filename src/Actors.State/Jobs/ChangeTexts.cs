@@ -41,7 +41,7 @@ public static class ChangeTexts
         (AppChangePhase.Registering, AppChangeKind.Password) => "Storing the new password",
         (AppChangePhase.Registering, _) => "Registering the version",
         (AppChangePhase.Starting, AppChangeKind.Undo) => "Starting the earlier version",
-        (AppChangePhase.Starting, _) => "Restarting the services",
+        (AppChangePhase.Restarting or AppChangePhase.Starting, _) => "Restarting the services",
         (AppChangePhase.Deleting, _) => "Deleting the application",
         (AppChangePhase.Reverting, _) => "Taking back what was begun",
         (AppChangePhase.Done, _) => $"The {change.Kind.Noun()} is complete",

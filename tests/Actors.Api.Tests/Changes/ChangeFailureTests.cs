@@ -9,12 +9,12 @@ using Actors.State.Volumes;
 
 namespace Actors.Api.Tests.Changes;
 
-public sealed class ChangeFailureTests
+public sealed class ChangeFailureTests(ChangeHost host) : IClassFixture<ChangeHost>
 {
     [Fact]
     public async Task An_undo_to_a_version_that_the_namespace_refuses_is_refused_in_its_plan()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         await shop.DeployAsync(shop.Define(ChangingShop.Breaking, network: "bridge"));
         await ConfineAsync(shop);
 
@@ -28,7 +28,7 @@ public sealed class ChangeFailureTests
     [Fact]
     public async Task A_refusal_after_the_plan_ends_the_undo_with_an_alert_before_the_job_stops()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         await shop.DeployAsync(shop.Define($"{ChangingShop.Breaking};3_Rename=runs SQL", network: "bridge"));
         await shop.BeginAsync(AppChangeKind.Undo);
         shop.Node.IsHanging = true;
@@ -45,7 +45,7 @@ public sealed class ChangeFailureTests
     [Fact]
     public async Task A_removal_names_all_missing_rights_and_stops_nothing()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         var rules = JsonSerializer.Serialize("""namespace "team" { capabilities = ["read-job", "submit-job"] }""");
         await shop.PutAsync("acl/policy/developers", $$"""{"Name": "developers", "Rules": {{rules}} }""");
         shop.UseToken((string)(await shop.PutAsync("acl/token", """{"Type": "client", "Policies": ["developers"]}"""))!["SecretID"]!);
@@ -68,7 +68,7 @@ public sealed class ChangeFailureTests
     [InlineData(AppChangeKind.Upgrade, VolumeOperationKind.Upgrade, "The database has its earlier version and all its rows")]
     public async Task An_operation_that_keeps_failing_leaves_the_application_as_it_was(AppChangeKind kind, VolumeOperationKind failing, string outcome)
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         var before = shop.Files;
         shop.Node.Failing = failing;
 
@@ -83,7 +83,7 @@ public sealed class ChangeFailureTests
     [Fact]
     public async Task A_missed_deadline_raises_an_alert_for_the_stopped_job_and_allows_a_cancellation()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         await shop.BeginAsync(AppChangeKind.Undo);
         await shop.RunUntilAsync(() => shop.Change.Phase == AppChangePhase.Switching);
         shop.Node.IsHanging = true;
@@ -105,7 +105,7 @@ public sealed class ChangeFailureTests
     [InlineData(AppChangeKind.Upgrade)]
     public async Task A_takeover_is_not_blocked_and_ends_a_change_that_would_replace_the_files(AppChangeKind kind)
     {
-        await using var shop = await ChangingShop.StartAsync(ShopSetUp.Standby);
+        var shop = await ChangingShop.StartAsync(host, ShopSetUp.Standby);
         var before = shop.Files;
         await shop.BeginAsync(kind);
         await shop.RunUntilAsync(() => shop.Database.Data!.Operation is not null);
@@ -121,7 +121,7 @@ public sealed class ChangeFailureTests
     [Fact]
     public async Task A_refresh_from_a_dump_is_refused()
     {
-        await using var shop = await ChangingShop.StartAsync(ShopSetUp.Dump);
+        var shop = await ChangingShop.StartAsync(host, ShopSetUp.Dump);
         foreach (var volume in shop.State.Operator.HostVolumes.Values) await shop.PutAsync($"volume/host/{volume.Id}/backup");
         await shop.SettleAsync();
 
@@ -131,7 +131,7 @@ public sealed class ChangeFailureTests
     [Fact]
     public async Task An_image_without_psql_keeps_its_password()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         var error = Convert.ToBase64String("psql: not found"u8);
         shop.Region.Client = (_, _, _) => FakeCall.Answering($$"""{"stderr":{"data":"{{error}}"} }""", "\n", """{"exited":true,"result":{"exit_code":127}}""");
 
@@ -149,7 +149,7 @@ public sealed class ChangeFailureTests
     [InlineData("Registering", true)]
     public async Task An_undo_that_the_last_release_has_begun_is_finished(string step, bool isStopped)
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         var releases = shop.Get<ReleaseRecords>();
         var mark = releases.Read(shop.State, ChangingShop.Id).Latest!.Marks[0];
         var undo = JsonSerializer.Deserialize<EarlierUndo>($$"""

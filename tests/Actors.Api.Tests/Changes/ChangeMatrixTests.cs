@@ -7,7 +7,7 @@ using Actors.State.Volumes;
 namespace Actors.Api.Tests.Changes;
 
 /// <summary>Every kind of change meets every other one, each set-up, a stop, a purge and a cancellation.</summary>
-public sealed class ChangeMatrixTests
+public sealed class ChangeMatrixTests(ChangeHost host) : IClassFixture<ChangeHost>
 {
     public static TheoryData<AppChangeKind> Kinds => [.. Enum.GetValues<AppChangeKind>()];
 
@@ -19,7 +19,7 @@ public sealed class ChangeMatrixTests
     [MemberData(nameof(SetUps))]
     public async Task A_change_succeeds_although_its_runner_dies_after_each_write(AppChangeKind kind, ShopSetUp setUp)
     {
-        await using var shop = await ChangingShop.StartAsync(setUp);
+        var shop = await ChangingShop.StartAsync(host, setUp);
 
         await shop.BeginAsync(kind);
         await shop.SettleAsync();
@@ -32,7 +32,7 @@ public sealed class ChangeMatrixTests
     [MemberData(nameof(Pairs))]
     public async Task A_second_change_is_refused_in_each_step_of_the_first_and_afterwards_ends_or_changes_nothing(AppChangeKind first, AppChangeKind second)
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         await shop.BeginAsync(first);
         while (shop.Job?.RunningChange is not null)
         {
@@ -54,7 +54,7 @@ public sealed class ChangeMatrixTests
     [MemberData(nameof(Kinds))]
     public async Task The_other_ways_to_a_version_or_to_other_data_are_refused_meanwhile(AppChangeKind kind)
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         await shop.BeginAsync(kind);
 
         string?[] refusals =
@@ -152,11 +152,11 @@ public sealed class ChangeMatrixTests
         Assert.Equal("first", Assert.Single(removed.Variables).Items["db_password"]);
     }
 
-    private static async Task InEachPhaseAsync(AppChangeKind kind, Func<ChangingShop, Task> interfere)
+    private async Task InEachPhaseAsync(AppChangeKind kind, Func<ChangingShop, Task> interfere)
     {
         for (var phases = 0; ; phases++)
         {
-            await using var shop = await ChangingShop.StartAsync();
+            var shop = await ChangingShop.StartAsync(host);
             await shop.BeginAsync(kind);
             for (var passed = 0; passed < phases; passed++) await RunToNextPhaseAsync(shop);
             if (shop.Job?.RunningChange is not { } change) return;

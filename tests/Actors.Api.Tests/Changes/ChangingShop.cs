@@ -5,17 +5,12 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.Server;
-using Actors.Server.Access;
-using Actors.Server.Admission;
 using Actors.Server.Changes;
 using Actors.Server.Releases;
-using Actors.Server.Variables;
 using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Jobs;
 using Actors.State.Volumes;
-using Actors.Testing;
-using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Tests.Changes;
@@ -32,38 +27,35 @@ public enum ShopSetUp
 /// The job <c>shop</c> with PostgreSQL and uploads, whose second release has a breaking migration, and the job <c>live</c> from which it can be refreshed.
 /// The API and the runner are the real ones, and the runner is stopped after each of its writes.
 /// </summary>
-internal sealed class ChangingShop : IAsyncDisposable
+internal sealed class ChangingShop
 {
     public const string Breaking = "2_Drop=drops a column";
 
     private const int MostSteps = 300;
 
-    private readonly SteppedClock _clock = new();
-    private readonly JobAdmission _admission = new("global");
-    private readonly TemporaryFolder _folder = new();
+    private readonly ChangeHost _host;
     private readonly ShopSetUp _setUp;
-    private WebApplication _app = null!;
     private int _allowedWrites = 1;
 
-    private ChangingShop(ShopSetUp setUp)
+    private ChangingShop(ChangeHost host, ShopSetUp setUp)
     {
+        _host = host;
         _setUp = setUp;
-        Region = new InMemoryRegion(_admission, _clock) { HasBackupTarget = true };
+        Region.Clear();
         Region.Client = (_, _, _) => FakeCall.Answering("""{"exited":true,"result":{"exit_code":0}}""");
-        Node = new SimulatedNode(Region, _clock);
+        Node = new SimulatedNode(Region, host);
+        Http.DefaultRequestHeaders.Clear();
     }
 
     public static JobId Id { get; } = new("team", "shop");
 
-    public InMemoryRegion Region { get; }
+    public InMemoryRegion Region => _host.Region;
 
     public SimulatedNode Node { get; }
 
-    public HttpClient Http { get; } = new();
-
     public RegionState State => Region.State;
 
-    public DateTimeOffset Now => _clock.Now;
+    public DateTimeOffset Now => _host.Now;
 
     public JobState? Job => State.FindJob(Id);
 
@@ -75,12 +67,15 @@ internal sealed class ChangingShop : IAsyncDisposable
 
     public string Password => Get<ReleaseRecords>().SecretsOf(State, Id)[0].Items["db_password"];
 
+    private HttpClient Http => _host.Http;
+
     private CommandContext Context => new(Guid.NewGuid().ToString(), Now.AddMinutes(1));
 
-    public static async Task<ChangingShop> StartAsync(ShopSetUp setUp = ShopSetUp.Plain)
+    public static async Task<ChangingShop> StartAsync(ChangeHost host, ShopSetUp setUp = ShopSetUp.Plain)
     {
-        var shop = new ChangingShop(setUp);
-        await shop.StartApiAsync();
+        var shop = new ChangingShop(host, setUp);
+        shop.UseToken((string)(await shop.PutAsync("acl/bootstrap"))!["SecretID"]!);
+        shop.Node.Register();
         await shop.ApplyNamespaceAsync(isConfined: setUp == ShopSetUp.Confined);
         await shop.CreateAsync("live");
         await shop.CreateAsync("shop");
@@ -89,16 +84,9 @@ internal sealed class ChangingShop : IAsyncDisposable
         return shop;
     }
 
-    public async ValueTask DisposeAsync()
-    {
-        Http.Dispose();
-        await _app.DisposeAsync();
-        _folder.Dispose();
-    }
+    public T Get<T>() where T : notnull => _host.Services.GetRequiredService<T>();
 
-    public T Get<T>() where T : notnull => _app.Services.GetRequiredService<T>();
-
-    public void Pass(TimeSpan time) => _clock.Now += time;
+    public void Pass(TimeSpan time) => _host.Now += time;
 
     public void UseToken(string secret) => Http.DefaultRequestHeaders.Authorization = new("Bearer", secret);
 
@@ -192,21 +180,6 @@ internal sealed class ChangingShop : IAsyncDisposable
         return RunUntilAsync(() => Interlocked.Exchange(ref seen, State.Index) == State.Index && Job?.RunningChange is null);
     }
 
-    private async Task StartApiAsync()
-    {
-        _app = await MemoryApi.StartAsync(Region, _admission, services => services
-            .AddSingleton<TimeProvider>(_clock)
-            .AddSingleton(new KeyringOptions { MasterKeyFile = _folder.At("master-key") })
-            .AddSingleton<VolumeRecords>()
-            .AddTransient<ChangeEffects>()
-            .AddTransient<ChangeRunner>()
-            .AddTransient<EarlierChanges>()
-            .AddActorsAccess(new AccessOptions { Enabled = true }));
-        Http.BaseAddress = MemoryApi.AddressOf(_app);
-        UseToken((string)(await PutAsync("acl/bootstrap"))!["SecretID"]!);
-        Node.Register();
-    }
-
     private async Task CreateAsync(string id)
     {
         foreach (var name in (string[])[$"{id}--db", $"{id}--web"])
@@ -240,12 +213,5 @@ internal sealed class ChangingShop : IAsyncDisposable
         using var request = new HttpRequestMessage(method, $"/v1/{route}{(route.Contains('?') ? '&' : '?')}namespace=team");
         request.Content = new StringContent(body);
         return await Http.SendAsync(request);
-    }
-
-    private sealed class SteppedClock : TimeProvider
-    {
-        public DateTimeOffset Now { get; set; } = FixedTime.Now;
-
-        public override DateTimeOffset GetUtcNow() => Now;
     }
 }

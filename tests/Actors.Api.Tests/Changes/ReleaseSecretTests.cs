@@ -3,14 +3,14 @@ using Actors.Server.Variables;
 
 namespace Actors.Api.Tests.Changes;
 
-public sealed class ReleaseSecretTests
+public sealed class ReleaseSecretTests(ChangeHost host) : IClassFixture<ChangeHost>
 {
     private const int ValueLength = 60_000;
 
     [Fact]
     public async Task Releases_store_a_secret_once_and_an_undo_brings_it_back()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         var value = new string('x', ValueLength);
         await shop.PutAsync("var/nomad/jobs/shop/web", $$"""{"Items": {"key": "{{value}}"} }""");
         await DeployAsync(shop, 0);
@@ -29,7 +29,7 @@ public sealed class ReleaseSecretTests
     [Fact]
     public async Task The_earlier_values_of_a_purged_variable_are_deleted()
     {
-        await using var shop = await ChangingShop.StartAsync();
+        var shop = await ChangingShop.StartAsync(host);
         Assert.Single(RegionRecords.NamesIn(shop.State, "release-secrets/"));
 
         await shop.TryAsync(HttpMethod.Delete, "var/nomad/jobs/shop");

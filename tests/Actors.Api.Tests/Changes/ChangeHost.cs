@@ -1,0 +1,51 @@
+using Actors.Server;
+using Actors.Server.Access;
+using Actors.Server.Admission;
+using Actors.Server.Changes;
+using Actors.Server.Variables;
+using Actors.Server.Volumes;
+using Actors.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Actors.Api.Tests.Changes;
+
+/// <summary>The API with tokens and the runner of changes, on a clock that tests advance. Its start costs more than a case, so they share it.</summary>
+public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private WebApplication _app = null!;
+
+    public DateTimeOffset Now { get; set; } = FixedTime.Now;
+
+    public HttpClient Http { get; } = new();
+
+    public IServiceProvider Services => _app.Services;
+
+    internal InMemoryRegion Region { get; private set; } = null!;
+
+    public override DateTimeOffset GetUtcNow() => Now;
+
+    public async Task InitializeAsync()
+    {
+        var admission = new JobAdmission("global");
+        Region = new InMemoryRegion(admission, this) { HasBackupTarget = true };
+        _app = await MemoryApi.StartAsync(Region, admission, services => services
+            .AddSingleton<TimeProvider>(this)
+            .AddSingleton(new KeyringOptions { MasterKeyFile = _folder.At("master-key") })
+            .AddSingleton<VolumeRecords>()
+            .AddTransient<ChangeEffects>()
+            .AddTransient<ChangeRunner>()
+            .AddTransient<EarlierChanges>()
+            .AddActorsAccess(new AccessOptions { Enabled = true }));
+        Http.BaseAddress = MemoryApi.AddressOf(_app);
+    }
+
+    public async Task DisposeAsync() => await _app.DisposeAsync();
+
+    public void Dispose()
+    {
+        Http.Dispose();
+        _folder.Dispose();
+    }
+}
