@@ -30,7 +30,12 @@ internal static class SeedAddresses
         try
         {
             var found = await Dns.GetHostAddressesAsync(seed.Host!, own.AddressFamily, cancellationToken).ConfigureAwait(false);
-            return found.Contains(own) && seed.Port == self.Port ? self : found.Length > 0 ? seed.WithHost(HostText.Bracket(found[0].ToString())) : seed;
+
+            // Debian's /etc/hosts gives the machine's own name the address 127.0.1.1.
+            var isOwnName = found.Contains(own) || (!IPAddress.IsLoopback(own) && found.Any(IPAddress.IsLoopback));
+            if (isOwnName && seed.Port == self.Port)
+                return self;
+            return found.Length > 0 ? seed.WithHost(HostText.Bracket(found[0].ToString())) : seed;
         }
         catch (SocketException)
         {

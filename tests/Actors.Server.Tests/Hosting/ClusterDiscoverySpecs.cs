@@ -98,6 +98,19 @@ public sealed class ClusterDiscoverySpecs
         Assert.False(discovery.IsLeftOut());
     }
 
+    [Theory]
+    [InlineData("10.0.0.1", "localhost:4648", true)]
+    [InlineData("10.0.0.1", "localhost:5648", false)]
+    [InlineData("127.0.0.2", "localhost:4648", false)]
+    public async Task A_server_recognizes_its_own_name_at_a_loopback_address(string host, string seed, bool isSelf)
+    {
+        var self = Servers[0].WithHost(host);
+
+        var resolved = await SeedAddresses.ResolveAsync(SeedAddresses.Parse(seed, self), self, CancellationToken.None);
+
+        Assert.Equal(isSelf, resolved == self);
+    }
+
     private ClusterDiscovery Discovery(int self) => new(Servers[self], () => 2, _time);
 
     private sealed class SteppedTime : TimeProvider
