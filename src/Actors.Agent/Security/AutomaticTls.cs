@@ -115,6 +115,12 @@ internal static class AutomaticTls
         var seeds = settings.Server.Seeds;
         if (seeds.Count > 0 && !await IsThisAsync(settings, seeds[0], cancellationToken).ConfigureAwait(false))
         {
+            if (!seeds.Any(seed => seed.EndsWith($":{settings.ClusterPort}", StringComparison.Ordinal)))
+            {
+                var advice = $"==> No seed node has this server's port {settings.ClusterPort}. If this server is a seed node, set actors.ports.cluster";
+                await output.WriteLineAsync(advice).ConfigureAwait(false);
+            }
+
             var first = HostText.WithPort(HostOf(seeds[0]), settings.HttpPort);
             await access.JoinAsync(() => JoinFirstAsync(store, settings, first, output, time, cancellationToken), first, store, cancellationToken).ConfigureAwait(false);
             return;
@@ -145,6 +151,8 @@ internal static class AutomaticTls
         Keyring.CreateMasterKey(store.MasterKeyFile!);
         store.CreateAuthority(hasFirstServers: FirstCount(settings.Server) > 1);
         await output.WriteLineAsync($"==> Created the certificate authority of region {settings.Region}, fingerprint {store.Fingerprint}").ConfigureAwait(false);
+        if (others.Count > 0)
+            await output.WriteLineAsync($"==> All servers must have {seeds[0]} as their first seed node, or they refuse each other").ConfigureAwait(false);
     }
 
     /// <summary>A server that first started without its seed nodes has created a CA that the others do not trust.</summary>

@@ -73,6 +73,20 @@ public sealed class SeedNodeSpecs
         Assert.Equal(!hadRegion, output.ToString().Contains($"delete {folder.At("data")}"));
     }
 
+    [Fact]
+    public async Task A_server_whose_seed_nodes_have_another_port_names_the_key_before_it_waits()
+    {
+        using var folder = new TemporaryFolder("seeds-");
+        using var output = new StringWriter();
+        var settings = await ReadAsync("""actors { tls.auto = true, ports.http = 1, server.join = ["127.0.0.1:4053"] }""");
+        settings = settings with { DataDir = folder.At("data") };
+        var canceled = new CancellationToken(canceled: true);
+
+        await Assert.ThrowsAnyAsync<Exception>(() => AutomaticTls.PrepareAsync(settings, joinToken: null, output, TimeProvider.System, canceled));
+
+        Assert.Contains("set actors.ports.cluster", output.ToString());
+    }
+
     private Task<AgentSettings> ReadAsync(string text)
     {
         var settings = SettingsReader.Apply(new AgentSettings { ServerEnabled = true }, HoconReader.ReadText(text, "test.hocon", _ => null));
