@@ -13,7 +13,7 @@ internal static class ActorHierarchy
     public static IReadOnlyList<string> Describe(ExtendedActorSystem system, string? under)
     {
         var lines = new List<string>();
-        Walk((IInternalActorRef)system.Provider.RootGuardian, 0, under, lines);
+        Walk((IInternalActorRef)system.Provider.RootGuardian, 0, under is null ? null : RemoveOwnAddress(system, under), lines);
         if (lines.Count == 0)
             throw new ArgumentException($"expected the path of an actor such as /user/leader, found \"{under}\"");
         if (lines.Count >= MaxLines)
@@ -27,9 +27,17 @@ internal static class ActorHierarchy
         if (path is null)
             throw new ArgumentException("expected actor alive -p <path>, found no path");
         IActorRef? actor = system.Provider.RootGuardian;
-        foreach (var name in path.Split('/', StringSplitOptions.RemoveEmptyEntries))
+        foreach (var name in RemoveOwnAddress(system, path).Split('/', StringSplitOptions.RemoveEmptyEntries))
             actor = (actor as ActorRefWithCell)?.Children.FirstOrDefault(child => child.Path.Name == name);
         return actor ?? throw new ArgumentException($"This server has no actor {path}. \"actor hierarchy\" lists its actors.");
+    }
+
+    /// <summary>Logs show paths with an address, such as <c>akka://actors/user/region</c>.</summary>
+    private static string RemoveOwnAddress(ExtendedActorSystem system, string path)
+    {
+        string[] addresses = [$"akka://{system.Name}", system.Provider.DefaultAddress.ToString()];
+        var own = Array.Find(addresses, address => path.StartsWith($"{address}/", StringComparison.Ordinal));
+        return own is null ? path : path[own.Length..];
     }
 
     private static void Walk(IActorRef actor, int depth, string? under, List<string> lines)

@@ -200,11 +200,19 @@ internal sealed class ClusterCommands(ServerNode server) : IClusterCommands
         return lines;
     }
 
-    private static Address? AddressIn(ClusterCommandLine line) => line.Option("-a") is not { } text
-        ? null
-        : Address.TryParse(text, out var address) && address.Port is not null
-            ? address
-            : throw new ArgumentException($"expected an address such as akka.tcp://{ServerConfig.SystemName}@10.0.0.1:4648, found \"{text}\"");
+    private Address? AddressIn(ClusterCommandLine line)
+    {
+        if (line.Option("-a") is not { } text)
+            return null;
+        if (!Address.TryParse(text, out var address) || address.Port is null)
+            throw new ArgumentException($"expected an address such as akka.tcp://{ServerConfig.SystemName}@10.0.0.1:4648, found \"{text}\"");
+
+        // Seed nodes are written with the names of servers. DNS is not asked, because a name with several addresses could remove the wrong server.
+        var named = server.Directory.Members.Where(m => m.Name == address.Host).ToList();
+        if (named.Count != 1 || !Address.TryParse(named[0].ClusterAddress, out var advertised))
+            return address;
+        return address.WithHost(advertised.Host) == advertised ? advertised : address;
+    }
 
     private static ArgumentException Missing(string command) => new($"expected {command} -a <address>, found no address");
 }

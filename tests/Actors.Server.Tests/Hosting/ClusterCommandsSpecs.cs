@@ -23,6 +23,18 @@ public sealed class ClusterCommandsSpecs
         Assert.Contains(await LinesAsync(server, "cluster-sharding list-shards"), l => l == "jobs");
     }
 
+    [Fact]
+    public async Task Addresses_may_be_written_as_in_seed_nodes_and_logs()
+    {
+        await using var server = await TestServer.StartAsync();
+        var address = server.Node.Latest!.Address;
+
+        Assert.Equal(["/user/leader is alive"], await LinesAsync(server, "actor alive -p akka://actors/user/leader"));
+        Assert.NotEmpty(await LinesAsync(server, $"actor hierarchy -s {address}/user/leader"));
+        var refusal = await Assert.ThrowsAsync<ArgumentException>(() => LinesAsync(server, $"cluster forget -a {address.WithHost("server-1")}"));
+        Assert.Contains("server-1 is alive", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("cluster shwo", "cluster show")]
     [InlineData("cluster join", "-a <address>")]
