@@ -10,6 +10,8 @@ namespace Actors.Commands.Http;
 /// <summary>The client of a command. Its failures are <see cref="CommandFailedException"/>, and their advice names flags.</summary>
 internal sealed class ApiClient : RegionClient
 {
+    private const int ClusterPort = 4648;
+
     private static readonly TimeSpan NamespaceListTimeout = TimeSpan.FromSeconds(2);
 
     private readonly TextWriter? _notices;
@@ -78,10 +80,14 @@ internal sealed class ApiClient : RegionClient
             $"The agent at {Address} does not use TLS. Set -address or NOMAD_ADDR to http://{Address.Authority}.",
         HttpRequestError.SecureConnectionError =>
             $"Cannot connect securely to {Address}: {Connection.CertificateProblem ?? e.GetBaseException().Message}",
+        _ when Address.Port == ClusterPort && e.InnerException is IOException =>
+            $"The agent at {Address} closed the connection. Port {ClusterPort} is usually for Akka.Remote. Use the HTTP port: {Address.Host}:4646.",
         _ when Address.Scheme == Uri.UriSchemeHttps && e.InnerException is IOException =>
             $"The agent at {Address} closed the connection. If it requires certificates of its callers, set -client-cert and -client-key.",
         HttpRequestError.ResponseEnded when Address.Scheme == Uri.UriSchemeHttp =>
             $"The agent at {Address} closed the connection. If it uses TLS, set -address or NOMAD_ADDR to https://{Address.Authority}.",
+        _ when _context is { Servers: [var only] } =>
+            $"Server {only} of context \"{_context.Name}\" does not answer ({ReasonOf(e)})",
         _ when _context is not null =>
             $"No server of context \"{_context.Name}\" answers ({ReasonOf(e)}): {string.Join(", ", _context.Servers)}",
         _ =>

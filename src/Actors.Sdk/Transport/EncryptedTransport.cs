@@ -167,7 +167,8 @@ internal sealed class EncryptedTransport : IAkkaTransport
             _links.Remove(server, out link);
         link?.Ended.SetResult(new CommandRefused(RefusalKind.Unavailable, reason ?? (link.Open.Task.IsCompleted
             ? $"The connection to {server} has ended."
-            : $"{server} ended the connection without an answer. It may be starting, be of an earlier release, or require certificates from callers (tls.verify-https-client).")));
+            : $"{server} ended the connection without an answer. It may be starting, be of an earlier release, "
+                + "or require certificates from callers (tls.verify-https-client). The port must be its cluster port, 4648 by default.")));
     }
 
     // Only one of several callers that see a server fail moves on to the next.
