@@ -36,7 +36,8 @@ internal static class AkkaKeys
             return settings;
         }
 
-        List<string> seeds = [.. written.Select(seed => ReadSeed(seed) ?? throw Invalid(seed))];
+        // Many clusters list each server first in its own file. The first one creates the CA, so all must mean the same one.
+        List<string> seeds = [.. written.Select(seed => ReadSeed(seed) ?? throw Invalid(seed)).Order(StringComparer.OrdinalIgnoreCase)];
         var isOwnSeed = seeds.Count == 1 && await AutomaticTls.IsThisAsync(settings, seeds[0], cancellation).ConfigureAwait(false);
         return isOwnSeed ? settings : settings with { Server = settings.Server with { Seeds = seeds } };
     }

@@ -152,7 +152,7 @@ internal static class AutomaticTls
         store.CreateAuthority(hasFirstServers: FirstCount(settings.Server) > 1);
         await output.WriteLineAsync($"==> Created the certificate authority of region {settings.Region}, fingerprint {store.Fingerprint}").ConfigureAwait(false);
         if (others.Count > 0)
-            await output.WriteLineAsync($"==> All servers must have {seeds[0]} as their first seed node, or they refuse each other").ConfigureAwait(false);
+            await output.WriteLineAsync($"==> All servers need the same seed nodes. With -join, {seeds[0]} must be the first").ConfigureAwait(false);
     }
 
     /// <summary>A server that first started without its seed nodes has created a CA that the others do not trust.</summary>

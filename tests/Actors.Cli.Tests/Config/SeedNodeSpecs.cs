@@ -87,6 +87,14 @@ public sealed class SeedNodeSpecs
         Assert.Contains("set actors.ports.cluster", output.ToString());
     }
 
+    [Fact]
+    public async Task Servers_that_each_list_themselves_first_agree_on_the_first_one()
+    {
+        var settings = await ReadAsync("""akka.cluster.seed-nodes = ["akka.tcp://actors@b:4648", "akka.tcp://actors@a:4648"]""");
+
+        Assert.Equal(["a:4648", "b:4648"], settings.Server.Seeds);
+    }
+
     private Task<AgentSettings> ReadAsync(string text)
     {
         var settings = SettingsReader.Apply(new AgentSettings { ServerEnabled = true }, HoconReader.ReadText(text, "test.hocon", _ => null));
