@@ -42,8 +42,10 @@ public static class ReleaseWatch
     /// <summary>From this share of errors on, a release fails whatever came before it.</summary>
     private const double UnacceptableShare = 0.5;
 
-    /// <summary>The errors of an outage arrive before the failed checks and heartbeats that explain them.</summary>
-    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
+    /// <summary>
+    /// The errors of an outage arrive before the failed checks and heartbeats that explain them. It also spans one whole round of counts after the next.
+    /// </summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);
 
     private static readonly UndoChoice PlainUndo = new(DataChoice.None, Secrets: false);
 
@@ -65,6 +67,8 @@ public static class ReleaseWatch
             return (record, null);
         if (job.Job.Stop == true)
             return (record.With(release with { Verdict = ReleaseVerdict.None }), null);
+        if (job.RunningChange is { Kind: not AppChangeKind.Backup } && release.WatchedFrom is not null)
+            return (record.With(release with { WatchedFrom = null, FailingSince = null }), null);
         if (release.WatchedFrom is not { } from)
         {
             var isRolledOut = job.RunningChange is null && HasTakenOver(state, job, release);
@@ -84,6 +88,11 @@ public static class ReleaseWatch
             return (record.With(now - from < Duration ? release : Conclude(release, after.Values)), null);
         if (now - release.FailingSince < Patience || job.RunningChange is not null)
             return (record.With(release), null);
+
+        // Counts arrive late, so the first ones can have the errors of the rollout and of the version before.
+        var recent = traffic.Count(release.FailingSince!.Value, now).GetValueOrDefault(failing.Service);
+        if (HasRecovered(failing, recent))
+            return (record.With(release with { WatchedFrom = release.FailingSince, FailingSince = null }), null);
         return Fail(record.With(release), state, job, failing, obstacle, now);
     }
 
@@ -98,6 +107,10 @@ public static class ReleaseWatch
         if (plan.LeftData is not null || plan.FindObstacle(PlainUndo) is not null) return [];
         return job.Versions.Where(version => version.Stable == true && JobDecisions.IsSameRelease(version, job.Job));
     }
+
+    // At the share that was seen, these requests would have had an error.
+    private static bool HasRecovered(Comparison found, RequestCount recent) =>
+        recent.Requests * found.After.ErrorShare >= 1 && recent.ErrorShare < found.Before.ErrorShare + Margin && recent.ErrorShare < UnacceptableShare;
 
     private static bool IsUnacceptable(RequestCount count) => count.Errors >= FewestErrors && count.ErrorShare >= UnacceptableShare;
 
@@ -118,15 +131,14 @@ public static class ReleaseWatch
             .OrderBy(service => service.Value.ErrorShare).DistinctBy(service => service.Key).ToDictionary();
     }
 
+    // An instance that was told to stop still has its open requests.
     private static bool HasTakenOver(RegionState state, JobState job, JobRelease release) =>
         state.LatestDeployment(job.Id) is { Status: DeploymentStatus.Successful } deployment && deployment.JobVersion >= release.Version
-        && !state.AllocationsOfJob(job.Id).Any(allocation => allocation.JobVersion < release.Version && !allocation.Terminal);
+        && !state.AllocationsOfJob(job.Id).Any(allocation => allocation.JobVersion < release.Version && !allocation.ClientTerminal);
 
     // Groups that the release has changed may be down because of it.
     private static string? FindDisturbance(RegionState state, JobState job, JobRelease release, IJobTraffic traffic, DateTimeOffset now)
     {
-        if (job.RunningChange is { Kind: not AppChangeKind.Backup } change)
-            return $"a {change.Kind.Noun()} ran";
         var lost = state.Nodes.FirstOrDefault(node =>
             node.Status is NodeStatus.Down or NodeStatus.Disconnected && node.StatusUpdatedAt >= release.At.ToUnixTimeSeconds());
         if ((lost?.Name ?? traffic.SilentNode) is { } name)

@@ -68,17 +68,19 @@ public sealed class UndoPlan
 
     private string JobArgument => ShellWord.InNamespace(_job.Id.Namespace, _job.Id.Id);
 
+    private string RevertAdvice => $"For \"pbm job revert\", choose a version from: pbm job history {JobArgument}";
+
     /// <summary>Why it cannot be done like this; null: it can.</summary>
     public string? FindObstacle(UndoChoice choice)
     {
         if (_record.WhyBusy(_job) is { } busy) return busy;
         if (AppChangeRules.WhyStopped(_job) is { } stopped) return stopped;
-        if (Target is null) return $"The region has no earlier version than {Release.Version} that has worked";
+        if (Target is null) return $"The region has no earlier version than {_record.Current!.Version} that has worked. {RevertAdvice}";
         if (choice.Data == DataChoice.Return && DataObstacle is { } obstacle) return obstacle;
         if (choice.Data == DataChoice.None && Schema.IsBreaking) return DataObstacle is null ? "Choose -data or -keep-data" : "Confirm that with -keep-data";
         if (FindOlderDatabase(choice) is { } database) return database;
         var changesNothing = Release.IsReplaced && choice.Data == DataChoice.None && ReturnedSecrets(choice).Count == 0;
-        if (changesNothing) return $"Version {Release.Version} does not run any more. For an earlier version, see: pbm job history {JobArgument}";
+        if (changesNothing) return $"Version {Release.Version} does not run any more. {RevertAdvice}";
         return Rehearse(ToOrder(choice));
     }
 
@@ -111,8 +113,13 @@ public sealed class UndoPlan
     }
 
     /// <summary>A topic and its sentences, for code, secrets and data.</summary>
-    public IReadOnlyList<(string Topic, string Text)> Describe(UndoChoice choice) =>
-        Target is null ? [] : [("Code", DescribeCode(Target)), ("Secrets", DescribeSecrets(choice)), .. DescribeData(choice).Select(text => ("Data", text))];
+    public IReadOnlyList<(string Topic, string Text)> Describe(UndoChoice choice) => Target is null ? [] :
+    [
+        ("Code", DescribeCode(Target)),
+        .. DescribeCounts(Target).Select(text => ("Code", text)),
+        ("Secrets", DescribeSecrets(choice)),
+        .. DescribeData(choice).Select(text => ("Data", text)),
+    ];
 
     /// <summary>The newest version with other code that has worked, or any if the job has no deployments to tell.</summary>
     private Job? FindPrevious()
@@ -145,6 +152,10 @@ public sealed class UndoPlan
         return earlier with { Items = changed.Where(item => !item.Key.StartsWith(KeyRingItem, StringComparison.Ordinal)).ToDictionary() };
     }
 
+    private static bool HasPassword(string value, string password) => password.Length == 0
+        ? value.Length == 0
+        : value.Contains(password, StringComparison.Ordinal) || Uri.UnescapeDataString(value).Contains(password, StringComparison.Ordinal);
+
     private static string NameOf(JobTask task) => (task.Config.GetValueOrDefault("image")?.AsString() ?? "").Split('@')[0];
 
     private static string KeysOf(IEnumerable<SecretValues> all) => string.Join(", ", all.SelectMany(values => values.Items.Keys).Distinct());
@@ -159,16 +170,23 @@ public sealed class UndoPlan
         return Target is null ? [] : _record.Releases.FirstOrDefault(IsOfTarget)?.Secrets ?? [];
     }
 
-    // A password belongs to the files of its database: it returns with them, and only with them.
+    // A password belongs to the files of its database: it returns with them, and only with them. So do the connection strings that have it.
     private List<SecretValues> ReturnedSecrets(UndoChoice choice)
     {
-        bool Returns(string path, string key)
+        var passwords = (
+            from database in JobSchema.DatabasesOf(Target!)
+            from values in _changed
+            from item in values.Items
+            where Reads(database.Task, values.Path, item.Key)
+            select (database.Volume, item.Value)).ToList();
+
+        bool Returns(string value)
         {
-            var volumes = JobSchema.DatabasesOf(Target!).Where(database => Reads(database.Task, path, key)).Select(database => database.Volume).ToList();
+            var volumes = passwords.Where(password => HasPassword(value, password.Value)).Select(password => password.Volume).ToList();
             return volumes.Count == 0 ? choice.Secrets : choice.Data == DataChoice.Return && Marks.Any(mark => volumes.Contains(mark.Volume));
         }
 
-        var chosen = _changed.Select(values => values with { Items = values.Items.Where(item => Returns(values.Path, item.Key)).ToDictionary() });
+        var chosen = _changed.Select(values => values with { Items = values.Items.Where(item => Returns(item.Value)).ToDictionary() });
         return [.. chosen.Where(values => values.Items.Count > 0)];
 
         static bool Reads(JobTask task, string path, string key) => task.Templates.Any(template =>
@@ -197,6 +215,12 @@ public sealed class UndoPlan
         return failed is null ? code : $"{code}. Version {failed.Version} is passed over, because it failed its users";
     }
 
+    private IEnumerable<string> DescribeCounts(Job target) =>
+        from earlier in ScaledCounts.Keep(_job, target).TaskGroups
+        let present = _job.Job.GroupNamed(earlier.Name)
+        where present is not null && present.Count != earlier.Count
+        select $"The count of {earlier.Name} returns from {present.Count} to {earlier.Count}.";
+
     private string DescribeSecrets(UndoChoice choice)
     {
         if (_changed.Count == 0)
@@ -205,7 +229,8 @@ public sealed class UndoPlan
         if (returned.Count > 0)
             return $"Changed since: {KeysOf(_changed)}. The earlier value returns for {KeysOf(returned)}.";
         var isPossible = ReturnedSecrets(choice with { Secrets = true }).Count > 0;
-        return $"Changed since: {KeysOf(_changed)}. The present values stay{(isPossible ? "; -secrets brings the earlier ones back" : "")}.";
+        var reason = isPossible ? "; -secrets brings the earlier ones back" : ", because the password of a database returns only with its data";
+        return $"Changed since: {KeysOf(_changed)}. The present values stay{reason}.";
     }
 
     private IEnumerable<string> DescribeData(UndoChoice choice)

@@ -26,7 +26,7 @@ public static class ScaledCounts
         Keep(current, submitted, group => IsInherited(current, group.Name) || current.SubmittedCounts![group.Name] == group.Count);
 
     /// <summary>An earlier version with the current counts of scaled groups. Its own were for the load of its time.</summary>
-    internal static Job Keep(JobState current, Job earlier) => Keep(current, earlier, _ => true);
+    public static Job Keep(JobState current, Job earlier) => Keep(current, earlier, _ => true);
 
     /// <summary>The next value of <see cref="JobState.SubmittedCounts"/>; null: as before.</summary>
     internal static EquatableMap<int>? Remember(JobState? current, Job submitted)

@@ -38,6 +38,27 @@ public sealed class ReleaseSecretTests(ChangeHost host) : IClassFixture<ChangeHo
         Assert.Empty(RegionRecords.NamesIn(shop.State, "release-secrets/"));
     }
 
+    [Theory]
+    [InlineData("data=keep&secrets=true", "third")]
+    [InlineData("data=return", "second")]
+    public async Task A_connection_string_stays_or_returns_with_the_password_of_its_database(string choice, string expected)
+    {
+        var shop = await ChangingShop.StartAsync(host);
+        foreach (var password in (string[])["second", "third"])
+        {
+            await shop.PutAsync("var/nomad/jobs/shop", $$"""{"Items": {"db_password": "{{password}}", "url": "postgres://app:{{password}}@db"} }""");
+            await shop.DeployAsync(shop.Define(ChangingShop.Breaking + (password == "third" ? ";3_Add" : "")).Replace("web:1", $"web:{password}"));
+        }
+
+        // The earlier version fits an additive migration.
+        shop.Node.Files["shop--db"] = shop.Files with { Migrations = [] };
+        await shop.PutAsync($"job/shop/undo?{choice}");
+        await shop.SettleAsync();
+
+        Assert.Equal(expected, shop.Password);
+        Assert.Equal($"postgres://app:{expected}@db", (string?)(await shop.GetAsync("var/nomad/jobs/shop"))["Items"]!["url"]);
+    }
+
     private static Task DeployAsync(ChangingShop shop, int release) =>
         shop.DeployAsync(shop.Define(ChangingShop.Breaking).Replace("web:1", $"web:2.{release}"));
 }

@@ -95,6 +95,18 @@ public sealed class ReleaseSpecs
     }
 
     [Fact]
+    public void Errors_that_arrive_late_from_the_rollout_do_not_count_against_a_release()
+    {
+        Deploy("second");
+        var traffic = new EarlyErrors(_region.Now);
+
+        for (var minute = 0; minute <= 12; minute++)
+            (_record, _rollback) = ReleaseWatch.Look(_record, _region.State, Job, traffic, _region.Now.AddMinutes(minute));
+
+        Assert.Equal("Version 1 is confirmed: 0 of 400 requests failed.", _record.Latest!.Finding);
+    }
+
+    [Fact]
     public void A_release_that_fails_most_requests_is_never_confirmed()
     {
         Deploy("second");
@@ -153,6 +165,7 @@ public sealed class ReleaseSpecs
 
         Assert.Equal(1UL, _record.Latest!.Version);
         Assert.Equal(0UL, Plan().Target!.Version);
+        Assert.Contains(Plan().Describe(Plain), line => line.Text.StartsWith("The count of app returns from 2", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -234,6 +247,14 @@ public sealed class ReleaseSpecs
         var traffic = new Traffic(_record.Current!.At, before, after, silentNode);
         for (var minute = 0; minute <= 11; minute++)
             (_record, _rollback) = ReleaseWatch.Look(_record, _region.State, Job, traffic, _region.Now.AddMinutes(minute));
+    }
+
+    private sealed record EarlyErrors(DateTimeOffset Release) : IJobTraffic
+    {
+        public string? SilentNode => null;
+
+        public IReadOnlyDictionary<string, RequestCount> Count(DateTimeOffset from, DateTimeOffset until) =>
+            new Dictionary<string, RequestCount> { ["web"] = from == Release ? Failing : Calm };
     }
 
     private sealed record Traffic(DateTimeOffset Release, RequestCount Before, RequestCount After, string? SilentNode) : IJobTraffic
