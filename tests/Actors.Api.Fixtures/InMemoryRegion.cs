@@ -80,13 +80,14 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
     /// <summary>Identities in order, so that answers are the same in every run.</summary>
     public Guid NewId() => new(Interlocked.Increment(ref _ids), 0x0bad, 0x4c0d, 0x80, 0, 0, 0, 0, 0, 0, 1);
 
-    /// <summary>Forgets all events.</summary>
-    public void Clear()
+    /// <summary>Forgets the events after an earlier state.</summary>
+    public void ReturnTo(RegionState earlier)
     {
         lock (_lock)
         {
-            _state = RegionState.Empty;
-            _sequence.Clear();
+            _state = earlier;
+            foreach (var owner in _sequence.Keys)
+                _sequence[owner] = earlier.PositionOf(owner).SequenceNr;
         }
     }
 

@@ -4,6 +4,7 @@ using Actors.Server.Admission;
 using Actors.Server.Changes;
 using Actors.Server.Variables;
 using Actors.Server.Volumes;
+using Actors.State;
 using Actors.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.Extensions.DependencyInjection;
@@ -22,6 +23,9 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
 
     public IServiceProvider Services => _app.Services;
 
+    /// <summary>It has only the keys, which take long to generate.</summary>
+    public RegionState FirstState { get; private set; } = RegionState.Empty;
+
     internal InMemoryRegion Region { get; private set; } = null!;
 
     public override DateTimeOffset GetUtcNow() => Now;
@@ -39,6 +43,8 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
             .AddTransient<EarlierChanges>()
             .AddActorsAccess(new AccessOptions { Enabled = true }));
         Http.BaseAddress = MemoryApi.AddressOf(_app);
+        await Services.GetRequiredService<Keyring>().GetCurrentAsync(Region, default);
+        FirstState = Region.State;
     }
 
     public async Task DisposeAsync() => await _app.DisposeAsync();

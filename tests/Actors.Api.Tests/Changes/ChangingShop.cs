@@ -41,7 +41,7 @@ internal sealed class ChangingShop
     {
         _host = host;
         _setUp = setUp;
-        Region.Clear();
+        Region.ReturnTo(host.FirstState);
         Region.Client = (_, _, _) => FakeCall.Answering("""{"exited":true,"result":{"exit_code":0}}""");
         Node = new SimulatedNode(Region, host);
         Http.DefaultRequestHeaders.Clear();
