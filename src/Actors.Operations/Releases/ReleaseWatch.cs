@@ -3,10 +3,12 @@ using System.Text.Json.Serialization;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Health;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Operations.Releases;
 
@@ -47,6 +49,9 @@ public static class ReleaseWatch
     /// </summary>
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(25);
 
+    /// <summary>After a restore or a move, the database and its users start again.</summary>
+    private static readonly TimeSpan RecoveryTime = TimeSpan.FromMinutes(1);
+
     private static readonly UndoChoice PlainUndo = new(DataChoice.None, Secrets: false);
 
     // Three times a third could never be reached, so it is also enough to lose half of the requests that succeeded.
@@ -63,15 +68,19 @@ public static class ReleaseWatch
     public static (ReleaseRecord Record, UndoOrder? Rollback) Look(
         ReleaseRecord record, RegionState state, JobState job, IJobTraffic traffic, DateTimeOffset now, string? obstacle = null)
     {
+        if (HasOtherDataSinceFailure(record, state))
+            return (record.With(record.Current! with { Verdict = ReleaseVerdict.Pending, Finding = "", WatchedFrom = null, FailingSince = null }), null);
         if (record.Current is not { Verdict: ReleaseVerdict.Pending } release || job.RunningChange?.Kind == AppChangeKind.Undo)
             return (record, null);
         if (job.Job.Stop == true)
             return (record.With(release with { Verdict = ReleaseVerdict.None }), null);
-        if (job.RunningChange is { Kind: not AppChangeKind.Backup } && release.WatchedFrom is not null)
+        var isRecovering = OperationsOf(state, job.Id).Any(operation => operation.IsExclusive && now - (operation.EndedAt ?? now) < RecoveryTime);
+        var isInterrupted = isRecovering || job.RunningChange is { Kind: not AppChangeKind.Backup };
+        if (isInterrupted && release.WatchedFrom is not null)
             return (record.With(release with { WatchedFrom = null, FailingSince = null }), null);
         if (release.WatchedFrom is not { } from)
         {
-            var isRolledOut = job.RunningChange is null && HasTakenOver(state, job, release);
+            var isRolledOut = job.RunningChange is null && !isRecovering && HasTakenOver(state, job, release);
             return (record.With(release with { Baseline = FindBaseline(record, traffic), WatchedFrom = isRolledOut ? now : null }), null);
         }
 
@@ -107,6 +116,18 @@ public static class ReleaseWatch
         if (plan.LeftData is not null || plan.FindObstacle(PlainUndo) is not null) return [];
         return job.Versions.Where(version => version.Stable == true && JobDecisions.IsSameRelease(version, job.Job));
     }
+
+    /// <summary>Whether a person has replaced data after the verdict on the present code. Then the data may have been the cause.</summary>
+    public static bool HasOtherDataSinceFailure(ReleaseRecord record, RegionState state) =>
+        record.Current is { Verdict: ReleaseVerdict.Failing } release && OperationsOf(state, record.Job).Any(operation =>
+            operation is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import, Problem: null, ChangeId: null }
+            && operation.EndedAt > release.WatchedFrom);
+
+    private static IEnumerable<VolumeOperation> OperationsOf(RegionState state, JobId job) =>
+        from volume in state.Operator.HostVolumes.Values
+        where volume.Namespace == job.Namespace && volume.Data is not null && state.UsersOf(volume).Any(user => user.Job.Id == job.Id)
+        from operation in volume.Data!.Ended.Append(volume.Data.Operation).OfType<VolumeOperation>()
+        select operation;
 
     // At the share that was seen, these requests would have had an error.
     private static bool HasRecovered(Comparison found, RequestCount recent) =>

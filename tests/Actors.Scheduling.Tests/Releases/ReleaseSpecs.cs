@@ -1,5 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Releases;
 using Actors.Scheduling.Tests.Support;
@@ -22,7 +24,7 @@ public sealed class ReleaseSpecs
 
     public ReleaseSpecs()
     {
-        _region.Add(Any.Node(1));
+        _region.Add(Any.Node(1) with { HostVolumes = new Dictionary<string, HostVolumeInfo> { ["data"] = new("/data", false) } });
         Deploy("first");
         _record = _record with { RollsBack = true };
     }
@@ -104,6 +106,33 @@ public sealed class ReleaseSpecs
             (_record, _rollback) = ReleaseWatch.Look(_record, _region.State, Job, traffic, _region.Now.AddMinutes(minute));
 
         Assert.Equal("Version 1 is confirmed: 0 of 400 requests failed.", _record.Latest!.Finding);
+    }
+
+    [Fact]
+    public void The_outage_of_a_restore_does_not_count_against_a_release()
+    {
+        Deploy("second");
+        Restore(_region.Now.AddMinutes(11));
+
+        Watch(Calm, Failing);
+
+        Assert.Null(_rollback);
+        Assert.Equal(ReleaseVerdict.Pending, _record.Latest!.Verdict);
+    }
+
+    [Theory]
+    [InlineData(true, ReleaseVerdict.Confirmed)]
+    [InlineData(false, ReleaseVerdict.Failing)]
+    public void A_release_that_failed_is_watched_again_on_restored_data(bool works, ReleaseVerdict verdict)
+    {
+        DeployFailing("second");
+        _record = _record with { RollsBack = false };
+        _region.Now += TimeSpan.FromMinutes(15);
+        Restore(_region.Now);
+
+        Watch(Calm, works ? Calm : Failing);
+
+        Assert.Equal(verdict, _record.Latest!.Verdict);
     }
 
     [Fact]
@@ -239,7 +268,16 @@ public sealed class ReleaseSpecs
         var group = job.TaskGroups[0];
         var task = group.Tasks[0] with { Env = EquatableMap.Of(("BUILD", build)), Meta = JobSchema.Migrations.With(EquatableMap<string>.Empty, migrations) };
         var update = new UpdateStrategy { MaxParallel = 1, HealthCheck = "task_states", ProgressDeadline = TimeSpan.FromMinutes(10) };
-        _region.Register(job with { TaskGroups = [group with { Update = update, Tasks = [task] }] });
+        var volumes = EquatableMap.Of(("data", new VolumeRequest { Name = "data", Type = "host", Source = "data", ReadOnly = true }));
+        _region.Register(job with { TaskGroups = [group with { Update = update, Tasks = [task], Volumes = volumes }] });
+    }
+
+    private void Restore(DateTimeOffset endedAt)
+    {
+        var id = Any.Id(71).ToString();
+        var restore = new VolumeOperation(id, VolumeOperationKind.Restore, _region.Now) { IsExclusive = true, EndedAt = endedAt };
+        var volume = new HostVolume { Id = id, Name = "data", Namespace = "default", NodeId = $"{Any.Node(1).Id}", Data = new() { Ended = [restore] } };
+        _region.Append("operator", new HostVolumeApplied(volume, id, _region.Now));
     }
 
     private void Watch(RequestCount before, RequestCount after, string? silentNode = null)
