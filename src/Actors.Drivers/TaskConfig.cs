@@ -45,7 +45,7 @@ public sealed record TaskConfig
     /// <summary>Called by container drivers once they have the image. Its result replaces <see cref="Mounts"/>.</summary>
     internal Func<TaskConfig, Docker.ImageFiles, CancellationToken, Task<IReadOnlyList<TaskMount>>>? PrepareMounts { get; init; }
 
-    /// <summary>Called by container drivers with the command that the task or its image has.</summary>
+    /// <summary>Set for the task of a PostgreSQL. It adds to the command, and the container gets defaults that fit a database.</summary>
     internal Func<ContainerCommand, IReadOnlyList<CommandExtension>>? ExtendCommand { get; init; }
 
     /// <summary>The environment.</summary>

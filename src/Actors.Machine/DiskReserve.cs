@@ -17,8 +17,9 @@ public static class DiskReserve
     {
         if (HasRoom(directory, bytes)) return;
         var (free, reserved) = Measure(directory);
-        throw new IOException(
-            $"The disk of {directory} on {Environment.MachineName} has {free >> 20} MiB left, of which {reserved >> 20} MiB are reserved. Free some space");
+        var missing = ((bytes + reserved - free) >> 20) + 1;
+        throw new IOException($"The disk of {directory} on {Environment.MachineName} has {free >> 20} MiB left, of which {reserved >> 20} MiB are reserved. "
+            + $"Free some space, at least {missing} MiB");
     }
 
     private static (long Free, long Reserved) Measure(string directory)

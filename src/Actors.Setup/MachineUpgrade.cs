@@ -9,6 +9,7 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
     private readonly ISetupHost _host = session.Host;
     private readonly RegionProof _proof = new(session, region);
     private readonly MeshChange? _mesh = session.WantsMesh == true ? new(session, region) : null;
+    private readonly BackupTargetChange? _backups = session.Site.Settings.BackupTarget is { } target ? new(session, region, target) : null;
     private Dictionary<string, DebianPackage> _packages = [];
 
     /// <summary>New settings alone install no package.</summary>
@@ -35,6 +36,8 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
         var plan = await PlanAsync(machines).ConfigureAwait(false);
         _mesh?.Check(machines, plan.OtherNodes);
         await _host.CheckUpgradeAsync().ConfigureAwait(false);
+        if (_backups is not null)
+            await _backups.PlanAsync(hasAllServers: plan.Turns.Count(turn => turn.Server is not null) == plan.ServerCount).ConfigureAwait(false);
         if (!Confirm(plan))
             return false;
         await SaveSnapshotAsync().ConfigureAwait(false);
@@ -42,6 +45,8 @@ public sealed class MachineUpgrade(SetupSession session, RegionClient region, Re
             await UpgradeAsync(turn, plan.ServerCount).ConfigureAwait(false);
         if (_mesh is not null)
             await _mesh.RunAsync([.. plan.Turns.Where(turn => turn.Node is not null).Select(turn => turn.Machine)], RestartAsync).ConfigureAwait(false);
+        if (_backups is not null)
+            await _backups.FinishAsync().ConfigureAwait(false);
         return true;
 
         async Task RestartAsync(MachineFacts machine, string[] steps)

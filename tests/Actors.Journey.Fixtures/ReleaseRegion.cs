@@ -10,6 +10,7 @@ public sealed class ReleaseRegion : ContainerRegion
 
     private Task? _import;
     private Task? _laterImport;
+    private Task? _alpineImport;
 
     /// <summary>That of this machine's PostgreSQL, such as <c>15</c>.</summary>
     public static string PostgresVersion { get; } = Path.GetFileName(Path.GetDirectoryName(Bank.Programs))!;
@@ -24,6 +25,9 @@ public sealed class ReleaseRegion : ContainerRegion
         Environment.GetEnvironmentVariable("PATH")!.Split(':').FirstOrDefault(folder => File.Exists(Path.Combine(folder, "pg_combinebackup")))
         ?? throw new InvalidOperationException($"This test needs PostgreSQL {LaterVersion} in the PATH. tests/run installs it with micromamba."));
 
+    /// <summary>The same with the tag and the sort order of the image for Alpine.</summary>
+    public Task ImportAlpinePostgresAsync() => _alpineImport ??= ImportPostgresAsync(Bank.Programs, "TAG_SUFFIX=-alpine", "SORTS_BYTES=yes");
+
     public async Task<int> FindLeaderAsync()
     {
         var leader = await Eventually.BecomesAsync(
@@ -32,10 +36,10 @@ public sealed class ReleaseRegion : ContainerRegion
     }
 
     /// <param name="programs">The folder of the programs of a PostgreSQL.</param>
-    private async Task ImportPostgresAsync(string programs)
+    private async Task ImportPostgresAsync(string programs, params string[] variables)
     {
         using var folder = new TemporaryFolder("postgres-image-");
         var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "postgres-image.sh");
-        await BaseImage.RunAsync("bash", [script, programs, folder.At("root"), .. Enumerable.Range(0, Machines).Select(Socket)]);
+        await BaseImage.RunAsync("env", [.. variables, "bash", script, programs, folder.At("root"), .. Enumerable.Range(0, Machines).Select(Socket)]);
     }
 }

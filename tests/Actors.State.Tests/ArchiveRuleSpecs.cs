@@ -26,7 +26,7 @@ public sealed class ArchiveRuleSpecs
     [InlineData("2 3", 3.5, "The archive of that backup ends at 2026-01-05 03:03:00 UTC")]
     public void A_replay_gets_its_segments_or_the_reason(string stored, double? to, string expected)
     {
-        var (segments, problem) = ArchiveRules.Select(Segments(stored), Base, to is { } minute ? Minute(minute) : null, stopsAtGap: false);
+        var (segments, problem) = ArchiveRules.Select(Saved, Segments(stored), Base, to is { } minute ? Minute(minute) : null, stopsAtGap: false);
 
         Assert.Equal(expected, problem?.Split(". ")[0] ?? string.Join(' ', segments.Select(segment => segment.Number)));
     }
@@ -36,7 +36,7 @@ public sealed class ArchiveRuleSpecs
     {
         var stored = Segments("2 3 5").Append(new ArchivedSegment("1-0000000000000001-00000001", 4, Minute(4)));
 
-        Assert.Equal(Segments("2 3"), ArchiveRules.Select(stored, Base, to: null, stopsAtGap: true).Segments);
+        Assert.Equal(Segments("2 3"), ArchiveRules.Select(Saved, stored, Base, to: null, stopsAtGap: true).Segments);
     }
 
     [Fact]

@@ -9,7 +9,10 @@ need_network() {
   [ -x /usr/lib/cni/bridge ] || [ -x /opt/cni/bin/bridge ] || missing+=(containernetworking-plugins)
 }
 need_busybox() { [ -x /bin/busybox ] && [ ! -L /bin/busybox ] || missing+=(busybox-static); }
-need_postgres() { ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing+=(postgresql); }
+need_postgres() {
+  ls /usr/lib/postgresql/*/bin/initdb >/dev/null 2>&1 || missing+=(postgresql)
+  [ -e /usr/share/i18n/locales/en_US ] || missing+=(locales)
+}
 need_processes() { need ps procps; need nsenter util-linux; }
 need_compiler() { need cc gcc; [ -e /usr/include/dlfcn.h ] || missing+=(libc6-dev); }
 need_docker() { need dockerd docker.io; need docker docker.io; }
@@ -51,7 +54,8 @@ find_missing_programs() {
         need_machines; need pebble pebble; need restic restic; need chattr e2fsprogs; need runc runc; need curl curl; need jq jq; need_conda weed seaweedfs
         need podman podman; need javac default-jdk-headless; need qemu-system-x86_64 qemu-system-x86
         need vde_switch vde-switch; need wirefilter vde-wirefilter; need_compiler; need_postgres; need tcpdump tcpdump; need_engine
-        need prometheus prometheus; need_conda pg_combinebackup postgresql=18 ;;
+        need prometheus prometheus; need_conda pg_combinebackup postgresql=18; need docker-registry docker-registry; need igzip isal
+        ls /usr/lib/postgresql/*/lib/pg_cron.so >/dev/null 2>&1 || missing+=('^postgresql-[0-9]+-cron$') ;;
       Actors.Releases.Tests) need_processes; need python3 python3; need restic restic ;;
       Actors.Windows.Tests) need_processes; need_wine; need zip zip ;;
       Actors.Sdk.Tests) need_processes; need_network; need curl curl ;;

@@ -35,6 +35,7 @@ internal static class VolumeDataEndpoints
         routes.Put($"{One}/restore", "Restores a backup", request => BeginAsync(request, VolumeOperationKind.Restore)).Answers<OperationResponse>();
         routes.Put($"{One}/restore-as", "Restores a backup into a new volume", RestoreAsNewAsync).Answers<OperationResponse>();
         routes.Put($"{One}/restore-copy", "Restores a copy that a node has", RestoreCopyAsync).Answers<OperationResponse>();
+        routes.Put($"{One}/open", "Opens the database of a volume as it was at a time", OpenAsync).Answers<OperationResponse>();
         routes.Delete($"{One}/copy", "Lets a node delete its copy after some days", DiscardCopyAsync);
         routes.Put("/v1/operator/backups/reset", "Forgets the backups that the target lacks", ResetAsync).Answers<ForgottenBackupsModel>();
         routes.Put($"{One}/move", "Moves a volume to another node", request => BeginAsync(request, VolumeOperationKind.Move)).Answers<OperationResponse>();
@@ -70,6 +71,16 @@ internal static class VolumeDataEndpoints
         var state = await request.ReadOnceAsync();
         VolumeEndpoints.Find(request, state);
         await BeginAsync(request, state, ReadOrder(request, state, VolumeOperationKind.Restore) with { CopyGeneration = ReadGeneration(request) });
+    }
+
+    private static async Task OpenAsync(ApiRequest request)
+    {
+        var state = await request.ReadOnceAsync();
+        VolumeEndpoints.Find(request, state);
+        DemandTarget(request);
+        if (!request.Region.Supports(DatabaseSetup.Feature)) throw ApiException.BadRequest("Some servers run a release that cannot open the past");
+        if (request.Parameter("to") is "" or VolumeOrder.Latest) throw ApiException.BadRequest("to: expected a time such as 14:02:31Z, or an age such as 5m");
+        await BeginAsync(request, await AuditAsync(request, state), new VolumeOrder(VolumeOperationKind.Open) { To = request.Parameter("to") });
     }
 
     // The image reads all rows, and writes those that the job then has.

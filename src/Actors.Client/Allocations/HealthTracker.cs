@@ -1,4 +1,5 @@
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Databases;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 
@@ -48,9 +49,12 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
         var deadline = Since + rules.Deadline;
         if (states.Values.Any(s => s is { State: TaskRunState.Dead, Failed: true })) return (this, false, deadline);
         if (group.Tasks.Any(task => KeepsCrashing(RestartLimitOf(rules, group, task, states[task.Name]), states[task.Name]))) return (this, false, deadline);
+        var passwords = states.Values.Select(PostgresTasks.LastPasswordEvent).ToList();
+        if (passwords.Contains(PostgresTasks.PasswordFailed)) return (this, false, deadline);
 
         var lastStart = states.Values.Select(s => s.LastRestart ?? s.StartedAt).Max();
-        var well = (checksPass || TaskCoordinator.HasCompleted(group, states)) && group.Tasks.All(t => IsWell(t, states[t.Name]));
+        var well = (checksPass || TaskCoordinator.HasCompleted(group, states)) && group.Tasks.All(t => IsWell(t, states[t.Name]))
+            && !passwords.Contains(PostgresTasks.PasswordPending);
         var next = this with { WellSince = well ? Later(WellSince ?? now, lastStart) : null };
         if (next.WellSince is { } since && now - since >= rules.MinHealthyTime) return (next, true, deadline);
         if (now >= deadline) return (next, false, deadline);
@@ -72,7 +76,8 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
     }
 
     private bool KeepsCrashing(int? limit, TaskState state) =>
-        state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit;
+        state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit
+        && state.Events.LastOrDefault(last => last.Type is TaskEventTypes.RestartSignaled or TaskEventTypes.Started)?.Type != TaskEventTypes.RestartSignaled;
 
     private static DateTimeOffset Later(DateTimeOffset a, DateTimeOffset? b) => b is { } other && other > a ? other : a;
 }

@@ -20,22 +20,15 @@ internal sealed class TaskImages(ClientContext context, ClientStatus status)
 {
     /// <returns>The database that the image has, or null.</returns>
     /// <exception cref="StreamException">The job may not use the image, or it cannot be pulled.</exception>
-    public Task<DatabaseVersion?> PullAsync(PullArguments task, CancellationToken cancellationToken) => UseAsync(task, async (driver, start) =>
-        driver is null
-            ? null
-            : DatabaseVersion.OfImage(await driver.PullAsync(start.ToCheckedConfig(), start.Control.Driver, cancellationToken).ConfigureAwait(false)));
+    public async Task<DatabaseVersion?> PullAsync(PullArguments task, CancellationToken cancellationToken) =>
+        DatabaseVersion.OfImage((await Of(task).PullAsync(cancellationToken).ConfigureAwait(false))?.Variables ?? []);
 
-    /// <exception cref="StreamException">The job may not use the image, or the script cannot be started.</exception>
-    public Task<IDriverExec> RunAsync(PullArguments task, ImageScript script, CancellationToken cancellationToken) => UseAsync(task, (driver, start) =>
-        driver?.RunAsync(start.ToCheckedConfig(), script, start.Control.Driver, cancellationToken)
-        ?? throw new StreamException(400, $"Task {start.Origin.Task.Name} has no image that this node can pull"));
-
-    private async Task<T> UseAsync<T>(PullArguments task, Func<IImageDriver?, TaskStart, Task<T>> use)
+    /// <exception cref="StreamException">The job has no such task, or the node lacks its driver.</exception>
+    public TaskImage Of(PullArguments task)
     {
         try
         {
-            var start = Begin(task);
-            return await use(start.Origin.Task.Config.ContainsKey("load") ? null : start.Driver as IImageDriver, start).ConfigureAwait(false);
+            return new TaskImage(Begin(task));
         }
         catch (Exception e) when (e is InvalidTaskException or DriverException or JsonException or FormatException)
         {

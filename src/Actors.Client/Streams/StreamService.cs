@@ -11,6 +11,7 @@ using Actors.Client.Reachability;
 using Actors.Client.Tasks;
 using Actors.Client.Volumes;
 using Actors.Contracts;
+using Actors.Contracts.Databases;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Drivers;
@@ -241,6 +242,14 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         if (arguments.Command.Count == 0) throw new StreamException(400, "command: required, but empty");
         if (allocation.Group.Tasks.All(t => t.Name != arguments.Task))
             throw new StreamException(404, $"the allocation has no task \"{arguments.Task}\"; its tasks are {string.Join(", ", allocation.Group.Tasks.Select(t => t.Name))}");
+
+        if (arguments.Command is [PostgresTasks.InPast, var past, _, ..])
+        {
+            var request = new ExecRequest([.. arguments.Command.Skip(2)], arguments.Tty);
+            await _volumes.Past.ExecAsync(allocation, past, request, exec => ExecExchange.RunAsync(exec, input, write, cancellationToken), cancellationToken)
+                .ConfigureAwait(false);
+            return;
+        }
 
         // Without a container, each command is a new process with the task's settings already.
         var start = isNew && allocation.OneOffs.TryGetValue(arguments.Task, out var oneOff) ? oneOff

@@ -64,6 +64,7 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
             foreach (var volume in volumes)
             {
                 PrivateFiles.CreateDirectory(FolderOf(volume));
+                await _tasks.RecordSetupAsync(volume, cancellationToken).ConfigureAwait(false);
                 await _tasks.RunHookAsync(volume, volume.Backup?.Before, cancellationToken).ConfigureAwait(false);
                 if (IsDumped(volume)) await DumpAsync(volume, cancellationToken).ConfigureAwait(false);
             }

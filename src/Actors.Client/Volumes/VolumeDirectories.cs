@@ -16,6 +16,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     private readonly ConcurrentDictionary<string, Primary> _primaries = new();
+    private readonly Lock _writingAccount = new();
 
     private ReplacedData Replaced { get; } = new(Path.Combine(root, "replaced"), time);
 
@@ -24,6 +25,9 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     public KnownPasswords Passwords { get; } = new(Path.Combine(root, "passwords"));
 
     public string Captures => Path.Combine(root, "captures");
+
+    /// <summary>The folder of the earlier states of databases that this run of the agent has opened.</summary>
+    public string Past { get; } = Path.Combine(root, "past", Guid.NewGuid().ToString("N"));
 
     private string Stages => Path.Combine(root, "staged");
 
@@ -116,6 +120,23 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     public void RemoveExpired()
     {
         foreach (var path in Replaced.Folders().Concat(Folders(Stages)).Where(Replaced.IsExpired)) Remove(path);
+        foreach (var path in Folders(Path.GetDirectoryName(Past)!).Except([Past])) Remove(path);
+    }
+
+    /// <summary>The programs of PostgreSQL need an account for the owner of their files, which the image may lack.</summary>
+    /// <returns>The path of a file for <c>/etc/passwd</c>.</returns>
+    public string WriteAccount(int user, int group)
+    {
+        const UnixFileMode Readable = (UnixFileMode)0b110_100_100;
+        var path = Path.Combine(root, "accounts", string.Create(CultureInfo.InvariantCulture, $"{user}.{group}"));
+        lock (_writingAccount)
+        {
+            CreateRoot();
+            PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+            if (!File.Exists(path)) AtomicFile.Write(path, string.Create(CultureInfo.InvariantCulture, $"postgres:x:{user}:{group}::/dev/shm:/bin/sh\n"));
+            ThisMachine.Files.SetMode(path, Readable);
+            return path;
+        }
     }
 
     /// <summary>Limits the spools of the volumes, and deletes the spools and settings of earlier generations after their time.</summary>

@@ -17,6 +17,8 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
     private readonly StandbyService _standbys = new(context, images);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
 
+    public PastDatabases Past { get; } = new(context);
+
     public Task AnswerAsync(string method, VolumeWork work, AnswerInput input, AnswerWriter write, CancellationToken cancellationToken)
     {
         var volumes = work.Volumes;
@@ -38,12 +40,16 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
             VolumeMethods.CollectWal when work.Collection is { } collection =>
                 new WalHandover(context).AnswerAsync(volumes[0], collection, write, cancellationToken),
             VolumeMethods.Replay when work.Delivery is { } delivery =>
-                new WalReplayer(images, StageOf(volumes[0]), volumes[0], delivery, cancellationToken).RunAsync(input, write),
+                new WalReplayer(images.Of(delivery.Image), StageOf(volumes[0]), volumes[0], delivery, cancellationToken).RunAsync(input),
+            VolumeMethods.DescribeSetup => DescribeSetupAsync(volumes[0], write, cancellationToken),
+            VolumeMethods.CompareSortOrder when work.Server is { } task => CompareSortOrderAsync(volumes[0], images.Of(task), write, cancellationToken),
+            VolumeMethods.ReplaceLogins when work.Server is { } task => ReplaceLoginsAsync(volumes[0], images.Of(task), cancellationToken),
+            VolumeMethods.OpenPast when work.Server is { } task => Past.OpenAsync(volumes[0], images.Of(task), ContentOf(volumes[0]), cancellationToken),
             VolumeMethods.LeadStandby when work.Order is { } order => _standbys.LeadAsync(volumes[0], order, write, cancellationToken),
             VolumeMethods.FollowPrimary when work.Order is { } order => _standbys.FollowAsync(volumes[0], order, write, cancellationToken),
             VolumeMethods.CheckStandby => _standbys.CheckAsync(volumes[0]),
-            VolumeMethods.DetachStandby => _standbys.EndAsync(volumes[0], keepsFiles: true, cancellationToken),
-            VolumeMethods.DeleteStandby => _standbys.EndAsync(volumes[0], keepsFiles: false, cancellationToken),
+            VolumeMethods.DetachStandby => _standbys.EndAsync(volumes[0], keepsFiles: true, work.ArchivedSegment, cancellationToken),
+            VolumeMethods.DeleteStandby => _standbys.EndAsync(volumes[0], keepsFiles: false, archived: null, cancellationToken),
             VolumeMethods.Convert when work.Images is { } tasks =>
                 _capture.RunAsync(volumes, _ => StageAsync(volumes, () => ConvertAsync(volumes[0], tasks, cancellationToken)), cancellationToken),
             VolumeMethods.Discard => DiscardAsync(volumes),
@@ -57,6 +63,29 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
     {
         var found = await Task.Run(() => DatabaseFiles.Find(context.Volumes.CurrentPathOf(volume)), cancellationToken).ConfigureAwait(false);
         await write(Encoding.UTF8.GetBytes(string.Concat(found.Select(database => $"{database.Version}\n"))), cancellationToken).ConfigureAwait(false);
+    }
+
+    private Task<ServerSetup?> ReadSetupAsync(HostVolume volume) => BlockingWork.RunAsync(() => ServerSetup.Read(context.Volumes.CurrentPathOf(volume)));
+
+    private async Task DescribeSetupAsync(HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var setup = (await ReadSetupAsync(volume).ConfigureAwait(false))?.ForRegion();
+        await write(JsonSerializer.SerializeToUtf8Bytes(setup!, StreamJson.Default.DatabaseSetup), cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task CompareSortOrderAsync(HostVolume volume, TaskImage image, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var setup = await ReadSetupAsync(volume).ConfigureAwait(false);
+        if (await SortOrders.FindOtherAsync(image, setup, cancellationToken).ConfigureAwait(false) is { } other)
+            await write(Encoding.UTF8.GetBytes($"{setup!.ForRegion().SortOrder}\n{other}"), cancellationToken).ConfigureAwait(false);
+    }
+
+    // A database that has never answered gets its password at its start.
+    private async Task ReplaceLoginsAsync(HostVolume volume, TaskImage image, CancellationToken cancellationToken)
+    {
+        await new VolumeTasks(context).RecordSetupAsync(volume, cancellationToken).ConfigureAwait(false);
+        if (await ReadSetupAsync(volume).ConfigureAwait(false) is { } own)
+            await CopiedLogins.ReplaceAsync(image, volume.Id, ContentOf(volume), own, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
@@ -87,7 +116,7 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
             await new TreeBackup(ResticOf(work, i), StageOf(volume), cancellationToken).RestoreAsync(backup.Id, backup.Bytes).ConfigureAwait(false);
         }
 
-        if (OperationOf(work.Volumes[0]).Kind == VolumeOperationKind.Verify) return;
+        if (OperationOf(work.Volumes[0]).Kind is VolumeOperationKind.Verify or VolumeOperationKind.Open) return;
         await BlockingWork.RunAsync(() => Inodes.FlushFileSystem(_directories.Root)).ConfigureAwait(false);
     }
 

@@ -1,5 +1,7 @@
 using System.Text;
 using Actors.Client.Allocations;
+using Actors.Client.Volumes.Databases;
+using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Text;
@@ -45,6 +47,26 @@ internal sealed class VolumeTasks(ClientContext context)
             && allocation.Group.Volumes.GetValueOrDefault(mount.Volume) is { ReadOnly: false } request
             && request.SourceFor(allocation.Allocation.NameIndex) == volume.Name));
 
+    /// <summary>Lets a running PostgreSQL renew its <see cref="ServerSetup"/>. If it does not answer, its last answer stays.</summary>
+    public Task RecordSetupAsync(HostVolume volume, CancellationToken cancellationToken) => FindPostgres(volume) is { } server
+        ? new SetupProbe(server.Running, context.Drivers.GetValueOrDefault(server.Task.Driver), context.Volumes.CurrentPathOf(volume))
+            .RecordAsync(complete: null, cancellationToken)
+        : Task.CompletedTask;
+
+    /// <summary>A standby has no allocation, so its log is beside that of its primary.</summary>
+    public void KeepStandbyOutput(HostVolume volume, string output)
+    {
+        try
+        {
+            if (FindPostgres(volume) is { } server) AppendLog(server, "standby", output);
+        }
+        catch (IOException)
+        {
+            // A full disk must not make the primary count as lost.
+            return;
+        }
+    }
+
     /// <summary>Runs a hook. Where nothing runs, the files are at rest and need none.</summary>
     public Task RunHookAsync(HostVolume volume, IReadOnlyList<string>? command, CancellationToken cancellationToken) =>
         command is { Count: > 0 } && Of(volume).Any() ? RunAsync(volume, command, output: null, cancellationToken) : Task.CompletedTask;
@@ -87,13 +109,25 @@ internal sealed class VolumeTasks(ClientContext context)
     private string KeepOutput(VolumeTask task, string output)
     {
         if (output.Length == 0) return "";
-        var (allocation, name) = (task.Allocation.Allocation, $"{task.Task.Name}-backup");
-        var control = Directory.CreateDirectory(Path.Combine(task.Allocation.Directory, AllocationDirectory.ControlName, name)).FullName;
-        var folder = context.Directories.PathsOf(allocation.Id, task.Task.Name).Logs;
-        using var log = new RotatedLog(folder, $"{name}.stdout", LogSize, Path.Combine(control, "backup.position"));
-        log.Write(Encoding.UTF8.GetBytes($"{output.TrimEnd()}\n"));
-        return $"For its output: pbm logs -timestamps {ShellWord.InNamespace(allocation.JobId.Namespace, allocation.JobId.Id)} {ShellWord.Quote(name)}";
+        var job = task.Allocation.Allocation.JobId;
+        var name = AppendLog(task, "backup", output);
+        return $"For its output: pbm logs -timestamps {ShellWord.InNamespace(job.Namespace, job.Id)} {ShellWord.Quote(name)}";
     }
+
+    /// <returns>The name of the log.</returns>
+    private string AppendLog(VolumeTask task, string purpose, string output)
+    {
+        var name = $"{task.Task.Name}-{purpose}";
+        var control = Directory.CreateDirectory(Path.Combine(task.Allocation.Directory, AllocationDirectory.ControlName, name)).FullName;
+        var folder = context.Directories.PathsOf(task.Allocation.Allocation.Id, task.Task.Name).Logs;
+        using var log = new RotatedLog(folder, $"{name}.stdout", LogSize, Path.Combine(control, $"{purpose}.position"));
+        log.Write(Encoding.UTF8.GetBytes($"{output.TrimEnd()}\n"));
+        return name;
+    }
+
+    private VolumeTask? FindPostgres(HostVolume volume) => Of(volume).FirstOrDefault(found =>
+        context.Drivers.GetValueOrDefault(found.Task.Driver) is IImageDriver
+        && PostgresTasks.WritesOf(found.Allocation.Group).Any(write => write.Task.Name == found.Task.Name && write.Request.Source == volume.Name));
 
     private async Task<IReadOnlyList<string>> AddSecretsAsync(VolumeTask task, IReadOnlyList<string> command, CancellationToken cancellationToken)
     {

@@ -1,7 +1,10 @@
+using System.Text;
 using System.Text.RegularExpressions;
 using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Deploy;
+using Actors.Commands.Volumes;
+using Actors.Contracts.Databases;
 using Actors.Deploy.Databases;
 using Actors.State.Jobs;
 
@@ -11,6 +14,12 @@ namespace Actors.Commands.Databases;
 internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob Job, JobData Data, PostgresServer Server, ApiAllocation Allocation)
 {
     public static Flag DatabaseFlag { get; } = Flag.Text("database", "name", "Database of the server. Default: that of the job, or the only one.");
+
+    public static Flag AtFlag { get; } =
+        Flag.Text("at", "time", "Read the database as it was at a time such as 14:02:31Z, or an age such as 5m. The running one does not change.");
+
+    /// <summary>The words before each command, which lead it into the past; or none.</summary>
+    public IReadOnlyList<string> Place { get; private init; } = [];
 
     public string Name => Server.Task.Name;
 
@@ -40,12 +49,28 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
         };
     }
 
-    /// <returns>What the command wrote.</returns>
+    /// <returns>The standard output of the command, without the warnings of PostgreSQL.</returns>
     /// <exception cref="CommandFailedException">It failed.</exception>
-    public async Task<string> RunAsync(string purpose, IReadOnlyList<string> command)
+    public async Task<string> RunAsync(string purpose, IReadOnlyList<string> command, string input = "")
     {
-        var (code, output) = await AllocExecCommand.CaptureAsync(Invocation, Job.Api, Allocation.Id, Name, command).ConfigureAwait(false);
-        return code == 0 ? output : throw new CommandFailedException($"Cannot {purpose} in {Name}: {output.Trim()}");
+        using var output = new MemoryStream();
+        var (code, errors) = await ExchangeAsync(command, new ExecStreams(new MemoryStream(Encoding.UTF8.GetBytes(input)), output));
+        var text = Encoding.UTF8.GetString(output.ToArray());
+        return code == 0 ? text : throw new CommandFailedException($"Cannot {purpose} in {Name}: {(errors.Length > 0 ? errors : text).Trim()}");
+    }
+
+    /// <inheritdoc cref="AllocExecCommand.CaptureAsync"/>
+    public Task<(int Code, string Output)> ExchangeAsync(IReadOnlyList<string> command, ExecStreams streams) =>
+        AllocExecCommand.CaptureAsync(Invocation, Job.Api, Allocation.Id, Name, [.. Place, .. command], streams);
+
+    /// <summary>Lets the node open the time of <see cref="AtFlag"/>, if one is given. The node also cleans up.</summary>
+    public async Task<DatabaseSession> OpenPastAsync()
+    {
+        if (Invocation.ReadRestorePoint(AtFlag.Name) is not { } time) return this;
+        var volumes = await Job.Api.Volumes.ListStatusAsync(Job.Namespace, Invocation.Cancellation);
+        var volume = volumes.FirstOrDefault(found => found.Name == Server.Volume && found.NodeId == Allocation.NodeId)
+            ?? throw new CommandFailedException($"The region has no backups of volume {Server.Volume}, or the token lacks host-volume-read.");
+        return this with { Place = [PostgresTasks.InPast, await new VolumeSession(Invocation, Job.Api, volume).OpenPastAsync(time)] };
     }
 
     /// <exception cref="CommandFailedException">There is no such database, or there are several.</exception>
@@ -83,6 +108,6 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
         return new DatabaseSession(invocation, job, data, server, running);
     }
 
-    [GeneratedRegex("_(load|before)_[0-9]{14}$")]
+    [GeneratedRegex("_(load|before)_[0-9]{14}$|^contrib_regression$")]
     private static partial Regex SideName();
 }

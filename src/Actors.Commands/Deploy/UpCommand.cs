@@ -24,7 +24,7 @@ internal static class UpCommand
             Flag.Switch("yes", "Skip the confirmation."),
             Flag.Switch("force", "Deploy even if somebody else does meanwhile, this commit was undone, or NOMAD_ADDR contradicts the file's context."),
             Flag.Switch("skip-backup", "Make no backup before the migrations."),
-            Flag.Text("upgrade", "service", "Convert the files of this PostgreSQL for its new major version. A rehearsal shows the pause first."),
+            Flag.Text("upgrade", "service", "Convert the files of this PostgreSQL for its new major version or sort order, after a rehearsal."),
             Flag.List("leave-volume", "name", "Continue without the data of this volume, which is kept. Can be repeated."),
             Flag.Switch("watch", "Wait until the release is confirmed, which takes 10 minutes. The exit code is 1 if it fails its users."),
             Flag.Switch("write", "Save the generated job file. Later runs of \"pbm up\" use it."),

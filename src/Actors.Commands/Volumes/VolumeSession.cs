@@ -70,7 +70,7 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
         for (var begun = Stopwatch.GetTimestamp(); Stopwatch.GetElapsedTime(begun) < BackupWithin;)
         {
             var found = await Api.Volumes.ListStatusAsync(Volume.Namespace, Invocation.Cancellation, Volume.Id).ConfigureAwait(false);
-            if (found is not [{ Data.Operation: { IsAutomatic: true, Kind: "Backup" }, Archive.Count: > 0 }]) return;
+            if (found is not [{ Data.Operation: { IsAutomatic: true, Kind: "Backup" } or { Kind: "Open" }, Archive.Count: > 0 }]) return;
             await Task.Delay(JobData.Pause, Invocation.Cancellation).ConfigureAwait(false);
         }
     }
@@ -80,6 +80,23 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
         var begun = await RequestAsync(request).ConfigureAwait(false);
         Describe(begun);
         await FollowAsync(begun.OperationId).ConfigureAwait(false);
+    }
+
+    /// <summary>Waits until the node has opened the database as it was at a time. Standard output stays free for rows.</summary>
+    /// <returns>The ID of the operation.</returns>
+    public async Task<string> OpenPastAsync(string time)
+    {
+        var begun = await RequestAsync(VolumeDataRequest.Open with { To = time });
+        Invocation.Cli.Error.WriteLine($"Opening a read-only copy of {Name}. {begun.Text[^1]}");
+        for (var index = 0UL; ;)
+        {
+            var found = await Api.Volumes.WatchStatusAsync(Volume, new BlockingQuery(index, Wait), Invocation.Cancellation);
+            var data = found.FirstOrDefault()?.Data ?? throw new CommandFailedException($"Volume {Name} was deleted");
+            index = found.StateIndex;
+            if (data.Operation?.Id == begun.OperationId) continue;
+            var problem = data.Ended.FirstOrDefault(ended => ended.Id == begun.OperationId)?.Problem;
+            return problem is null or "" ? begun.OperationId : throw new CommandFailedException($"Cannot open the past of volume {Name}. {problem}.");
+        }
     }
 
     public void Describe(ApiVolumePlan operation)

@@ -13,6 +13,7 @@ public sealed class ApiDatabaseFit : ApiObject
     public bool IsPinned => Json.Flag("IsPinned");
     public bool Opens => Json.Flag("Opens");
     public string Program => Json.Text("Program");
+    public bool SortsDifferently => Json.Flag("SortsDifferently");
     public string Task => Json.Text("Task");
     public string Volume => Json.Text("Volume");
 }

@@ -14,6 +14,8 @@ public sealed record VolumeDataRequest
 
     public static VolumeDataRequest Verify => new("verify");
 
+    public static VolumeDataRequest Open => new("open");
+
     public static VolumeDataRequest Move => new("move");
 
     public static VolumeDataRequest Restore => new("restore");

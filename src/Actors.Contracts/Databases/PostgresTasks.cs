@@ -20,19 +20,46 @@ internal static class PostgresTasks
     public const string LoginsRefused = "Logins Refused";
     public const string RefusalsEnded = "Refusals Ended";
 
+    /// <summary>The type of a task event: the node runs the image that the files had.</summary>
+    public const string ImageKept = "Image Kept";
+
+    /// <summary>The file in the data directory with what the server has said about itself. Its first line is the superuser.</summary>
+    public const string SetupFile = "actors-setup";
+
+    /// <summary>The first word of a command that runs in the past of its task's database. The second is the ID of the operation that has opened it.</summary>
+    public const string InPast = "@past";
+
     private const int UsualPort = 5432;
 
-    // The password never leaves the container.
-    private const string Login = """
+    // The server writes its port and socket into postmaster.pid. The one that the image starts for its init scripts listens on no address. The files may
+    // have another superuser than the task names, and the socket may admit only the user of the server. The password never leaves the container.
+    private const string Login = $$"""
         set -e
-        export PGUSER="${POSTGRES_USER:-postgres}"
-        export PGPASSWORD="${POSTGRES_PASSWORD:-$([ -z "$POSTGRES_PASSWORD_FILE" ] || cat "$POSTGRES_PASSWORD_FILE")}"
+        variable() { if [ -n "$1" ] || [ -z "$2" ]; then printf %s "$1"; else cat "$2"; fi; }
         sql() { psql -X -q -w -A -t -v ON_ERROR_STOP=1 "$@"; }
+        find_server() {
+          port= socket= address=
+          { read -r _; read -r _; read -r _; read -r port; read -r socket; read -r address; } 2>/dev/null <"$PGDATA/postmaster.pid" || :
+          [ -z "$port" ] || export PGPORT="$port" PGHOST="${socket:-127.0.0.1}"
+        }
+        is_serving() { find_server; if [ -n "$port" ]; then [ -n "$address" ] && pg_isready -q; else pg_isready -q -h 127.0.0.1; fi; }
+        try_login() { sql -U "$1" -h "$2" -d template1 -c '' </dev/null 2>/dev/null && export PGUSER="$1" PGHOST="$2"; }
+        log_in() {
+          find_server
+          try_login "$task_user" "$PGHOST" || try_login "$task_user" 127.0.0.1 ||
+            { IFS= read -r known 2>/dev/null <"$PGDATA/{{SetupFile}}" && [ "$known" != "$task_user" ] && try_login "$known" "$PGHOST"; }
+        }
+        wait_for_server() { pg_isready -V >/dev/null; psql -V >/dev/null; until is_serving; do sleep 0.2; done; }
+        task_user=$(variable "$POSTGRES_USER" "$POSTGRES_USER_FILE")
+        export PGUSER="${task_user:=postgres}" PGPASSWORD="$(variable "$POSTGRES_PASSWORD" "$POSTGRES_PASSWORD_FILE")"
 
         """;
 
     /// <summary>The command for a script that uses the programs of the image as the superuser. It also has the function <c>sql</c>.</summary>
-    public static IReadOnlyList<string> Command(string script, params IEnumerable<string> arguments) => ["sh", "-c", Login + script, "sh", .. arguments];
+    public static IReadOnlyList<string> Command(string script, params IEnumerable<string> arguments) => CommandAtStart($"log_in || :\n{script}", arguments);
+
+    /// <summary>The same for a server that may not be ready. The script calls <c>wait_for_server</c> and <c>log_in</c> itself.</summary>
+    public static IReadOnlyList<string> CommandAtStart(string script, params IEnumerable<string> arguments) => ["sh", "-c", Login + script, "sh", .. arguments];
 
     /// <summary>The mounts through which the servers of a group write their data.</summary>
     public static IEnumerable<VolumeWrite> WritesOf(TaskGroup group) => VolumeWriters.WritesOf(group)
@@ -41,8 +68,13 @@ internal static class PostgresTasks
         .DistinctBy(write => write.Task.Name);
 
     /// <summary>Whether a port of the node leads to a server, directly or through the port to which it is mapped.</summary>
-    public static bool ListensOn(JobTask task, int value, int to) =>
-        (to > 0 ? to : value) == (int.TryParse(task.Env.GetValueOrDefault("PGPORT"), out var port) ? port : UsualPort);
+    /// <remarks>Without a port that the server has reported, its variable or the default counts.</remarks>
+    public static bool ListensOn(JobTask task, int? reported, int value, int to) =>
+        (to > 0 ? to : value) == (reported ?? (int.TryParse(task.Env.GetValueOrDefault("PGPORT"), out var port) ? port : UsualPort));
+
+    /// <summary>The type of the last event about the password since the start of a task, or that of the start.</summary>
+    public static string? LastPasswordEvent(TaskState task) =>
+        task.Events.LastOrDefault(happened => happened.Type is PasswordPending or PasswordSet or PasswordFailed or PasswordKept or TaskEventTypes.Started)?.Type;
 
     public static bool RefusesPassword(TaskState task) =>
         task.Events.LastOrDefault(happened => happened.Type is LoginsRefused or RefusalsEnded or TaskEventTypes.Started)?.Type == LoginsRefused;

@@ -54,6 +54,9 @@ internal sealed partial record WalSegment(uint Timeline, ulong System, long Numb
     public static bool IsOfGeneration(string line, long generation) =>
         line.StartsWith(string.Create(CultureInfo.InvariantCulture, $"{generation}-"), StringComparison.Ordinal);
 
+    /// <summary>The line with the same database system and timeline in another generation.</summary>
+    public static string WithGeneration(string line, long generation) => string.Create(CultureInfo.InvariantCulture, $"{generation}-{line.Split('-', 2)[1]}");
+
     public string LineIn(long generation) => string.Create(CultureInfo.InvariantCulture, $"{generation}-{System:x16}-{Timeline:x8}");
 
     private static WalSegment? Read(uint timeline, ReadOnlySpan<byte> header)

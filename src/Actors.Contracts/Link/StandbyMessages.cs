@@ -12,6 +12,9 @@ public sealed record StandbyOrder(Standby Standby, string Password)
 
     /// <summary>The job is stopped, so the standby stops too.</summary>
     public bool IsIdle { get; init; }
+
+    /// <summary>For the primary: new output of the standby, which it keeps with its own logs; or null.</summary>
+    public string? Output { get; init; }
 }
 
 /// <summary>The primary that a standby follows.</summary>
@@ -26,7 +29,14 @@ public sealed record StandbySource(PullArguments Image, string Host, int Port, D
 /// <param name="User">The owner of its files.</param>
 /// <param name="Group">Their group.</param>
 /// <param name="Platform">The processor and the C library. Another library may sort text differently, which damages indexes.</param>
-public sealed record DatabaseLayout(string Folder, int User, int Group, string Platform);
+public sealed record DatabaseLayout(string Folder, int User, int Group, string Platform)
+{
+    /// <summary>The port inside its container, or null if the node has not asked for it.</summary>
+    public int? Port { get; init; }
+
+    /// <summary>What a node needs to open its files, in the node's own format; or null.</summary>
+    public string? Setup { get; init; }
+}
 
 /// <summary>The answer to <see cref="VolumeMethods.LeadStandby"/>.</summary>
 /// <param name="Epoch">That of the order which the primary obeys.</param>
@@ -60,6 +70,9 @@ public sealed record FollowerReport(long Epoch)
 
     /// <summary>How long the primary has not answered it; null: it does not run.</summary>
     public TimeSpan? LostFor { get; init; }
+
+    /// <summary>What it has written since the last report, or null.</summary>
+    public string? Output { get; init; }
 
     /// <summary>Why it has ended or does not start, or null.</summary>
     public string? Problem { get; init; }

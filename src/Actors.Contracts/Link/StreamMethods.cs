@@ -315,6 +315,7 @@ public sealed record ExecArguments
 [JsonSerializable(typeof(PrimaryReport))]
 [JsonSerializable(typeof(FollowerReport))]
 [JsonSerializable(typeof(WalReport))]
+[JsonSerializable(typeof(DatabaseSetup))]
 [JsonSerializable(typeof(VolumeBackup[]))]
 [JsonSerializable(typeof(MonitorArguments))]
 [JsonSerializable(typeof(NodeMetadataArguments))]

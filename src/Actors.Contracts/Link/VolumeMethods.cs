@@ -41,6 +41,18 @@ public static class VolumeMethods
     /// <summary>Names the databases whose files one volume has, such as <c>PostgreSQL 16</c>, with a line for each.</summary>
     public const string Describe = Prefix + "describe";
 
+    /// <summary>Tells how the PostgreSQL in one volume is set up: a <see cref="DatabaseSetup"/>, or null.</summary>
+    public const string DescribeSetup = Prefix + "describe_setup";
+
+    /// <summary>Answers with the sort order of one volume's database and that of an image, a line each; or with nothing if they agree.</summary>
+    public const string CompareSortOrder = Prefix + "compare_sort_order";
+
+    /// <summary>Gives the staged database of another volume the superuser, the name and the passwords of the one that it replaces.</summary>
+    public const string ReplaceLogins = Prefix + "replace_logins";
+
+    /// <summary>Starts the staged database of one volume for commands that read it.</summary>
+    public const string OpenPast = Prefix + "open_past";
+
     /// <summary>Hands over the oldest segment of the log that the database in one volume has archived: a <see cref="WalReport"/>.</summary>
     public const string CollectWal = Prefix + "collect_wal";
 
@@ -85,6 +97,12 @@ public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList
 
     /// <summary>For <see cref="VolumeMethods.Convert"/>.</summary>
     public ConversionImages? Images { get; init; }
+
+    /// <summary>The task of the database, for the other methods that need its image.</summary>
+    public PullArguments? Server { get; init; }
+
+    /// <summary>For <see cref="VolumeMethods.DetachStandby"/>: the number of the last segment that the archive has, or null.</summary>
+    public long? ArchivedSegment { get; init; }
 }
 
 /// <summary>The task of a database before and after an upgrade.</summary>

@@ -34,4 +34,11 @@ public sealed record WalReport
 /// <param name="Image">The task of the database.</param>
 /// <param name="Folder">Where that task mounts the volume.</param>
 /// <param name="Segments">How many the caller sends.</param>
-public sealed record WalDelivery(PullArguments Image, string Folder, int Segments);
+public sealed record WalDelivery(PullArguments Image, string Folder, int Segments)
+{
+    /// <summary>How many of the last segments the caller also sends before the first one, so that the node can find where to stop.</summary>
+    public int Previews { get; init; }
+
+    /// <summary>The first segment was closed after a move or a takeover that followed the backup.</summary>
+    public bool IsOfLaterGeneration { get; init; }
+}

@@ -36,6 +36,9 @@ public static class NodeKeys
     /// <summary>The node can run the standby of a database, and convert its files.</summary>
     public static TypedKey<bool> KeepsDatabases { get; } = TypedKey.Flag("plugins.host_volume.mkdir.databases");
 
+    /// <summary>The node asks databases how they are set up, and can open their past.</summary>
+    public static TypedKey<bool> AsksDatabases { get; } = TypedKey.Flag("plugins.host_volume.mkdir.database_setups");
+
     /// <summary>The standbys of which the node has files, each as the ID of its volume, a dot and its generation.</summary>
     public static TypedKey<IReadOnlyList<string>> Standbys { get; } = TypedKey.List("unique.storage.standbys");
 

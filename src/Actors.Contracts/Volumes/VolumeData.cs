@@ -56,6 +56,10 @@ public sealed record VolumeData
     /// <summary>When its files were converted for another major version. Earlier versions of its job cannot open them. Null: they were not.</summary>
     [Feature(DatabaseUpgrade.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? UpgradedAt { get; init; }
+
+    /// <summary>How its PostgreSQL is set up, or null if it has none or that has not answered.</summary>
+    [Feature(DatabaseSetup.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DatabaseSetup? Setup { get; init; }
 }
 
 /// <summary>A complete backup.</summary>
@@ -108,6 +112,9 @@ public enum VolumeOperationKind
 
     /// <summary>Convert its database for another major version.</summary>
     Upgrade,
+
+    /// <summary>Open its database as it was at a time, beside the running one.</summary>
+    Open,
 }
 
 /// <summary>Work of the leader on a volume.</summary>

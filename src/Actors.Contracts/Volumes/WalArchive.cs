@@ -1,4 +1,6 @@
+using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -19,7 +21,17 @@ public sealed record WalArchive
 
     /// <summary>When it was last found that segments after a backup are missing, or null.</summary>
     public DateTimeOffset? GapFoundAt { get; init; }
+
+    /// <summary>The moves and takeovers through which the log continues, the oldest first; or null for none.</summary>
+    [Feature(DatabaseSetup.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public EquatableList<WalLink>? Links { get; init; }
 }
+
+/// <summary>Says that one generation of a volume continues the log of another.</summary>
+/// <param name="From">The earlier generation.</param>
+/// <param name="To">The later one.</param>
+/// <param name="At">When it took over.</param>
+public sealed record WalLink(long From, long To, DateTimeOffset At);
 
 /// <summary>Segments that follow each other without a gap.</summary>
 /// <param name="Line">Names one history: the volume's generation, the database system and its timeline, with dashes between them.</param>

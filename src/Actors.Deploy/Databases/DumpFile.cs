@@ -56,6 +56,12 @@ public sealed partial record DumpFile(string Path, string Name, bool IsArchive, 
             await target.WriteAsync(Encoding.UTF8.GetBytes($"\n;\n\\echo {PostgresCommands.Loaded}\n"), cancellation).ConfigureAwait(false);
     }
 
+    /// <summary>The roles that a line of a dump names as owners or in grants.</summary>
+    public static IEnumerable<string> RolesOf(string line) =>
+        from role in RoleOfStatement().Match(line).Groups["role"].Captures.Select(found => found.Value)
+        where role != "PUBLIC"
+        select role[0] == '"' ? role[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal) : role.ToLowerInvariant();
+
     private static Stream Open(string path)
     {
         var file = File.OpenRead(path);
@@ -103,8 +109,7 @@ public sealed partial record DumpFile(string Path, string Name, bool IsArchive, 
                 throw new DeployException($"{name} changes to other databases. Make a dump of one database: pg_dump -Fc -f <file> <database>");
             isOpen = line == Header || (isOpen && line != Trailer);
             isInRows = line.StartsWith("COPY ", StringComparison.Ordinal) && line.EndsWith(" FROM stdin;", StringComparison.Ordinal);
-            foreach (var role in RoleOfStatement().Match(line).Groups["role"].Captures.Select(found => found.Value).Where(found => found != "PUBLIC"))
-                roles.Add(role[0] == '"' ? role[1..^1].Replace("\"\"", "\"", StringComparison.Ordinal) : role.ToLowerInvariant());
+            roles.UnionWith(RolesOf(line));
         }
 
         if (!hasContent) throw new DeployException($"{name} is empty.");

@@ -22,7 +22,7 @@ internal sealed class MajorUpgrade(DeployTarget target, IDeploymentUser user, Ap
     private static readonly TimeSpan LongestOutage = TimeSpan.FromMinutes(2);
 
     private readonly SchemaChange _migration = new(
-        string.Create(CultureInfo.InvariantCulture, $"{TimeProvider.System.GetUtcNow():yyyyMMddHHmmss}_{fit.Program.Replace(" ", "")}"),
+        string.Create(CultureInfo.InvariantCulture, $"{TimeProvider.System.GetUtcNow():yyyyMMddHHmmss}_{fit.Program.Split('(')[0].Replace(" ", "")}"),
         $"converts the files of {fit.Files}");
 
     private ApiVolumeStatus _volume = new();

@@ -9,16 +9,34 @@ public static partial class PostgresCommands
     /// <summary>The last line of a load that has read all of its input.</summary>
     public const string Loaded = "actors: loaded";
 
+    /// <summary>For <see cref="Create"/>, if the replaced database cannot tell how it was made.</summary>
+    public const string PlainCreation = "CREATE DATABASE :\"name\" TEMPLATE template0;";
+
+    // The owner of the database may use what the new roles own. In the schema public, the dump's own statements may need that owner.
     private const string CreateScript = """
-        name=$1; shift
-        sql -d template1 -v name="$name" <<'SQL'
-        CREATE DATABASE :"name" TEMPLATE template0;
+        export PGCLIENTENCODING=UTF8
+        name=$1 replaced=$2; shift 2
+        sql -d template1 -v name="$name"
+        sql -d template1 -v name="$name" -v replaced="$replaced" <<'SQL'
+        SELECT format('ALTER DATABASE %I OWNER TO %s', :'name', datdba::regrole) FROM pg_database WHERE datname = :'replaced' \gexec
         SQL
         for role; do
-          sql -d template1 -v role="$role" <<'SQL'
-        SELECT format('CREATE ROLE %I', :'role') WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
+          sql -d template1 -v role="$role" -v name="$name" <<'SQL'
+        SELECT format('CREATE ROLE %I ROLE %s', :'role', datdba::regrole) FROM pg_database
+        WHERE datname = :'name' AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
         SQL
         done
+        """;
+
+    private const string DescribeScript = """
+        PGCLIENTENCODING=UTF8 sql -d template1 -v name="$1" <<'SQL'
+        SELECT 'role', rolname FROM pg_roles;
+        SELECT CASE WHEN rolsuper THEN 'superuser' ELSE 'user' END, rolname FROM pg_roles WHERE rolcanlogin;
+        SELECT 'slot', slot_name FROM pg_replication_slots WHERE database = :'name';
+        SELECT 'cron' FROM pg_settings WHERE name = 'cron.database_name' AND setting = :'name';
+        SELECT 'invalid' FROM pg_database WHERE datname = :'name' AND datconnlimit = -2;
+        SELECT 'load', datname FROM pg_database WHERE datname ~ '_load_[0-9]{14}$|^contrib_regression$';
+        SQL
         """;
 
     // A program may connect again just before the rename, which then fails and changes nothing.
@@ -46,6 +64,10 @@ public static partial class PostgresCommands
     public static IReadOnlyList<string> List { get; } =
         PostgresTasks.Command("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
 
+    /// <summary>Reads an archive, and prints its statements without the rows. Before version 12, "-" was a file.</summary>
+    public static IReadOnlyList<string> ReadSchema { get; } =
+        ["sh", "-c", "case $(pg_restore -V) in *') 9.'* | *') 1'[01].*) pg_restore -s -C ;; *) pg_restore -s -C -f - ;; esac"];
+
     // Through the variable, a name with "=" is not taken for a connection string.
     public static IReadOnlyList<string> Shell(string database, IEnumerable<string> arguments) =>
         PostgresTasks.Command("export PGDATABASE=\"$1\"; shift; exec psql \"$@\"", [database, .. arguments]);
@@ -55,14 +77,25 @@ public static partial class PostgresCommands
 
     public static IReadOnlyList<string> Dump(string database) => PostgresTasks.Command("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
 
-    /// <summary>Creates an empty database, and the roles that the server lacks. They cannot log in.</summary>
-    public static IReadOnlyList<string> Create(string database, IEnumerable<string> roles) => PostgresTasks.Command(CreateScript, [database, .. roles]);
+    /// <summary>Prints lines with a kind of fact and a name, such as <c>role|app</c>, about the server and one of its databases.</summary>
+    public static IReadOnlyList<string> DescribeServer(string database) => PostgresTasks.Command(DescribeScript, database);
+
+    /// <summary>Prints the <see cref="DatabaseProperties"/> of a database.</summary>
+    public static IReadOnlyList<string> DumpProperties(string database) => PostgresTasks.Command("PGDATABASE=\"$1\" pg_dump -w -s -C -E UTF8 -N '*'", database);
+
+    /// <summary>Reads <see cref="DatabaseProperties.Creation"/>, and also creates roles that cannot log in.</summary>
+    public static IReadOnlyList<string> Create(string database, string replaced, IEnumerable<string> roles) =>
+        PostgresTasks.Command(CreateScript, [database, replaced, .. roles]);
+
+    /// <summary>Reads <see cref="DatabaseProperties.Changes"/>, and prints the errors of those that fail.</summary>
+    public static IReadOnlyList<string> Change(string database) => PostgresTasks.Command(
+        "PGCLIENTENCODING=UTF8 PGOPTIONS='-c client_min_messages=error' sql -d template1 -v name=\"$1\" -v ON_ERROR_STOP=0 2>&1", database);
 
     /// <summary>Reads SQL. The caller appends a line that prints <see cref="Loaded"/>, because <c>psql</c> ends with 0 if its input breaks off.</summary>
     public static IReadOnlyList<string> LoadText(string database) => PostgresTasks.Command("export PGDATABASE=\"$1\"; sql -o /dev/null", database);
 
-    public static IReadOnlyList<string> LoadArchive(string database) =>
-        PostgresTasks.Command($"PGDATABASE=\"$1\" pg_restore -w -d '' --exit-on-error --no-owner --no-acl; echo '{Loaded}'", database);
+    public static IReadOnlyList<string> LoadArchive(string database, bool keepsRights) => PostgresTasks.Command(
+        $"PGDATABASE=\"$1\" LC_MESSAGES=C pg_restore -w -d '' --exit-on-error $2; echo '{Loaded}'", database, keepsRights ? "" : "--no-owner --no-acl");
 
     public static IReadOnlyList<string> Analyze(string database) => PostgresTasks.Command("export PGDATABASE=\"$1\"; sql -c ANALYZE", database);
 

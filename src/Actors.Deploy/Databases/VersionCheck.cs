@@ -17,20 +17,22 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
     public async Task<MajorUpgrade?> RunAsync(Job job, ApiPlan changes)
     {
         var chosen = FindChosen(job);
-        var starting = job with { TaskGroups = [.. job.TaskGroups.Where(group => Starts(changes, group))] };
+        var starting = job with { TaskGroups = [.. job.TaskGroups.Where(group => group.Name == chosen?.Group || Starts(changes, group))] };
         MajorUpgrade? upgrade = null;
         foreach (var database in JobSchema.DatabasesOf(starting).Any() ? await AskAsync(starting).ConfigureAwait(false) : [])
         {
-            if (!database.Opens && database.Volume == chosen?.Volume)
+            if ((!database.Opens || database.SortsDifferently) && database.Volume == chosen?.Volume)
                 upgrade = new MajorUpgrade(target, user, database, job);
             else if (!database.Opens && target.Options.Forces != true)
                 throw new DeployException(DescribeRefusal(database));
+            else if (database.SortsDifferently)
+                user.ShowNote($"{database.Image} sorts text differently than the indexes of {database.Task}. Convert its files: {CommandFor(database)}");
             if (database is { Opens: true, IsPinned: false })
                 user.ShowNote($"{database.Image} may become a version that cannot open the files of {database.Task}. Name {database.Program} in its tag.");
         }
 
         if (chosen is not null && upgrade is null)
-            user.ShowNote($"The files of {chosen.Task.Name} are not upgraded, because no other major version was found.");
+            user.ShowNote($"The files of {chosen.Task.Name} are not upgraded, because no other major version or sort order was found.");
         return upgrade;
     }
 
@@ -58,14 +60,22 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
         }
     }
 
+    private string CommandFor(ApiDatabaseFit database) => target.Options.Forces is null
+        ? $"{DeployOptions.UpgradeVariable}={database.Task} {target.Options.Command}"
+        : $"{target.Options.Command} -upgrade {database.Task}";
+
     private string DescribeRefusal(ApiDatabaseFit database)
     {
         var before = target.JobBefore?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == database.Task);
         var earlier = before?.Config.GetValueOrDefault("image")?.AsString() ?? database.Image;
         var images = earlier == database.Image ? database.Image : $"{earlier} → {database.Image}";
-        var command = target.Options.Forces is null
-            ? $"{DeployOptions.UpgradeVariable}={database.Task} {target.Options.Command}"
-            : $"{target.Options.Command} -upgrade {database.Task}";
+        var command = CommandFor(database);
+        if (database.SortsDifferently)
+        {
+            return $"{database.Task} ({images}) would run {database.Program}, which sorts text differently than {database.Files}. That would damage the "
+                + $"indexes in volume {database.Volume}. Nothing was changed. Keep the earlier image, or convert the files: {command}";
+        }
+
         var way = database.Files.StartsWith(DatabaseVersion.Postgres, StringComparison.Ordinal)
             ? $"or convert its files: {command}"
             : "or add a service with the new image, and copy the rows with a dump.";

@@ -83,6 +83,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         foreach (var note in await _target.Secrets.ReviewAsync(release, _target.JobBefore).ConfigureAwait(false))
             user.ShowNote(note);
+        var created = volumes.SelectMany(set => set.Missing).Select(volume => volume.Name);
+        foreach (var note in InitScripts.DescribeIgnored(release.Document.Job, _target.JobBefore, created.Contains))
+            user.ShowNote(note);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
         job = await _target.Volumes.GuardDataAsync(job, _guard.Known, user).ConfigureAwait(false);

@@ -147,7 +147,9 @@ internal sealed class ContainerExec : IDriverExec
                 inspected = await _engine.Exec.InspectContainerExecAsync(_id, CancellationToken.None).ConfigureAwait(false);
             }
 
-            if (inspected is { Running: true, Pid: > 1 } && ProcessTable.IsInGroup((int)inspected.Pid, inspected.ContainerID)) Libc.Kill((int)inspected.Pid, 9);
+            if (inspected is not { Running: true, Pid: > 1 } || !ProcessTable.IsInGroup((int)inspected.Pid, inspected.ContainerID)) return;
+            var container = await _engine.Containers.InspectContainerAsync(inspected.ContainerID, CancellationToken.None).ConfigureAwait(false);
+            await CommandProcesses.KillAsync((int)inspected.Pid, (int)container.State!.Pid, _time).ConfigureAwait(false);
         }
         catch (Exception e) when (e is DockerApiException || EngineErrors.IsOutage(e))
         {

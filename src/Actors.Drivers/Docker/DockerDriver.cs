@@ -107,7 +107,9 @@ public sealed partial class DockerDriver : ITaskDriver
             // The engine may have created or started the container even though the call failed.
             if (created is null) await RemoveAsync(container.Name!, CancellationToken.None).ConfigureAwait(false);
             else await RemoveWhenEngineAnswersAsync(created, events).ConfigureAwait(false);
-            throw;
+            if (container.HostConfig!.Init != true || _lacksInit || !IsMissingInit(e)) throw;
+            _lacksInit = true;
+            return await StartAsync(task, events, cancellationToken).ConfigureAwait(false);
         }
 
         return Attach(task, created, ContainerSight.Watched, container, events);

@@ -78,11 +78,17 @@ public sealed class PodmanDriver : ITaskDriver, ILeftovers, IImageDriver
 
     public ValueTask DisposeAsync() => _engine.DisposeAsync();
 
-    Task<IReadOnlyList<string>> IImageDriver.PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
+    Task<ImageFacts?> IImageDriver.PullAsync(TaskConfig task, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
         ((IImageDriver)_engine).PullAsync(Translate(task), events, cancellationToken);
 
     Task<IDriverExec> IImageDriver.RunAsync(TaskConfig task, ImageScript script, IProgress<DriverEvent> events, CancellationToken cancellationToken) =>
         ((IImageDriver)_engine).RunAsync(Translate(task), script, events, cancellationToken);
+
+    Task<ImageFacts?> IImageDriver.DescribeImageAsync(IDriverTask task, CancellationToken cancellationToken) =>
+        ((IImageDriver)_engine).DescribeImageAsync(task, cancellationToken);
+
+    Task<IDriverExec> IImageDriver.ExecInScriptAsync(string name, ExecRequest request, CancellationToken cancellationToken) =>
+        ((IImageDriver)_engine).ExecInScriptAsync(name, request, cancellationToken);
 
     Task IImageDriver.EndScriptAsync(string name, CancellationToken cancellationToken) => ((IImageDriver)_engine).EndScriptAsync(name, cancellationToken);
 

@@ -53,7 +53,12 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
 
         return new ChangePlan(new RefreshOrder(restores, renames))
         {
-            Lines = [.. pairs.Select(pair => ("Data", $"{pair.From} → {pair.To}"))],
+            Lines =
+            [
+                .. pairs.Select(pair => ("Data", $"{pair.From} → {pair.To}")),
+                .. PostgresServer.Of(job.Job).Where(server => targets.Contains(server.Volume))
+                    .Select(server => ("Logins", $"The roles of {server.Task.Name} keep their passwords. Roles that only the source has get none.")),
+            ],
             Rights =
             [
                 Requirement.InNamespace(source.Id.Namespace, Capabilities.HostVolumeWrite),

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json.Serialization;
+using Actors.Contracts;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Contracts.Volumes;
@@ -158,6 +159,10 @@ public sealed class UndoPlan
 
     private static string NameOf(JobTask task) => (task.Config.GetValueOrDefault("image")?.AsString() ?? "").Split('@')[0];
 
+    // The node guards the sort order of PostgreSQL. Other databases cannot always return to an earlier patch.
+    private static bool HaveSameFormat(string image, string other) => image == other
+        || (DatabaseVersion.OfTag(image) is { Product: DatabaseVersion.Postgres } version && version == DatabaseVersion.OfTag(other));
+
     private static string KeysOf(IEnumerable<SecretValues> all) => string.Join(", ", all.SelectMany(values => values.Items.Keys).Distinct());
 
     private HostVolume? VolumeOf(DataMark mark) => _state.Operator.HostVolumes.GetValueOrDefault(mark.VolumeId);
@@ -199,7 +204,8 @@ public sealed class UndoPlan
         var changes =
             from now in JobSchema.DatabasesOf(_job.Job)
             join before in JobSchema.DatabasesOf(Target!) on now.Volume equals before.Volume
-            where NameOf(now.Task) != NameOf(before.Task) && !(choice.Data == DataChoice.Return && Marks.Any(mark => mark.Volume == now.Volume))
+            where !HaveSameFormat(NameOf(now.Task), NameOf(before.Task))
+            where !(choice.Data == DataChoice.Return && Marks.Any(mark => mark.Volume == now.Volume))
             select $"Version {Release.Version} changed the image of {now.Task.Name} from {NameOf(before.Task)} to {NameOf(now.Task)}, and the earlier "
                 + "one may not open its files. Deploy the earlier code with the present image instead";
         return changes.FirstOrDefault();

@@ -54,7 +54,7 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
             ChangeId = ChangeId,
         };
 
-        var (planned, problem) = CopyGeneration is null ? WithBackups(volume, members, operation, now) : WithCopies(region, volume, members, operation);
+        var (planned, problem) = CopyGeneration is null ? WithBackups(region, volume, members, operation, now) : WithCopies(region, volume, members, operation);
         if (planned.Count == 0) return ([], problem);
         foreach (var member in planned)
         {
@@ -92,9 +92,9 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
     }
 
     private (IReadOnlyList<HostVolume> Volumes, string Problem) WithBackups(
-        HostVolume volume, IReadOnlyList<HostVolume> members, VolumeOperation operation, DateTimeOffset now)
+        RegionState region, HostVolume volume, IReadOnlyList<HostVolume> members, VolumeOperation operation, DateTimeOffset now)
     {
-        if (To is not ("" or Latest)) return WithTime(volume, operation, now);
+        if (To is not ("" or Latest)) return WithTime(region, volume, operation, now);
         var replaysAll = To == Latest || Kind == VolumeOperationKind.Verify || (operation.IsMachineOff && At.Length == 0 && Source is null);
         var planned = new List<HostVolume>();
         var chosen = Kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify ? FindBackup(Source ?? volume, now) : null;
@@ -109,16 +109,15 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
         return (planned, "");
     }
 
-    private (IReadOnlyList<HostVolume> Volumes, string Problem) WithTime(HostVolume volume, VolumeOperation operation, DateTimeOffset now)
+    private (IReadOnlyList<HostVolume> Volumes, string Problem) WithTime(RegionState region, HostVolume volume, VolumeOperation operation, DateTimeOffset now)
     {
         var source = Source ?? volume;
         var reading = TimeReader.Read(To, now, TimeZoneInfo.Utc);
         if (reading.Time is not { } to) return ([], $"Cannot read the time: {reading.Problem}");
         if (to > now) return ([], $"Expected a past time, but found {VolumeTexts.Time(to, null)}. It is now {VolumeTexts.Time(now, null)}");
-        if (source.BaseFor(to) is { } backup) return ([volume.With(operation with { Backup = backup, Replay = new WalReplay(to) })], "");
-        return source.RestorableTimes() is [var first, ..]
-            ? ([], $"Volume {source.Name} can be restored to times from {VolumeTexts.Time(first.From, now)} on. For earlier backups, use -at")
-            : ([], $"Volume {source.Name} has no backup with an archive of PostgreSQL. Choose a backup with -at");
+        var canFlush = region.NodeOf(source) is { Status: NodeStatus.Ready } && region.IsCollected(source) && region.ClaimsOf(source).Any();
+        if (ArchiveRules.WhyNotRestorable(source, to, canFlush) is { } problem) return ([], problem);
+        return ([volume.With(operation with { Backup = source.BaseFor(to), Replay = new WalReplay(to) })], "");
     }
 
     /// <param name="needed">The volumes that must have a copy too. Other companions are restored if they have one.</param>

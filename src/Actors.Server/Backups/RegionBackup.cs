@@ -33,10 +33,10 @@ internal sealed class RegionBackup(
     /// <summary>A new region with the same name and target has another key, and so leaves this repository alone.</summary>
     public static string RepositoryOf(Keyring keyring, string region) => $"regions/{Convert.ToHexStringLower(keyring.Derive($"backups of {region}"))[..16]}/";
 
-    /// <summary>Changes with each backup of a volume, which a recovery finds through the saved state.</summary>
+    /// <summary>Changes with each backup of a volume and each move of an archive, which a recovery finds through the saved state.</summary>
     public static string ContentOf(RegionState state)
     {
-        var backups = string.Concat(state.Operator.HostVolumes.Values.Select(volume => volume.LastBackup()?.Id));
+        var backups = string.Concat(state.Operator.HostVolumes.Values.Select(volume => $"{volume.LastBackup()?.Id}{volume.Data?.Archive?.Links?[^1].To}"));
         return Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(backups)));
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Images;
@@ -6,6 +7,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes;
 
@@ -13,7 +15,11 @@ namespace Actors.Server.Volumes;
 /// <param name="Files">Such as <c>PostgreSQL 16</c>.</param>
 /// <param name="Program">What the image has, likewise.</param>
 /// <param name="IsPinned">The name of the image says which format it has.</param>
-public sealed record DatabaseFit(string Task, string Volume, string Files, string Image, string Program, bool Opens, bool IsPinned);
+public sealed record DatabaseFit(string Task, string Volume, string Files, string Image, string Program, bool Opens, bool IsPinned)
+{
+    /// <summary>The major version is the same, but the indexes have another sort order than the image. If it still opens them, that is known already.</summary>
+    public bool SortsDifferently { get; init; }
+}
 
 /// <summary>Asks the nodes whether the databases of a job's next version can open the files that their volumes have.</summary>
 public static class DatabaseCheck
@@ -31,44 +37,64 @@ public static class DatabaseCheck
         return [.. (await Task.WhenAll(checks).ConfigureAwait(false)).OfType<DatabaseFit>()];
     }
 
+    /// <summary>Stores what the database of a volume has last told its node.</summary>
+    internal static async Task RecordAsync(VolumeServices services, HostVolume volume, CancellationToken cancellationToken)
+    {
+        var answer = await TryAskAsync(services.Region, VolumeMethods.DescribeSetup, new VolumeWork([volume]), cancellationToken).ConfigureAwait(false);
+        if (answer.Length == 0 || JsonSerializer.Deserialize(answer, StreamJson.Default.DatabaseSetup) is not { } setup) return;
+        await services.Records.UpdateAsync(volume, known => SetupRules.With(known, setup, services.Time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
+    }
+
     private static bool UpgradesItself(JobTask task) => ImagePulls.ImageOf(task).Contains("pgautoupgrade", StringComparison.Ordinal);
 
     private static async Task<DatabaseFit?> CheckAsync(
         IRegion region, JobId id, string group, JobTask task, HostVolume volume, CancellationToken cancellationToken)
     {
         if (!NodeId.TryParse(volume.NodeId, out var node)) return null;
-        var files = await DescribeAsync(region, node, volume, cancellationToken).ConfigureAwait(false);
+        var described = await TryAskAsync(region, VolumeMethods.Describe, new VolumeWork([volume]), cancellationToken).ConfigureAwait(false);
+        var files = described.Split('\n').Select(DatabaseVersion.Parse).OfType<DatabaseVersion>().ToList();
         if (files.Count == 0) return null;
 
         var image = ImagePulls.ImageOf(task);
         var named = DatabaseVersion.OfTag(image);
-
-        // A name such as postgres:17 keeps its format, so the deployment changes nothing about this.
         var job = region.State.FindJob(id)?.Job;
         var present = job?.GroupNamed(group)?.Tasks.FirstOrDefault(other => other.Name == task.Name);
-        if (named is not null && present is not null && ImagePulls.ImageOf(present) == image) return null;
-        var program = named;
-        if (program is null && present is not null)
-            program = await region.PullImageAsync(node, region.DescribeTask(job!, group, task), cancellationToken).ConfigureAwait(false);
+        var next = present is null ? null : region.DescribeTask(job!, group, task);
+        var program = named ?? (next is null ? null : await region.PullImageAsync(node, next, cancellationToken).ConfigureAwait(false));
         if (program is null) return null;
 
         // After an upgrade by hand, the files of the version before may still be there.
         var opened = files.Find(program.Opens);
         var isPinned = named is not null || image.Contains('@', StringComparison.Ordinal);
-        return new DatabaseFit(task.Name, volume.Name, $"{opened ?? files[0]}", image, $"{program}", opened is not null, isPinned);
+        var fit = new DatabaseFit(task.Name, volume.Name, $"{opened ?? files[0]}", image, $"{program}", opened is not null, isPinned);
+        if (fit.Opens && next is not null) fit = await CompareOrdersAsync(region, volume, next, fit, cancellationToken).ConfigureAwait(false);
+
+        // A name such as postgres:17 keeps its format, so the deployment changes nothing about that.
+        var isUnchanged = named is not null && present is not null && ImagePulls.ImageOf(present) == image;
+        return isUnchanged && !fit.SortsDifferently ? null : fit;
     }
 
-    private static async Task<List<DatabaseVersion>> DescribeAsync(IRegion region, NodeId node, HostVolume volume, CancellationToken cancellationToken)
+    private static async Task<DatabaseFit> CompareOrdersAsync(
+        IRegion region, HostVolume volume, PullArguments next, DatabaseFit fit, CancellationToken cancellationToken)
+    {
+        if (!region.State.NodeOf(volume).AsksDatabases()) return fit;
+        var work = new VolumeWork([volume]) { Server = next };
+        var answer = await TryAskAsync(region, VolumeMethods.CompareSortOrder, work, cancellationToken).ConfigureAwait(false);
+        var setup = volume.Data?.Setup;
+        if (answer.Split('\n') is not [var own, var other]) return fit with { SortsDifferently = setup?.HasStaleIndexes == true };
+        return fit with { Files = $"{fit.Files} ({own})", Program = $"{fit.Program} ({other})", Opens = setup?.RefusedSortOrder == other, SortsDifferently = true };
+    }
+
+    /// <returns>The answer of the volume's node, or "" if that is away or of an earlier release.</returns>
+    private static async Task<string> TryAskAsync(IRegion region, string method, VolumeWork work, CancellationToken cancellationToken)
     {
         try
         {
-            var answer = await region.AskAsync(node, VolumeMethods.Describe, new VolumeWork([volume]), cancellationToken).ConfigureAwait(false);
-            return [.. Encoding.UTF8.GetString(answer).Split('\n').Select(DatabaseVersion.Parse).OfType<DatabaseVersion>()];
+            return Encoding.UTF8.GetString(await region.AskAsync(NodeId.Parse(work.Volumes[0].NodeId), method, work, cancellationToken).ConfigureAwait(false));
         }
         catch (Exception e) when (e is ClientCallException or ClientUnreachableException or OperationCanceledException)
         {
-            // The node is away, or of an earlier release.
-            return [];
+            return "";
         }
     }
 }

@@ -7,6 +7,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Serialization;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes;
 
@@ -27,6 +28,8 @@ public static class ImagePulls
     }
 
     internal static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
+
+    internal static PullArguments DescribeTask(this IRegion region, VolumeServer server) => region.DescribeTask(server.Job, server.Group, server.Task);
 
     internal static PullArguments DescribeTask(this IRegion region, Job job, string group, JobTask task) =>
         new(JsonSerializer.Serialize(job, ContractsJson.Default.Job), group, JsonSerializer.Serialize(task, JobJson.Default.JobTask), region.Name);

@@ -42,7 +42,7 @@ internal sealed partial class OperationRun
         var volume = _volumes[0];
         var server = _region.State.ServerOf(volume) ?? throw new VolumeException($"The job of volume {volume.Name} was removed");
         var next = server.Task with { Config = server.Task.Config.SetItem("image", ConfigValue.Of(Operation.Upgrade!.Image)) };
-        var images = new ConversionImages(_region.DescribeTask(server.Job, server.Group, server.Task), _region.DescribeTask(server.Job, server.Group, next));
+        var images = new ConversionImages(_region.DescribeTask(server), _region.DescribeTask(server.Job, server.Group, next));
         await _region.PullImageAsync(Worker, images.After, cancellationToken).ConfigureAwait(false);
         var settings = volume.Backup is { } backup ? backup with { Before = [], After = [], Dump = [] } : null;
         return new VolumeWork([volume with { Backup = settings }]) { Images = images };

@@ -54,7 +54,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             await (kind switch
             {
                 VolumeOperationKind.Backup => BackUpAsync(),
-                VolumeOperationKind.Verify => VerifyAsync(),
+                VolumeOperationKind.Verify or VolumeOperationKind.Open => RestoreTemporarilyAsync(),
                 VolumeOperationKind.Move => MoveAsync(),
                 VolumeOperationKind.Upgrade => isRehearsal ? RehearseAsync() : UpgradeAsync(),
                 _ => ReplaceAsync(),
@@ -169,10 +169,21 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         await restic.RunAsync(left.Count > 0 ? ["forget", "--prune", "--", .. left] : ["prune"], cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task VerifyAsync()
+    // A verification that has given way to another operation leaves no failure in the log.
+    private async Task RestoreTemporarilyAsync()
     {
-        await StageBackupsAsync().ConfigureAwait(false);
-        await _region.AskAsync(Worker, VolumeMethods.Discard, new VolumeWork(_volumes), cancellationToken).ConfigureAwait(false);
+        try
+        {
+            await StageBackupsAsync().ConfigureAwait(false);
+            if (Operation.Kind == VolumeOperationKind.Open) await AskWithServerAsync(VolumeMethods.OpenPast).ConfigureAwait(false);
+        }
+        finally
+        {
+            using var deadline = new CancellationTokenSource(CleanWithin, services.Time);
+            Task discarding = _region.AskAsync(Worker, VolumeMethods.Discard, new VolumeWork(_volumes), deadline.Token);
+            await discarding.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
         await ChangeAsync((_, volume, _) => volume.End(null, Now)).ConfigureAwait(false);
     }
 
@@ -180,6 +191,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
     private async Task ReplaceAsync()
     {
         if (Operation.Backup is not null) await StageBackupsAsync().ConfigureAwait(false);
+        if (ReplacesOtherDatabase(_region.State)) await AskWithServerAsync(VolumeMethods.ReplaceLogins).ConfigureAwait(false);
         foreach (var volume in _volumes)
         {
             if (volume.Data!.Operation!.CopyGeneration is not { } copy) continue;
@@ -189,6 +201,15 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         if (Operation.IsHeld) await WaitWhileHeldAsync().ConfigureAwait(false);
         await StopWritersAsync().ConfigureAwait(false);
         await SwitchAsync().ConfigureAwait(false);
+    }
+
+    private bool ReplacesOtherDatabase(RegionState state) => Operation.SourceId is not null && Worker == Source
+        && state.FindNode(Worker).AsksDatabases() && state.StatusOf(_volumes[0]) == HostVolumes.Ready && state.ServerOf(_volumes[0]) is not null;
+
+    private Task<byte[]> AskWithServerAsync(string method)
+    {
+        var server = _region.State.ServerOf(_volumes[0]) ?? throw new VolumeException($"No job runs PostgreSQL on volume {Names}");
+        return _region.AskAsync(Worker, method, new VolumeWork(_volumes) { Server = _region.DescribeTask(server) }, cancellationToken);
     }
 
     private async Task StageBackupsAsync()
@@ -267,9 +288,12 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             await ((Task)services.Archiver.TryCollectAsync(volume, flushes: false, deadline.Token)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
-    private Task RecordSwitchAsync() => ChangeAsync((state, volume, operation) => VolumeDuties.Interruption(state, volume, operation) is { } problem
-        ? throw new VolumeException(problem)
-        : volume.Complete(state.FindNode(Worker)!, Now));
+    private Task RecordSwitchAsync() => ChangeAsync((state, volume, operation) =>
+    {
+        if (VolumeDuties.Interruption(state, volume, operation) is { } problem) throw new VolumeException(problem);
+        var switched = volume.Complete(state.FindNode(Worker)!, Now);
+        return operation.Kind == VolumeOperationKind.Move ? _region.ContinueArchive(volume, switched, Now) : switched;
+    });
 
     private Task<byte[]> AskWithRepositoriesAsync(string method) =>
         _region.AskAsync(Worker, method, new VolumeWork(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]), cancellationToken);

@@ -30,6 +30,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
     private long _followerHeard = services.Time.GetTimestamp();
     private DateTimeOffset _chooseAt;
     private DatabaseLayout? _layout;
+    private string? _output;
 
     private DateTimeOffset Now => _time.GetUtcNow();
 
@@ -83,7 +84,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
     {
         var password = Convert.ToHexStringLower(services.Keyring.Derive($"standby {volume.Id} {standby.Place?.Generation}"));
         var order = new StandbyOrder(standby, password) { IsIdle = state.IsIdle(volume) };
-        var leading = TryAskAsync(volume.NodeId, VolumeMethods.LeadStandby, volume, order, StreamJson.Default.PrimaryReport);
+        var leading = TryAskAsync(volume.NodeId, VolumeMethods.LeadStandby, volume, order with { Output = _output }, StreamJson.Default.PrimaryReport);
         var (follower, failure) = standby is { Place: { } place, Phase: not StandbyPhase.TakingOver }
             ? await TryAskAsync(
                 place.NodeId, VolumeMethods.FollowPrimary, volume, order with { Source = SourceOf(state, volume) }, StreamJson.Default.FollowerReport)
@@ -96,6 +97,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
         if (failure is not null) follower = new FollowerReport(standby.Epoch) { Problem = failure.Message.TrimEnd('.') };
         if (primary is not null) _primaryHeard = _time.GetTimestamp();
         if (follower is not null || standby.Place is null) _followerHeard = _time.GetTimestamp();
+        _output = follower?.Output;
         _layout = primary?.Layout ?? _layout;
         return new StandbyFacts
         {
@@ -119,7 +121,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
         from write in PostgresTasks.WritesOf(job.GroupNamed(claim.TaskGroup)!)
         where write.Request.Source == volume.Name
         from port in claim.Resources.Ports
-        where PostgresTasks.ListensOn(write.Task, port.Value, port.To)
+        where PostgresTasks.ListensOn(write.Task, _layout.Port, port.Value, port.To)
         select new StandbySource(_region.DescribeTask(job, claim.TaskGroup, write.Task), port.HostIp, port.Value, _layout)).FirstOrDefault();
 
     /// <returns>The report, or why the node refused; neither if it did not answer.</returns>
@@ -165,7 +167,8 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
         }
 
         var moved = await ChangeAsync(volume, (state, known) =>
-            state.FindNode(follower) is { } node ? Standbys.TakeOver(known, node, Guid.NewGuid(), Now) : null).ConfigureAwait(false);
+            state.FindNode(follower) is { } node ? _region.ContinueArchive(known, Standbys.TakeOver(known, node, Guid.NewGuid(), Now), Now) : null)
+            .ConfigureAwait(false);
         if (moved) services.Log.LogWarning("The standby of volume {Volume} has taken over from node {Node}", volume.Name, _region.State.NodeNameOf(volume));
         return moved;
     }

@@ -40,8 +40,15 @@ public static class VolumeCalls
         region.Supports(Standby.Feature) && region.Members.Count(server => server.Status != "left") >= Standbys.FewestServers;
 
     /// <inheritdoc cref="VolumeMethods.DetachStandby"/>
-    internal static Task DetachStandbyAsync(this IRegion region, HostVolume volume, StandbyPlace place, CancellationToken cancellationToken) => region.AskAsync(
-        NodeId.Parse(place.NodeId), VolumeMethods.DetachStandby, new VolumeWork([volume with { Generation = place.Generation }]), cancellationToken);
+    internal static Task DetachStandbyAsync(this IRegion region, HostVolume volume, StandbyPlace place, CancellationToken cancellationToken)
+    {
+        var work = new VolumeWork([volume with { Generation = place.Generation }]) { ArchivedSegment = volume.CurrentSpan()?.Last };
+        return region.AskAsync(NodeId.Parse(place.NodeId), VolumeMethods.DetachStandby, work, cancellationToken);
+    }
+
+    /// <summary>Lets the archive continue through a move or a takeover, if all servers can follow it.</summary>
+    internal static HostVolume ContinueArchive(this IRegion region, HostVolume before, HostVolume moved, DateTimeOffset now) =>
+        region.Supports(DatabaseSetup.Feature) ? ArchiveRules.Link(before, moved, now) : moved;
 
     /// <summary>Ends the input, and waits for the whole answer.</summary>
     public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken) =>

@@ -20,6 +20,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
     private const string RegionKey = "region";
     private const string AuditKey = "audit";
     private const string ArchiveKey = "archive ";
+    private const string SetupKey = "setup ";
 
     private static readonly TimeSpan Gather = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(5);
@@ -72,6 +73,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             LookAtRegion(state);
             if (services.Region.HasBackupTarget && services.Region.Supports(WalArchive.Feature)) LookAtArchives(state);
             if (services.Region.Supports(Standby.Feature)) LookAtStandbys(state);
+            if (services.Region.Supports(DatabaseSetup.Feature)) LookAtSetups(state);
         }
     }
 
@@ -83,6 +85,7 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
         { Key: AuditKey } or { Key: RegionKey, Problem: not null } => StepWithin,
         { Problem: not null } => LookInterval,
         _ when finished.Key.StartsWith(ArchiveKey, StringComparison.Ordinal) => LookInterval / 2,
+        _ when finished.Key.StartsWith(SetupKey, StringComparison.Ordinal) => LookInterval,
         _ => Gather,
     };
 
@@ -197,6 +200,15 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
             {
                 Start(key, $"archive the log of volume {volume.Name}", AuditInterval, token => services.Archiver.CollectAsync(volume, token));
             }
+        }
+    }
+
+    private void LookAtSetups(RegionState state)
+    {
+        foreach (var volume in state.Operator.HostVolumes.Values.Where(volume => !_resting.ContainsKey(SetupKey + volume.Id)))
+        {
+            if (state.NodeOf(volume).AsksDatabases() && state.StatusOf(volume) == HostVolumes.Ready && !state.IsIdle(volume))
+                Start(SetupKey + volume.Id, $"ask the database of volume {volume.Name}", StepWithin, token => DatabaseCheck.RecordAsync(services, volume, token));
         }
     }
 

@@ -31,6 +31,15 @@ public sealed class VolumeRecords(IRegion region, TimeProvider time)
         }
     }
 
+    /// <summary>Changes one volume after a regular look. Most looks change nothing, and must cost the other servers nothing.</summary>
+    internal async Task UpdateAsync(HostVolume volume, Func<HostVolume, HostVolume> change, CancellationToken cancellationToken)
+    {
+        if (Changed(region.State).Any()) await ChangeAsync(Changed, cancellationToken).ConfigureAwait(false);
+
+        IEnumerable<HostVolume> Changed(RegionState state) =>
+            state.Operator.HostVolumes.TryGetValue(volume.Id, out var known) && change(known) is var next && next != known ? [next] : [];
+    }
+
     /// <inheritdoc cref="AddHostVolume"/>
     /// <exception cref="VolumeException">The region refuses it.</exception>
     public Task AddAsync(HostVolume volume, CancellationToken cancellationToken) => SendAsync(context => new AddHostVolume(context, volume), cancellationToken);

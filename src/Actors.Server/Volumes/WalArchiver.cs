@@ -4,6 +4,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
@@ -16,13 +17,16 @@ namespace Actors.Server.Volumes;
 /// <summary>Brings the closed segments of a database's log from its node to the target, and from there to a node that restores it.</summary>
 internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupRepositories repositories, Keyring keyring, TimeProvider time)
 {
+    /// <summary>The segment with the time of a restore, and its neighbours.</summary>
+    private const int MostPreviews = 3;
+
     private const string IsOff = "Its task does not archive. Deploy it with pbm up, on a node of this release, and with postgres as its command";
 
     /// <summary>Stores all segments that wait on the volume's node, and records how that went.</summary>
     public async Task CollectAsync(HostVolume volume, CancellationToken cancellationToken)
     {
         var problem = await TryCollectAsync(volume, flushes: false, cancellationToken).ConfigureAwait(false);
-        await ChangeAsync(volume, known => ArchiveRules.WithProblem(known, problem, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
+        await records.UpdateAsync(volume, known => ArchiveRules.WithProblem(known, problem, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
     }
 
     /// <param name="volume">Its generation and its node may be earlier ones.</param>
@@ -63,7 +67,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
             .ToLookup(file => mayDelete && ArchiveRules.IsExpired(volume, file.Segment, now));
         foreach (var expired in files[true].OrderBy(file => file.Segment.ClosedAt))
             await repositories.Store.DeleteAsync(FolderOf(volume) + expired.Name, cancellationToken).ConfigureAwait(false);
-        await ChangeAsync(volume, Compare, cancellationToken).ConfigureAwait(false);
+        await records.UpdateAsync(volume, Compare, cancellationToken).ConfigureAwait(false);
 
         HostVolume Compare(HostVolume known)
         {
@@ -78,13 +82,13 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
     public async Task<IReadOnlyList<WalFile>> SelectAsync(HostVolume source, VolumeOperation operation, CancellationToken cancellationToken)
     {
         var start = operation.Backup!.Wal!;
-        if (operation is { Kind: VolumeOperationKind.Restore, IsMachineOff: false } && WalSegment.IsOfGeneration(start.Line, source.Generation))
+        if (region.State.NodeOf(source) is { Status: NodeStatus.Ready } && source.GoesOnFrom(start))
             await TryCollectAsync(source, flushes: true, cancellationToken).ConfigureAwait(false);
 
         // The recovery of a region must go on without a person. The alert tells of the gap.
         var stopsAtGap = operation is { IsAutomatic: true, Kind: VolumeOperationKind.Restore };
         var files = (await ListAsync(source, cancellationToken).ConfigureAwait(false)).ToLookup(file => file.Segment);
-        var (segments, problem) = ArchiveRules.Select(files.Select(same => same.Key), start, operation.Replay!.To, stopsAtGap);
+        var (segments, problem) = ArchiveRules.Select(source, files.Select(same => same.Key), start, operation.Replay!.To, stopsAtGap);
         return problem is null ? [.. segments.Select(segment => files[segment].First())] : throw new VolumeException(problem);
     }
 
@@ -94,10 +98,15 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
     {
         var server = region.State.ServerOf(source)
             ?? throw new VolumeException($"No job runs PostgreSQL on volume {source.Name}, so no image can read its archive. Deploy it, or use -at");
-        var delivery = new WalDelivery(region.DescribeTask(server.Job, server.Group, server.Task), server.Folder, files.Count);
+        var operation = volume.Data!.Operation!;
+        var delivery = new WalDelivery(region.DescribeTask(server), server.Folder, files.Count)
+        {
+            Previews = operation.Replay!.To is not null && region.State.FindNode(node).AsksDatabases() ? Math.Min(files.Count, MostPreviews) : 0,
+            IsOfLaterGeneration = files[0].Segment.Line != operation.Backup!.Wal!.Line,
+        };
         await using var call = await region.OpenAsync(node, VolumeMethods.Replay, new VolumeWork([volume]) { Delivery = delivery }, cancellationToken)
             .ConfigureAwait(false);
-        foreach (var file in files)
+        foreach (var file in files.TakeLast(delivery.Previews).Concat(files))
         {
             var gzipped = file.Open(keyring, await ReadAsync(source, file, cancellationToken).ConfigureAwait(false));
             if (!await TrySendAsync(call, gzipped, cancellationToken).ConfigureAwait(false)) break;
@@ -145,7 +154,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         await keyring.CheckMasterAsync(region, cancellationToken).ConfigureAwait(false);
         var (file, content) = WalFile.Seal(keyring, segment, gzipped.Span);
         await repositories.Store.SaveAsync(FolderOf(volume) + file.Name, new MemoryStream(content), cancellationToken).ConfigureAwait(false);
-        await ChangeAsync(volume, known => ArchiveRules.Add(known, file.Segment, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
+        await records.UpdateAsync(volume, known => ArchiveRules.Add(known, file.Segment, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
     }
 
     private async Task<IEnumerable<WalFile>> ListAsync(HostVolume volume, CancellationToken cancellationToken) =>
@@ -160,14 +169,5 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         var bytes = new byte[Math.Min(part.Length, DirectoryStore.MaxFileBytes)];
         await content.ReadExactlyAsync(bytes, cancellationToken).ConfigureAwait(false);
         return bytes;
-    }
-
-    // Most looks change nothing, and must cost the other servers nothing.
-    private async Task ChangeAsync(HostVolume volume, Func<HostVolume, HostVolume> change, CancellationToken cancellationToken)
-    {
-        if (Changed(region.State).Any()) await records.ChangeAsync(Changed, cancellationToken).ConfigureAwait(false);
-
-        IEnumerable<HostVolume> Changed(State.RegionState state) =>
-            state.Operator.HostVolumes.TryGetValue(volume.Id, out var known) && change(known) is var next && next != known ? [next] : [];
     }
 }

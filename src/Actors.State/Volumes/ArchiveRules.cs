@@ -37,9 +37,23 @@ public static class ArchiveRules
 
     /// <summary>The span with the newest segment of the volume's present data, or null.</summary>
     public static WalSpan? CurrentSpan(this HostVolume volume) =>
-        volume.Data?.Archive?.Spans.LastOrDefault(span => WalSegment.IsOfGeneration(span.Line, volume.Generation));
+        volume.WholeSpans().LastOrDefault(span => WalSegment.IsOfGeneration(span.Line, volume.Generation));
 
-    /// <summary>Whether the archive goes on, but no backup leads into it: after the first segment, a restore, a move or a gap.</summary>
+    /// <summary>Whether the volume's present data goes on from a backup, perhaps through moves and takeovers.</summary>
+    public static bool GoesOnFrom(this HostVolume volume, WalBase start) => WalSegment.IsOfGeneration(volume.LatestLine(start.Line), volume.Generation);
+
+    /// <summary>The span into which a backup leads, or null.</summary>
+    public static WalSpan? SpanAfter(this HostVolume volume, WalBase start) => volume.WholeSpans().FirstOrDefault(span => volume.Continues(span, start));
+
+    /// <summary>Notes that a move or a takeover has left the log of a volume as it was.</summary>
+    public static HostVolume Link(HostVolume before, HostVolume after, DateTimeOffset now)
+    {
+        if (before.CurrentSpan() is null) return after;
+        var archive = after.Data!.Archive!;
+        return With(after, archive with { Links = [.. archive.Links ?? [], new WalLink(before.Generation, after.Generation, now)] });
+    }
+
+    /// <summary>Whether the archive goes on, but no backup leads into it: after the first segment, a restore or a gap.</summary>
     public static bool LacksBase(this HostVolume volume)
     {
         if (volume.CurrentSpan() is not { } span) return false;
@@ -47,14 +61,14 @@ public static class ArchiveRules
 
         // A dump is no base, and neither is a database whose files are in several volumes. Another backup would not help.
         if (last.Wal is not { } start) return last.At < span.Since;
-        return start.Line == span.Line ? start.Segment < span.First : start.ThawedAt < span.Since;
+        return volume.LatestLine(start.Line) == span.Line ? start.Segment < span.First : start.ThawedAt < span.Since;
     }
 
     /// <summary>The times to which the volume can be restored, the oldest first.</summary>
     public static IReadOnlyList<(DateTimeOffset From, DateTimeOffset Until)> RestorableTimes(this HostVolume volume) =>
     [
-        .. from span in volume.Data?.Archive?.Spans ?? []
-           let first = volume.Data!.Backups.LastOrDefault(backup => !backup.IsMissing && Continues(span, backup.Wal))
+        .. from span in volume.WholeSpans()
+           let first = volume.Data!.Backups.LastOrDefault(backup => !backup.IsMissing && volume.Continues(span, backup.Wal))
            where first is not null && first.Wal!.ThawedAt <= span.Until
            select (first.Wal!.ThawedAt, span.Until),
     ];
@@ -62,6 +76,25 @@ public static class ArchiveRules
     /// <summary>The newest backup from which the archive can lead to a time, or null.</summary>
     public static VolumeBackup? BaseFor(this HostVolume volume, DateTimeOffset to) =>
         volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing && backup.Wal?.ThawedAt <= to);
+
+    /// <summary>Why a volume cannot be restored to a time, with the nearest times that work; null if it can.</summary>
+    /// <param name="canFlush">Its database runs, and so can close the segment with the latest commits.</param>
+    public static string? WhyNotRestorable(HostVolume volume, DateTimeOffset to, bool canFlush)
+    {
+        if (volume.BaseFor(to)?.Wal is { } start)
+        {
+            var span = volume.SpanAfter(start);
+            var isOpen = canFlush && volume.GoesOnFrom(start) && !(volume.CurrentSpan()?.First > start.Segment);
+            if (isOpen || to <= span?.Until) return null;
+        }
+
+        var times = volume.RestorableTimes();
+        var before = times.Where(time => time.Until < to).Max(time => (DateTimeOffset?)time.Until);
+        var after = times.Where(time => time.From > to).Min(time => (DateTimeOffset?)VolumeTexts.RoundUp(time.From));
+        var nearest = string.Join(" and ", new[] { before, after }.OfType<DateTimeOffset>().Select(time => VolumeTexts.Time(time, now: null)));
+        if (nearest.Length == 0) return $"Volume {volume.Name} has no backup with an archive of PostgreSQL. Restore a backup: pbm volume restore -at";
+        return $"The archive of volume {volume.Name} lacks {VolumeTexts.Time(to, now: null)}. Nearest to that, it has {nearest}";
+    }
 
     /// <summary>How a restore gets the latest rows of a volume whose node is gone; null: a person has replaced the data since that backup.</summary>
     public static WalReplay? ReplayOfAll(this HostVolume volume, VolumeBackup? backup)
@@ -93,17 +126,21 @@ public static class ArchiveRules
 
     /// <summary>Whether a segment may be deleted. Those after the newest backup never are.</summary>
     public static bool IsExpired(HostVolume volume, ArchivedSegment segment, DateTimeOffset now) =>
-        now - segment.ClosedAt > KeptFor && !(volume.LastBackup()?.Wal is { } newest && newest.Line == segment.Line && segment.Number >= newest.Segment);
+        now - segment.ClosedAt > KeptFor
+        && !(volume.LastBackup()?.Wal is { } newest && LinesFrom(volume, newest.Line).Contains(segment.Line) && segment.Number >= newest.Segment);
 
     /// <summary>The segments that a replay needs, in their order.</summary>
     /// <param name="stopsAtGap">Without a time, take those before a gap instead of failing.</param>
     /// <returns>The segments, perhaps none; or why they do not suffice.</returns>
     public static (IReadOnlyList<ArchivedSegment> Segments, string? Problem) Select(
-        IEnumerable<ArchivedSegment> stored, WalBase start, DateTimeOffset? to, bool stopsAtGap)
+        HostVolume volume, IEnumerable<ArchivedSegment> stored, WalBase start, DateTimeOffset? to, bool stopsAtGap)
     {
-        // A machine that was reset to a snapshot of its disk writes segments again.
-        var later = stored.Where(segment => segment.Line == start.Line && segment.Number >= start.Segment)
-            .OrderBy(segment => segment.Number).ThenByDescending(segment => segment.ClosedAt).DistinctBy(segment => segment.Number).ToList();
+        // A lost primary may have archived records that its standby never got, so a later generation wins. A machine that was reset to a snapshot of its
+        // disk writes segments again.
+        var lines = LinesFrom(volume, start.Line);
+        var own = stored.Where(segment => lines.Contains(segment.Line) && segment.Number >= start.Segment)
+            .OrderByDescending(segment => (lines.IndexOf(segment.Line), segment.Number, segment.ClosedAt)).ToList();
+        var later = own.Where(segment => segment.Number <= own[0].Number).DistinctBy(segment => segment.Number).OrderBy(segment => segment.Number).ToList();
         var whole = later.TakeWhile((segment, index) => segment.Number == start.Segment + index).ToList();
 
         // A record that begins in one segment may end in the next.
@@ -130,21 +167,44 @@ public static class ArchiveRules
 
     private static WalSpan SpanOf(ArchivedSegment segment) => new(segment.Line, segment.Number, segment.Number, segment.ClosedAt, segment.ClosedAt);
 
+    /// <summary>A line, and those that continue it.</summary>
+    private static List<string> LinesFrom(HostVolume volume, string line)
+    {
+        List<string> lines = [line];
+        foreach (var link in volume.Data?.Archive?.Links ?? [])
+        {
+            if (WalSegment.IsOfGeneration(lines[^1], link.From)) lines.Add(WalSegment.WithGeneration(line, link.To));
+        }
+
+        return lines;
+    }
+
+    private static string LatestLine(this HostVolume volume, string line) => LinesFrom(volume, line)[^1];
+
+    /// <summary>The spans, joined across moves and takeovers. Each has the latest name of its line.</summary>
+    private static EquatableList<WalSpan> WholeSpans(this HostVolume volume) =>
+        Join((volume.Data?.Archive?.Spans ?? []).Select(span => span with { Line = volume.LatestLine(span.Line) }));
+
     // The segment that a backup has seen last may still be open.
-    private static bool Continues(WalSpan span, WalBase? start) => start?.Line == span.Line && start.Segment >= span.First && start.Segment <= span.Last + 1;
+    private static bool Continues(this HostVolume volume, WalSpan span, WalBase? start) =>
+        start is not null && volume.LatestLine(start.Line) == span.Line && start.Segment >= span.First && start.Segment <= span.Last + 1;
 
     private static HostVolume WithSpans(HostVolume volume, IEnumerable<WalSpan> parts, DateTimeOffset now)
     {
-        var archive = volume.Data?.Archive ?? new WalArchive();
-        var spans = Join(parts);
-        var bases = (volume.Data?.Backups ?? []).Select(backup => backup.Wal).OfType<WalBase>();
+        var archive = (volume.Data?.Archive ?? new WalArchive()) with { Spans = Join(parts) };
+        var bases = (volume.Data?.Backups ?? []).Select(backup => backup.Wal).OfType<WalBase>().ToList();
+        var lines = archive.Spans.Select(span => span.Line).Concat(bases.Select(start => start.Line));
+        var links = archive.Links?.SkipWhile(link => !lines.Any(line => WalSegment.IsOfGeneration(line, link.From))).ToList();
+        archive = archive with { Links = links is null or [] ? null : [.. links] };
+        var changed = With(volume, archive);
 
         // Segments that have expired leave no gap.
-        var hasNewGap = bases.Any(start => now - start.ThawedAt < KeptFor && IsCutOff(spans, start) && !IsCutOff(archive.Spans, start));
-        return With(volume, archive with { Spans = spans, GapFoundAt = hasNewGap ? now : archive.GapFoundAt });
+        var hasNewGap = bases.Exists(start => now - start.ThawedAt < KeptFor && IsCutOff(changed, start) && !IsCutOff(volume, start));
+        return hasNewGap ? With(volume, archive with { GapFoundAt = now }) : changed;
     }
 
-    private static bool IsCutOff(IEnumerable<WalSpan> spans, WalBase start) => spans.Any(span => span.Line == start.Line && span.First > start.Segment);
+    private static bool IsCutOff(HostVolume volume, WalBase start) =>
+        volume.WholeSpans().Any(span => span.Line == volume.LatestLine(start.Line) && span.First > start.Segment);
 
     private static EquatableList<WalSpan> Join(IEnumerable<WalSpan> parts)
     {

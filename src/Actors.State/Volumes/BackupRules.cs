@@ -9,7 +9,8 @@ public static class BackupRules
 {
     /// <summary>What to do about backups that the target lacks.</summary>
     public const string WhenMissing =
-        "Mount its disk, start the server that has them, or correct server.backups.target. If the backups are lost for good: pbm operator reset-backups";
+        "Mount its disk, start the server that has them, or correct server.backups.target. "
+        + "If you have changed the target, or the backups are lost for good: pbm operator reset-backups";
 
     /// <summary>The list of backups is in the log, so short intervals must not make it long.</summary>
     private const int MostOfLastDay = 48;
@@ -21,6 +22,9 @@ public static class BackupRules
 
     /// <summary>A new volume is empty, and its first deployment should not be paused.</summary>
     private static readonly TimeSpan FirstBackupAfter = TimeSpan.FromMinutes(10);
+
+    /// <summary>Only a replay shows that a database can be restored with its settings. The deployment should be over by then.</summary>
+    private static readonly TimeSpan ReplayTriedAfter = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan FirstVerificationAfter = TimeSpan.FromHours(1);
     private static readonly TimeSpan VerificationInterval = TimeSpan.FromDays(7);
@@ -53,16 +57,22 @@ public static class BackupRules
     {
         if (!volume.WantsBackups()) return false;
         if (volume.Last(VolumeOperationKind.Backup) is { Problem: not null } failed) return RetryAt(failed) <= now;
-        return DueAt(volume, now) <= now || volume.LacksBase() || volume.LastBackup()?.At < volume.Data?.UpgradedAt;
+        var last = volume.LastBackup();
+        var hasOtherSettings = last?.Wal is not null && last.At < volume.Data!.Setup?.ChangedAt;
+        return DueAt(volume, now) <= now || volume.LacksBase() || last?.At < volume.Data?.UpgradedAt || hasOtherSettings;
     }
 
-    public static bool IsVerificationDue(HostVolume volume, DateTimeOffset now) =>
-        volume.WantsBackups() && volume.LastBackup() is not null && now >= volume.Last(VolumeOperationKind.Verify) switch
+    public static bool IsVerificationDue(HostVolume volume, DateTimeOffset now)
+    {
+        if (!volume.WantsBackups() || volume.LastBackup() is null) return false;
+        var last = volume.Last(VolumeOperationKind.Verify);
+        return now >= FindUntried(volume, last?.Backup)?.At + ReplayTriedAfter || now >= last switch
         {
             null => volume.Data!.Backups[^1].At + FirstVerificationAfter,
-            { Problem: null } passed => passed.StartedAt + VerificationInterval,
-            var failed => failed.EndedAt + (failed.Failures == 1 ? Retry.Longest : Day),
+            { Problem: null } => last.StartedAt + VerificationInterval,
+            _ => last.EndedAt + (last.Failures == 1 ? Retry.Longest : Day),
         };
+    }
 
     /// <summary>When an operation that failed is tried again.</summary>
     public static DateTimeOffset RetryAt(VolumeOperation failed) => failed.EndedAt!.Value + Retry.Delay(failed.Failures - 1);
@@ -93,6 +103,14 @@ public static class BackupRules
         return now > DueAt(volume, now) + Grace ? $"A backup is overdue. {VolumeTexts.LastBackup(volume, now)}" : null;
     }
 
+    /// <summary>The first backup of a database with its archive, version and settings of today, unless it or a later one was verified.</summary>
+    private static VolumeBackup? FindUntried(HostVolume volume, VolumeBackup? verified)
+    {
+        var changedAt = new[] { volume.Data!.Setup?.ChangedAt, volume.Data.UpgradedAt }.Max();
+        if (volume.LastBackup()!.Wal is null || (verified?.Wal is not null && !(verified.At < changedAt))) return null;
+        return volume.Data.Backups.LastOrDefault(backup => backup is { IsMissing: false, Wal: not null } && !(backup.At < changedAt));
+    }
+
     // A backup that was made while the clock was wrong must not prevent others for years.
     private static DateTimeOffset DueAt(HostVolume volume, DateTimeOffset now)
     {
@@ -100,8 +118,9 @@ public static class BackupRules
         var soon = interval < FirstBackupAfter ? interval : FirstBackupAfter;
         if (volume.LastBackup() is not { } last || last.At > now + Grace) return DateTimeOffset.UnixEpoch.AddTicks(volume.CreateTime / 100) + soon;
 
-        // The newest backup may have just the data that a person has replaced.
+        // The newest backup may have just the data that a person has replaced, or changes that never reached a standby.
         var replaced = volume.Data!.Ended.Where(ended => ended is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import, Problem: null });
-        return replaced.Max(ended => ended.EndedAt) is { } at && at > last.At ? at + soon : last.At + interval;
+        var changes = replaced.Select(ended => ended.EndedAt).Append(volume.Data.Archive?.Links?[^1].At);
+        return changes.Max() is { } at && at > last.At ? at + soon : last.At + interval;
     }
 }

@@ -34,12 +34,14 @@ public static class Standbys
         volume with { Data = (volume.Data ?? new VolumeData()) with { Standby = standby } };
 
     /// <summary>Why the database of a group cannot have a standby; null: it can.</summary>
-    public static string? Obstacle(TaskGroup group, JobTask task)
+    /// <param name="setup">Null if the database has not answered yet. Then any port may be its own.</param>
+    public static string? Obstacle(TaskGroup group, JobTask task, DatabaseSetup? setup = null)
     {
         if (PostgresTasks.WritesOf(group).All(write => write.Task.Name != task.Name)) return "Only a PostgreSQL with a volume can have a standby";
         if (group.Volumes.Values.DistinctBy(request => request.Source).Count() > 1) return "A standby follows only one volume, and this database has more";
         var ports = group.Networks.SelectMany(network => network.DynamicPorts.Concat(network.ReservedPorts));
-        if (!ports.Any(port => PostgresTasks.ListensOn(task, port.Value, port.To))) return "A standby needs the port of the database. Declare it";
+        if (!ports.Any(port => setup is null || PostgresTasks.ListensOn(task, setup.Port, port.Value, port.To)))
+            return "A standby needs the port of the database. Declare it";
         var version = DatabaseVersion.OfTag(task.Config.GetValueOrDefault("image")?.AsString() ?? "");
         return version?.Major < 13 ? "A standby needs PostgreSQL 13 or later" : null;
     }
@@ -51,7 +53,7 @@ public static class Standbys
         if (volume.HostPath.Length > 0) return $"A registered directory such as {volume.HostPath} cannot have a standby";
         if (region.NodeOf(volume) is { } node && VolumeOperations.WhyKeepsNoDatabases(node) is { } tooOld) return tooOld;
         if (region.WithCompanions(volume) is [_, var other, ..]) return $"A standby follows only one volume, and {other.Name} is used together with it";
-        return Obstacle(server.Job.TaskGroups.First(group => group.Name == server.Group), server.Task);
+        return Obstacle(server.Job.TaskGroups.First(group => group.Name == server.Group), server.Task, volume.Data?.Setup);
     }
 
     /// <summary>The volume on its standby's node, whose files are now a copy there. Whatever else was being done with it has failed.</summary>

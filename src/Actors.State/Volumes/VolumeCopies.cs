@@ -26,7 +26,8 @@ public static class VolumeCopies
     public static string? Problem(RegionState region, HostVolume volume)
     {
         if (volume.IsDisputed()) return DescribeDispute(region, volume);
-        if (region.CopiesOf(volume).FirstOrDefault(found => found.Copy.IsKept) is not { } kept) return VolumeAdoption.Problem(region, volume);
+        if (region.CopiesOf(volume).FirstOrDefault(found => found.Copy.IsKept) is not { } kept)
+            return SetupRules.Problem(region, volume) ?? VolumeAdoption.Problem(region, volume);
 
         var changed = kept.Copy.At is { } at ? $", last changed at {VolumeTexts.Time(at, now: null)}" : "";
         return $"Node {kept.Node.Name} has another copy of volume {volume.Name} in {kept.Copy.Path}{changed}. It may have writes that the volume lacks. "

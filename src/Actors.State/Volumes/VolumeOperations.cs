@@ -9,9 +9,14 @@ public static class VolumeOperations
 {
     private const int MostRestarts = 5;
 
-    public static string Word(this VolumeOperationKind kind) => kind == VolumeOperationKind.Verify ? "verification" : kind.ToString().ToLowerInvariant();
+    public static string Word(this VolumeOperationKind kind) => kind switch
+    {
+        VolumeOperationKind.Verify => "verification",
+        VolumeOperationKind.Open => "temporary restore",
+        _ => kind.ToString().ToLowerInvariant(),
+    };
 
-    public static bool OnlyReads(this VolumeOperationKind kind) => kind is VolumeOperationKind.Backup or VolumeOperationKind.Verify;
+    public static bool OnlyReads(this VolumeOperationKind kind) => kind is VolumeOperationKind.Backup or VolumeOperationKind.Verify or VolumeOperationKind.Open;
 
     public static VolumeOperation? Last(this HostVolume volume, VolumeOperationKind kind) => volume.Data?.Ended.FirstOrDefault(ended => ended.Kind == kind);
 
@@ -61,14 +66,14 @@ public static class VolumeOperations
     {
         var (kind, name, nodeName) = (operation.Kind, volume.Name, region.NodeNameOf(volume));
         if (FindCompetingChange(region, volume, operation) is { } change) return change;
-        if (volume.Data?.Operation is { } other && other.Id != operation.Id) return Busy(volume, other);
+        if (volume.Data?.Operation is { } other && other.Id != operation.Id && !GivesWay(other, operation)) return Busy(volume, other);
         var readsBackup = kind is VolumeOperationKind.Restore or VolumeOperationKind.Verify && operation.CopyGeneration is null;
         if (readsBackup && operation.Backup is null) return $"Volume {name} has no backup";
         if (operation.Backup is { IsMissing: true } lost) return $"The target lacks backup {lost.Id}. {BackupRules.WhenMissing}";
         if (kind == VolumeOperationKind.Verify) return null;
         var readsFiles = kind is VolumeOperationKind.Backup or VolumeOperationKind.Move or VolumeOperationKind.Upgrade && !operation.IsStaged;
         if (readsFiles && volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
-        if (kind != VolumeOperationKind.Backup && volume.HostPath.Length > 0)
+        if (!kind.OnlyReads() && volume.HostPath.Length > 0)
             return $"Volume {name} is the registered directory {volume.HostPath}, which is never moved or replaced. Restore a backup with -as instead";
         var isInUse = operation.SourceId is null || volume.Data?.Owners.Count > 0;
         if (operation.Backup is { IsDump: true } && isInUse)
@@ -82,6 +87,8 @@ public static class VolumeOperations
         }
 
         if (WhyTooOld(node) is { } tooOld) return tooOld;
+        if (kind == VolumeOperationKind.Open && !node.AsksDatabases())
+            return $"Node {nodeName} runs a release that cannot open the past of a database. Upgrade it";
         if (kind == VolumeOperationKind.Upgrade && UpgradeRules.Obstacle(region, volume) is { } unfit) return unfit;
         if (kind == VolumeOperationKind.Move && operation.NodeId == volume.NodeId) return $"Volume {name} is on node {nodeName} already";
         return readsFiles && region.StatusOf(volume) != HostVolumes.Ready ? $"Volume {name} is {region.StatusOf(volume)} on node {nodeName}" : null;
@@ -122,6 +129,10 @@ public static class VolumeOperations
         var marked = volume with { Data = volume.Data with { UpgradedAt = UpgradeRules.UpgradedAfter(volume, operation) } };
         return marked.SwitchTo(node, operation.Generation).End(null, now);
     }
+
+    // A scheduled verification stays due, and so is repeated afterwards.
+    private static bool GivesWay(VolumeOperation running, VolumeOperation wanted) =>
+        running is { Kind: VolumeOperationKind.Verify, IsAutomatic: true } && !wanted.IsAutomatic;
 
     // What only reads the files competes with nothing, and neither does the recovery from a lost machine.
     private static string? FindCompetingChange(RegionState region, HostVolume volume, VolumeOperation operation)

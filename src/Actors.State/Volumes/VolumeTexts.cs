@@ -22,8 +22,11 @@ public static class VolumeTexts
     /// <summary>The lines about the archive of a volume's database; none if it has no archive.</summary>
     public static IReadOnlyList<string> DescribeArchive(RegionState region, HostVolume volume, DateTimeOffset now)
     {
+        if (volume.Data?.Setup is { HasOwnArchive: true, ArchivesToRegion: false })
+            return ["The database has an archive_command of its own, so the region cannot restore it to a second"];
         if (volume.Data?.Archive is not { } archive) return [];
-        var times = volume.RestorableTimes().Select(span => $"It can be restored to any second from {Time(span.From, null)} to {Time(span.Until, now)}");
+        var times = volume.RestorableTimes().Where(span => RoundUp(span.From) <= span.Until)
+            .Select(span => $"It can be restored to any second from {Time(RoundUp(span.From), null)} to {Time(span.Until, now)}");
         var lag = archive.FailingSince is { } since ? $"The archive is behind since {Time(since, now)}"
             : region.IsCollected(volume) ? "Later commits reach the archive within about a minute"
             : "Later commits are not archived";
@@ -34,8 +37,11 @@ public static class VolumeTexts
     public static DateTimeOffset? ArchiveEnd(HostVolume volume)
     {
         if (volume.LastBackup() is not { Wal: { } start } last || volume.ReplayOfAll(last) is null) return null;
-        return volume.Data!.Archive?.Spans.FirstOrDefault(span => span.Line == start.Line && span.First <= start.Segment && start.Segment <= span.Last)?.Until;
+        return volume.SpanAfter(start) is { } span && start.Segment <= span.Last ? span.Until : null;
     }
+
+    /// <summary>The first whole second that is not before a time.</summary>
+    public static DateTimeOffset RoundUp(DateTimeOffset at) => DateTimeOffset.FromUnixTimeSeconds(at.AddTicks(TimeSpan.TicksPerSecond - 1).ToUnixTimeSeconds());
 
     public static string Time(DateTimeOffset at, DateTimeOffset? now)
     {
@@ -64,7 +70,7 @@ public static class VolumeTexts
 
         var users = string.Join(", ", volumes.SelectMany(region.ClaimsOf).Select(claim => claim.Name).Distinct());
         var place = first.Namespace == JobId.DefaultNamespace ? "" : $" in namespace {first.Namespace}";
-        if (users.Length > 0 && operation.Kind is not (VolumeOperationKind.Backup or VolumeOperationKind.Verify)) lines.Add($"Stops:   {users}{place}");
+        if (users.Length > 0 && !operation.Kind.OnlyReads()) lines.Add($"Stops:   {users}{place}");
         if (!operation.IsMachineOff) return lines;
 
         lines.Add($"Node {region.NodeNameOf(first)} does not answer. Its machine must be off, or its tasks may go on writing to the old data.");

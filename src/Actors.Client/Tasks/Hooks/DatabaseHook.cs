@@ -5,9 +5,6 @@ namespace Actors.Client.Tasks.Hooks;
 /// <summary>A hook that works in the container of a PostgreSQL after each start, until the task exits.</summary>
 internal abstract class DatabaseHook : ITaskHook
 {
-    /// <summary>The server that the image starts for its first scripts listens on no address.</summary>
-    protected const string WaitForServer = "pg_isready -V >/dev/null; psql -V >/dev/null; until pg_isready -q -h 127.0.0.1; do sleep 0.2; done";
-
     /// <summary>A database from a backup first recovers, as it does after a crash.</summary>
     protected static readonly TimeSpan StartWithin = TimeSpan.FromMinutes(10);
 

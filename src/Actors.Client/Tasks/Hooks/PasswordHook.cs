@@ -15,24 +15,22 @@ internal sealed class PasswordHook : DatabaseHook
 
     // The password comes as input: after a restart of the agent, the container may have an earlier one. Where the local socket asks for a
     // password, it is opened for the moment of the change.
-    private const string Script = $$"""
-        set -e
+    private const string Script = """
         IFS= read -r password
-        [ -n "$password" ] || password=$(cat "$POSTGRES_PASSWORD_FILE")
         export password
-        sql() { psql -X -q -w -v ON_ERROR_STOP=1 -U "${POSTGRES_USER:-postgres}" -d template1 "$@"; }
         use_rules() { printf '%s\n' "$@" >"$PGDATA/pg_hba.conf"; read -r server <"$PGDATA/postmaster.pid"; kill -HUP "$server"; sleep 1; }
-        {{WaitForServer}}
-        if ! sql -c 'SELECT' >/dev/null 2>&1; then
+        wait_for_server
+        if ! log_in; then
           rules=$(cat "$PGDATA/pg_hba.conf")
           trap 'use_rules "$rules"' EXIT
           use_rules 'local all all trust' "$rules"
+          log_in || :
         fi
-        sql <<'SQL'
+        sql -d template1 -v user="$task_user" <<'SQL'
         \set password `printf %s "$password"`
         SET log_statement = none;
         SET log_min_error_statement = panic;
-        ALTER USER CURRENT_USER PASSWORD :'password';
+        ALTER USER :"user" PASSWORD :'password';
         SQL
         """;
 
@@ -42,27 +40,26 @@ internal sealed class PasswordHook : DatabaseHook
 
     protected override async Task WorkAsync(TaskStart start, IDriverTask task, string volume, CancellationToken stop)
     {
-        var password = start.Environment.GetValueOrDefault(PostgresTasks.PasswordVariable, "");
-        var hasPassword = password.Length > 0 || start.Environment.ContainsKey(PostgresTasks.PasswordFileVariable);
-        if (!hasPassword || password.Contains('\n', StringComparison.Ordinal)) return;
+        var password = await ReadPasswordAsync(start, task, stop).ConfigureAwait(false);
+        if (password.Length == 0 || password.Contains('\n', StringComparison.Ordinal)) return;
 
         var known = start.Client.Volumes.Directories.Passwords;
         if (!await Task.Run(() => known.IsOutdated(volume, password), stop).ConfigureAwait(false)) return;
         start.Control.Tell(PostgresTasks.PasswordPending, "The database gets the password of its task");
-        var problem = await TrySetAsync(task, password, stop).ConfigureAwait(false);
-        if (TaskScripts.LacksProgram(problem))
+        var result = await SetAsync(task, password, stop).ConfigureAwait(false);
+        if (result.LacksProgram)
         {
             start.Control.Tell(PostgresTasks.PasswordKept, "The image lacks psql or pg_isready, so the database keeps the password of its files");
             return;
         }
 
-        for (var attempt = 1; problem is not null && attempt < Attempts; attempt++)
+        for (var attempt = 1; result.Problem is not null && attempt < Attempts; attempt++)
         {
             await Task.Delay(Pauses.Delay(attempt - 1), start.Client.Time, stop).ConfigureAwait(false);
-            problem = await TrySetAsync(task, password, stop).ConfigureAwait(false);
+            result = await SetAsync(task, password, stop).ConfigureAwait(false);
         }
 
-        if (problem is not null)
+        if (result.Problem is { } problem)
         {
             start.Control.Tell(PostgresTasks.PasswordFailed, $"The database may still have another password: {problem}");
             return;
@@ -72,6 +69,14 @@ internal sealed class PasswordHook : DatabaseHook
         start.Control.Tell(PostgresTasks.PasswordSet, "The database has the password of its task");
     }
 
-    private static Task<string?> TrySetAsync(IDriverTask task, string password, CancellationToken stop) =>
-        TaskScripts.TryRunAsync(task, ["sh", "-c", Script], $"{password}\n", StartWithin, stop);
+    private static async Task<string> ReadPasswordAsync(TaskStart start, IDriverTask task, CancellationToken stop)
+    {
+        if (start.Environment.GetValueOrDefault(PostgresTasks.PasswordVariable) is { Length: > 0 } password) return password;
+        if (start.Environment.GetValueOrDefault(PostgresTasks.PasswordFileVariable) is not { Length: > 0 } file) return "";
+        var read = await TaskScripts.RunAsync(task, ["cat", "--", file], "", StartWithin, stop).ConfigureAwait(false);
+        return read.Problem is null ? read.Output.TrimEnd('\n') : "";
+    }
+
+    private static Task<ScriptResult> SetAsync(IDriverTask task, string password, CancellationToken stop) =>
+        TaskScripts.RunAsync(task, PostgresTasks.CommandAtStart(Script), $"{password}\n", StartWithin, stop);
 }

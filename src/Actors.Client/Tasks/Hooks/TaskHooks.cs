@@ -25,7 +25,8 @@ internal sealed class TaskHooks(IReadOnlyList<ITaskHook> hooks) : IAsyncDisposab
         new HostsHook(),
         new PasswordHook(),
         new LoginHook(),
-        new ArchiveHook(),
+        new FirstStartHook(),
+        new SetupHook(),
         new PrimaryHook(),
         new ScheduleHook(),
     ]);

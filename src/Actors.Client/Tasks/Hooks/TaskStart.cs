@@ -57,6 +57,12 @@ internal sealed class TaskStart
     /// <summary>The file that it sees as <c>/etc/hosts</c>; "": its driver's.</summary>
     public string HostsFile { get; set; } = "";
 
+    /// <summary>The image that runs in place of the job's, or null.</summary>
+    public string? OtherImage { get; set; }
+
+    /// <summary>Its database sends its log to an archive of the user, and so not to the region.</summary>
+    public bool HasOwnArchive { get; set; }
+
     /// <summary>The task itself.</summary>
     public ITaskControl Control { get; }
 
@@ -98,22 +104,26 @@ internal sealed class TaskStart
 
     /// <summary>What the driver gets.</summary>
     /// <exception cref="InvalidTaskException">The configuration names an invalid image.</exception>
-    public TaskConfig ToConfig()
-    {
-        var (config, registry) = Client.Images.Resolve(Interpolation.Replace(Origin.Task.Config, Environment, _node));
-        return ToConfig(config, registry);
-    }
+    public TaskConfig ToConfig() => ToConfig(Interpolation.Replace(Origin.Task.Config, Environment, _node));
 
     /// <summary>What the driver gets for a new run. A task that runs already is recovered without this check, so that it can be stopped.</summary>
     /// <exception cref="InvalidTaskException">The configuration names an invalid image, or something that the job may not use.</exception>
-    public TaskConfig ToCheckedConfig()
+    public TaskConfig ToCheckedConfig(string? otherImage = null)
     {
         var config = Interpolation.Replace(Origin.Task.Config, Environment, _node);
+        if ((otherImage ?? OtherImage) is { } image) config = config.SetItem("image", ConfigValue.Of(image));
         ImageSource.ThrowIfForeign(config, Origin);
         var isConfined = Client.Confinement.IsConfined(Origin.Allocation.JobId.Namespace);
         if (isConfined) ThrowIfUnconfined(config);
         var isLimited = isConfined || Client.StrictContainers.Current == NetworkAttributes.FirewallOn;
-        return ToConfig() with { Limits = isLimited ? new ContainerLimits([.. ContainerRights.FindPrivileges(Driver.Name, config)], isConfined) : null };
+        var limits = isLimited ? new ContainerLimits([.. ContainerRights.FindPrivileges(Driver.Name, config)], isConfined) : null;
+        return ToConfig(config) with { Limits = limits };
+    }
+
+    private TaskConfig ToConfig(EquatableMap<ConfigValue> interpolated)
+    {
+        var (config, registry) = Client.Images.Resolve(interpolated);
+        return ToConfig(config, registry);
     }
 
     private void ThrowIfUnconfined(EquatableMap<ConfigValue> config)
@@ -151,7 +161,7 @@ internal sealed class TaskStart
             Origin.Task.LogConfig?.Disabled ?? Origin.Task.LogConfig?.Enabled == false),
         Mounts = [.. Mounts],
         PrepareMounts = new ContainerVolumes(this) is { IsNeeded: true } volumes ? volumes.PrepareAsync : null,
-        ExtendCommand = FindSpool() is null && FindPrimary() is null ? null : ExtendCommand,
+        ExtendCommand = FindPostgresVolume() is null ? null : ExtendCommand,
     };
 
     /// <summary>Null: the task is not asked to lead a standby.</summary>
@@ -165,7 +175,7 @@ internal sealed class TaskStart
         : null;
 
     private IReadOnlyList<CommandExtension> ExtendCommand(ContainerCommand command) =>
-        [.. new[] { FindSpool()?.Extend(command.Words), FindPrimary()?.Settings.Extend(command) }.OfType<CommandExtension>()];
+        [.. new[] { HasOwnArchive ? null : FindSpool()?.Extend(command.Words), FindPrimary()?.Settings.Extend(command) }.OfType<CommandExtension>()];
 
     private TaskNetwork? Network()
     {

@@ -1,5 +1,6 @@
 using System.IO.Enumeration;
 using System.Text;
+using System.Text.RegularExpressions;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Link;
 using Actors.Machine;
@@ -10,7 +11,7 @@ namespace Actors.Client.Volumes.Databases;
 /// Finds the databases in a volume. Images keep them in its root, in a folder such as <c>pgdata</c>, or in <c>18/docker</c>. No link is followed, and
 /// all methods block.
 /// </summary>
-internal static class DatabaseFiles
+internal static partial class DatabaseFiles
 {
     private const int MostFolders = 100;
     private const int MaxBytes = 16 * 1024;
@@ -32,9 +33,19 @@ internal static class DatabaseFiles
     public static string? FindPostgres(string volume) => Find(volume).Where(found => found.Version.Product == DatabaseVersion.Postgres)
         .OrderByDescending(found => found.Version.Major).Select(found => found.Folder).FirstOrDefault();
 
-    /// <summary>Whether a command starts PostgreSQL. The official image puts <c>postgres</c> before options.</summary>
-    public static bool IsServer(IReadOnlyList<string> command) =>
-        command is [var first, ..] && (first.StartsWith('-') || Path.GetFileName(first) == "postgres");
+    /// <summary>Whether the last server on the files was the image's temporary one, which it stops only when all init scripts have succeeded.</summary>
+    public static bool IsHalfInitialized(string volume)
+    {
+        if (!Directory.Exists(volume) || FindPostgres(volume) is not { } data) return false;
+        return Read(PostgresTasks.SetupFile) is null && Read("postmaster.pid") is not null
+            && TemporaryOptions().IsMatch(Encoding.UTF8.GetString(Read("postmaster.opts") ?? []));
+
+        byte[]? Read(string name) => ReadStart(volume, Path.Combine(data, name), MaxBytes);
+    }
+
+    /// <returns>Null if the file has no segment of that name.</returns>
+    public static WalSegment? ReadSegment(string volume, string log, string name) =>
+        WalSegment.Read(name, ReadStart(volume, Path.Combine(log, name), WalSegment.HeaderBytes));
 
     /// <returns>Null: the volume has no PostgreSQL.</returns>
     public static DatabaseLayout? FindLayout(string volume, string platform) =>
@@ -65,7 +76,7 @@ internal static class DatabaseFiles
         if (FindPostgres(volume) is not { } data || NamesIn(volume, Path.Combine(data, "pg_tblspc")).Count > 0) return null;
         var log = Path.Combine(data, "pg_wal");
         return NamesIn(volume, log).Where(WalSegment.IsName).OrderDescending(StringComparer.Ordinal)
-            .Select(name => WalSegment.Read(name, ReadStart(volume, Path.Combine(log, name), WalSegment.HeaderBytes)))
+            .Select(name => ReadSegment(volume, log, name))
             .FirstOrDefault(segment => segment is not null);
     }
 
@@ -93,4 +104,7 @@ internal static class DatabaseFiles
         var bytes = new byte[length];
         return bytes[..RandomAccess.Read(file, bytes, 0)];
     }
+
+    [GeneratedRegex("\"listen_addresses=\" \"-p\" \"[0-9]+\"$")]
+    private static partial Regex TemporaryOptions();
 }

@@ -13,7 +13,9 @@ internal sealed class KnownPasswords(string folder)
     /// <summary>A database that is new to this node is left alone, because somebody may have changed its password by hand.</summary>
     public bool IsOutdated(string volumeId, string password)
     {
-        if (File.Exists(PathOf(volumeId))) return File.ReadAllText(PathOf(volumeId)) != Hash(volumeId, password);
+        // For a password in a file, Actors 0.2 has remembered an empty one.
+        var known = File.Exists(PathOf(volumeId)) ? File.ReadAllText(PathOf(volumeId)) : null;
+        if (known is not null && known != Hash(volumeId, "")) return known != Hash(volumeId, password);
         Remember(volumeId, password);
         return false;
     }

@@ -22,11 +22,12 @@ internal sealed class PrimarySession(Primary primary, IDriverTask task, string v
     // The image's rule for all hosts does not admit replication. A session in template1 would block CREATE DATABASE.
     private const string Script = $"""
         pg_isready -V >/dev/null
-        until pg_isready -q -h 127.0.0.1; do echo starting; sleep 0.5; done
+        until is_serving; do echo starting; sleep 0.5; done
+        log_in || :
         rules=$(sql -d postgres -c 'SHOW hba_file')
         rule='host replication {Role} all scram-sha-256'
-        case $(cat "$rules") in *"$rule"*) ;; *) printf '\n%s\n' "$rule" >>"$rules" ;; esac
-        echo "platform|$({PrintPlatform})"
+        case $(cat "$rules") in *"$rule"*) ;; *) printf '\n%s\n' "$rule" >>"$rules" || echo "Add this line to $rules: $rule" >&2 ;; esac
+        echo "platform|$({PrintPlatform})|$PGPORT"
         sql -d postgres
         """;
 
@@ -46,13 +47,13 @@ internal sealed class PrimarySession(Primary primary, IDriverTask task, string v
     private bool _needsReload;
 
     // The steps towards a confirmation, which begin anew in each epoch.
-    private Task<string?>? _checkpoint;
+    private Task<ScriptResult>? _checkpoint;
     private bool _isAskedAfterCheckpoint;
     private long? _lastAlone;
 
     public async Task RunAsync()
     {
-        await using var psql = await task.ExecAsync(new ExecRequest(PostgresTasks.Command(Script)), stop).ConfigureAwait(false);
+        await using var psql = await task.ExecAsync(new ExecRequest(PostgresTasks.CommandAtStart(Script)), stop).ConfigureAwait(false);
         await foreach (var (isError, line) in TaskScripts.ReadLinesAsync(psql, stop).ConfigureAwait(false))
         {
             switch (line.Split('|'))
@@ -63,8 +64,8 @@ internal sealed class PrimarySession(Primary primary, IDriverTask task, string v
                 case ["starting"]:
                     primary.See(null);
                     break;
-                case ["platform", var platform]:
-                    primary.Layout = DatabaseFiles.FindLayout(volume, platform);
+                case ["platform", var platform, var port]:
+                    primary.Layout = DatabaseFiles.FindLayout(volume, platform) is { } layout ? layout with { Port = (int?)Number(port) } : null;
                     await SendAsync(Begin + Reload).ConfigureAwait(false);
                     break;
                 case ["state", .. var values] when values.Length == 7:
@@ -100,7 +101,7 @@ internal sealed class PrimarySession(Primary primary, IDriverTask task, string v
             _lastAlone = null;
         }
 
-        _isAskedAfterCheckpoint = _checkpoint is { IsCompletedSuccessfully: true, Result: null };
+        _isAskedAfterCheckpoint = _checkpoint is { IsCompletedSuccessfully: true, Result.Problem: null };
         var name = PrimarySettings.NameOf(_asked.Awaited ?? primary.Order?.Standby.Place?.Generation ?? 0);
         return $"""
             SELECT 'state', names.sourcefile = '{PrimarySettings.ModeInside}', names.setting = '{_asked.Names}', commits.reset_val,
@@ -139,7 +140,7 @@ internal sealed class PrimarySession(Primary primary, IDriverTask task, string v
     // Commits begin to wait when the checkpointer has read the settings, which a busy one does late.
     private void StartCheckpoint()
     {
-        if (_checkpoint is null or { IsCompletedSuccessfully: true, Result: not null })
-            _checkpoint = TaskScripts.TryRunAsync(task, PostgresTasks.Command("sql -d postgres -c CHECKPOINT"), "", CheckpointWithin, stop);
+        if (_checkpoint is null or { IsCompletedSuccessfully: true, Result.Problem: not null })
+            _checkpoint = TaskScripts.RunAsync(task, PostgresTasks.Command("sql -d postgres -c CHECKPOINT"), "", CheckpointWithin, stop);
     }
 }

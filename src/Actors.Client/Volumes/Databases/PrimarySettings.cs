@@ -45,7 +45,7 @@ internal sealed partial class PrimarySettings(string folder)
     /// <returns>Null: the command is not that of a server.</returns>
     public CommandExtension? Extend(ContainerCommand command)
     {
-        if (!DatabaseFiles.IsServer(command.Words)) return null;
+        if (!ContainerCommand.IsPostgres(command.Words)) return null;
         var own = command.Words.Select(word => OwnFile().Match(word)).LastOrDefault(found => found.Success)?.Groups[1].Value;
         var data = command.Variables.LastOrDefault(line => line.StartsWith("PGDATA=", StringComparison.Ordinal))?.Split('=', 2)[1];
         if (own is null && data is null) return null;

@@ -52,15 +52,28 @@ internal sealed class StandbyFiles(string folder)
     }
 
     /// <summary>Makes the files those of a database that has crashed. At its next start, it applies all of its log, and takes commits.</summary>
+    /// <param name="archived">The number of the last segment that the primary has brought into the archive, or null.</param>
     /// <returns>When its log was last written.</returns>
-    public DateTime Promote()
+    public DateTime Promote(long? archived)
     {
         var path = DatabaseFiles.FindPostgres(Content) ?? throw new IOException("The standby has no files of PostgreSQL");
         using var data = HeldDirectory.Open(Content, path, out var obstacle) ?? throw new IOException(obstacle);
         using var log = HeldDirectory.Open(Content, Path.Combine(path, "pg_wal"), out obstacle) ?? throw new IOException(obstacle);
+        if (archived is { } last) ArchiveAfter(Path.Combine(path, "pg_wal"), last);
         File.Delete(data.At(Signal));
         File.Delete(data.At("postmaster.pid"));
         ThisMachine.Files.FlushDirectory(path);
         return new DirectoryInfo(log.Path).EnumerateFiles().Max(file => (DateTime?)file.LastWriteTimeUtc) ?? DateTime.UnixEpoch;
+    }
+
+    // A standby marks each whole segment as archived.
+    private void ArchiveAfter(string log, long last)
+    {
+        using var status = HeldDirectory.Open(Content, Path.Combine(log, "archive_status"), out _);
+        if (status is null) return;
+        foreach (var name in Directory.GetFiles(status.Path, "*.done").Select(path => Path.GetFileNameWithoutExtension(path)))
+        {
+            if (DatabaseFiles.ReadSegment(Content, log, name)?.Number > last) File.Move(status.At($"{name}.done"), status.At($"{name}.ready"), overwrite: true);
+        }
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
@@ -16,44 +17,44 @@ namespace Actors.Client.Volumes.Databases;
 /// </summary>
 internal sealed partial class StandbyServer : IAsyncDisposable
 {
-    private const string Inside = "/actors-volume";
+    private const int MostKeptLines = 100;
 
-    // The arguments are the data directory, the standby's name, the primary's host, port and platform, and whether to copy. Its own settings may name files
-    // that are not here. The primary gives up a silent standby after wal_sender_timeout, and frequent restart points keep a takeover short. The end of
-    // the input stops the server, which "kill -1" would not reach as process 1.
+    // The arguments are the standby's name, the primary's host, port and platform, and whether to copy. The primary gives up a silent standby after
+    // wal_sender_timeout, and frequent restart points keep a takeover short. The kept segments are those that the archive may lack then.
     private const string Script = $"""
-        set -e
         IFS= read -r PGPASSWORD
-        export PGPASSWORD PGUSER={PrimarySettings.Role} PGHOST="$3" PGPORT="$4" PGCONNECT_TIMEOUT=5 LC_MESSAGES=C
-        exec 3<&0
-        (cat <&3; kill -INT -1; sleep 10; kill -KILL -1) >/dev/null 2>&1 &
+        export PGPASSWORD PGUSER={PrimarySettings.Role} PGCONNECT_TIMEOUT=5
+        end_with_agent
         platform=$({PrimarySession.PrintPlatform})
-        if [ "$platform" != "$5" ]; then echo "FATAL: The image has $platform here, and $5 at the primary. Name its digest" >&2; exit 1; fi
-        if [ "$6" = copy ]; then
-          pg_basebackup -w -D "$1" -X stream -c fast --no-manifest --no-sync -d 'keepalives_idle=10 keepalives_interval=5 keepalives_count=4'
+        if [ "$platform" != "$4" ]; then echo "FATAL: The image has $platform here, and $4 at the primary. Name its digest" >&2; exit 1; fi
+        if [ "$5" = copy ]; then
+          pg_basebackup -h "$2" -p "$3" -w -D "$PGDATA" -X stream -c fast --no-manifest --no-sync \
+            -d 'keepalives_idle=10 keepalives_interval=5 keepalives_count=4'
           echo copied
         fi
-        rm -f "$1/postmaster.pid"
-        : >"$1/standby.signal"
-        while :; do pg_isready -q -t 2 -d postgres && echo reached || [ $? != 1 ] || echo reached; sleep 1; done &
-        postgres -D "$1" -c config_file=/dev/null -c hot_standby=off -c listen_addresses= -c unix_socket_directories=/dev/shm \
-          -c "primary_conninfo=application_name=$2 options='-c wal_sender_timeout=5s'" -c primary_slot_name= -c restore_command= \
-          -c wal_receiver_timeout=10s -c wal_retrieve_retry_interval=1s -c checkpoint_timeout=30s -c archive_mode=off -c ssl=off \
-          -c shared_preload_libraries= -c logging_collector=off -c log_destination=stderr -c log_line_prefix= -c log_checkpoints=off -c lc_messages=C \
-          -c max_prepared_transactions=256 || exit
+        : >"$PGDATA/standby.signal"
+        while :; do pg_isready -h "$2" -p "$3" -q -t 2 -d postgres && echo reached || [ $? != 1 ] || echo reached; sleep 1; done &
+        run_server $log_only -c hot_standby=off -c "primary_conninfo=host=$2 port=$3 application_name=$1 options='-c wal_sender_timeout=5s'" \
+          -c primary_slot_name= -c restore_command= -c wal_receiver_timeout=10s -c wal_retrieve_retry_interval=1s -c checkpoint_timeout=30s \
+          -c wal_keep_size=256MB
+        wait $server
         """;
 
     private static readonly TimeSpan StopWithin = TimeSpan.FromSeconds(5);
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly ConcurrentQueue<string> _output;
     private readonly TimeProvider _time;
     private readonly Task _run;
     private volatile IDriverExec? _container;
     private long _reachedAt;
 
     /// <param name="prepare">Makes the empty content of the volume; null: the files are whole.</param>
-    public StandbyServer(TaskImages images, HostVolume volume, StandbyOrder order, StandbyFiles files, Action? prepare, TimeProvider time)
+    /// <param name="output">Gets the lines of its log.</param>
+    public StandbyServer(
+        TaskImages images, HostVolume volume, StandbyOrder order, StandbyFiles files, Action? prepare, ConcurrentQueue<string> output, TimeProvider time)
     {
+        _output = output;
         Source = order.Source!;
         Generation = order.Standby.Place!.Generation;
         _time = time;
@@ -96,8 +97,7 @@ internal sealed partial class StandbyServer : IAsyncDisposable
         try
         {
             if (prepare is not null) await BlockingWork.RunAsync(prepare).ConfigureAwait(false);
-            var script = Describe(volume, files, copies: prepare is not null);
-            await using var container = await images.RunAsync(Source.Image, script, _stop.Token).ConfigureAwait(false);
+            await using var container = await StartAsync(images, volume, files, copies: prepare is not null).ConfigureAwait(false);
             await container.WriteAsync(Encoding.UTF8.GetBytes($"{password}\n"), _stop.Token).ConfigureAwait(false);
             _container = container;
             await ReadAsync(container, files).ConfigureAwait(false);
@@ -108,13 +108,16 @@ internal sealed partial class StandbyServer : IAsyncDisposable
         }
     }
 
-    private ImageScript Describe(HostVolume volume, StandbyFiles files, bool copies)
+    // The settings of its data directory may name files that are not here.
+    private async Task<IDriverExec> StartAsync(TaskImages images, HostVolume volume, StandbyFiles files, bool copies)
     {
         var layout = Source.Layout;
+        var setup = ServerSetup.Parse(layout.Setup ?? "{}");
+        var (image, _) = await SortOrders.ChooseAsync(images.Of(Source.Image), setup, _stop.Token).ConfigureAwait(false);
         var port = Source.Port.ToString(CultureInfo.InvariantCulture);
-        string[] arguments = [$"{Inside}/{layout.Folder}", PrimarySettings.NameOf(Generation), Source.Host, port, layout.Platform, copies ? "copy" : ""];
-        var user = string.Create(CultureInfo.InvariantCulture, $"{layout.User}:{layout.Group}");
-        return new ImageScript(ContainerOf(volume.Id), user, [new(files.Content, Inside, ReadOnly: false)], Script, arguments) { UsesHostNetwork = true };
+        string[] arguments = [PrimarySettings.NameOf(Generation), Source.Host, port, layout.Platform, copies ? "copy" : ""];
+        var database = new OfflineDatabase(image, files.Content, layout, setup) { IsStandby = true };
+        return await database.StartAsync(ContainerOf(volume.Id), Script, arguments, _stop.Token).ConfigureAwait(false);
     }
 
     private async Task ReadAsync(IDriverExec container, StandbyFiles files)
@@ -130,6 +133,8 @@ internal sealed partial class StandbyServer : IAsyncDisposable
             }
 
             last = line;
+            _output.Enqueue(line);
+            if (_output.Count > MostKeptLines) _output.TryDequeue(out _);
             IsOutdated |= MissingSegment().IsMatch(line);
             if (Failure().Match(line) is { Success: true } failure) Problem = failure.Groups["reason"].Value.TrimEnd('.');
             else if (line.Contains("started streaming", StringComparison.Ordinal)) Problem = null;

@@ -25,11 +25,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
     public async Task LeadAsync(HostVolume volume, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
     {
         if (!order.Password.All(char.IsAsciiHexDigit)) throw new StreamException(400, "Password: expected hexadecimal digits");
-        var report = await Task.Run(
-            () => Directory.Exists(context.Volumes.CurrentPathOf(volume))
-                ? _directories.PrimaryOf(volume.Id, volume.Generation).Obey(order)
-                : throw new StreamException(409, $"The directory of volume {volume.Name} is missing"),
-            cancellationToken).ConfigureAwait(false);
+        var report = await Task.Run(() => Lead(volume, order), cancellationToken).ConfigureAwait(false);
         await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.PrimaryReport), cancellationToken).ConfigureAwait(false);
     }
 
@@ -49,10 +45,21 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
 
     /// <param name="volume">With the generation of the standby.</param>
     /// <param name="keepsFiles">They become a copy, as they may have before.</param>
-    public async Task EndAsync(HostVolume volume, bool keepsFiles, CancellationToken cancellationToken)
+    /// <param name="archived">See <see cref="VolumeWork.ArchivedSegment"/>.</param>
+    public async Task EndAsync(HostVolume volume, bool keepsFiles, long? archived, CancellationToken cancellationToken)
     {
-        var isCopy = await InTurnAsync(volume, follower => EndAsync(follower, volume, keepsFiles), cancellationToken).ConfigureAwait(false);
+        var isCopy = await InTurnAsync(volume, follower => EndAsync(follower, volume, keepsFiles, archived), cancellationToken).ConfigureAwait(false);
         if (keepsFiles && !isCopy) throw new StreamException(404, $"This node has no whole standby of volume {volume.Name}");
+    }
+
+    private PrimaryReport Lead(HostVolume volume, StandbyOrder order)
+    {
+        var path = context.Volumes.CurrentPathOf(volume);
+        if (!Directory.Exists(path)) throw new StreamException(409, $"The directory of volume {volume.Name} is missing");
+        var report = _directories.PrimaryOf(volume.Id, volume.Generation).Obey(order);
+        if (order.Output is { } output) new VolumeTasks(context).KeepStandbyOutput(volume, output);
+        if (report.Layout is not { } layout || ServerSetup.Read(path) is not { } setup) return report;
+        return report with { Layout = layout with { Setup = (setup with { Passwords = null }).ToJson() } };
     }
 
     // The work goes on if the caller leaves, so that a slow engine cannot keep it from ever ending.
@@ -96,6 +103,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
             HasFiles = files.IsWhole,
             IsOutdated = server?.IsOutdated == true,
             LostFor = server is { HasEnded: false } ? server.LostFor : null,
+            Output = follower.TakeOutput(),
             Problem = server?.Problem ?? (server is null || !files.IsWhole ? follower.LastProblem : null),
         };
     }
@@ -114,7 +122,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
 
         // Only a standby that is known to be behind may begin without its files.
         if (order is not { IsIdle: false, Source: { } source } || !(files.IsWhole || order.Standby.Phase == StandbyPhase.Behind)) return;
-        follower.Server = new StandbyServer(images, volume, order, files, files.IsWhole ? null : Prepare, context.Time);
+        follower.Server = new StandbyServer(images, volume, order, files, files.IsWhole ? null : Prepare, follower.Output, context.Time);
 
         void Prepare()
         {
@@ -127,21 +135,22 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
     private static string? FindFailure(StandbyServer server, StandbyFiles files)
     {
         if (server.HasEnded) return server.Problem ?? "It has ended";
-        return files.IsWhole || DiskReserve.HasRoom(files.Folder, 0) ? null : "Its disk has no room for the database";
+        return DiskReserve.HasRoom(files.Folder, 0) ? null : "Its disk has no room for the database";
     }
 
     private async Task FailAsync(Follower follower, StandbyFiles files, string problem)
     {
-        var pause = files.IsWhole ? RestartAfter : CopyPauses.Delay(follower.FailedCopies++);
+        var pause = files.IsWhole && DiskReserve.HasRoom(files.Folder, 0) ? RestartAfter : CopyPauses.Delay(follower.FailedCopies++);
         await follower.StopAsync(problem, context.Time.GetUtcNow() + pause).ConfigureAwait(false);
         if (!files.IsWhole) VolumeDirectories.Remove(files.Content);
     }
 
     // A new version of the job that leaves the database running must not interrupt its commits.
     private static bool IsElsewhere(StandbySource running, StandbySource wanted) =>
-        (running.Host, running.Port, running.Layout, running.Image.TaskJson) != (wanted.Host, wanted.Port, wanted.Layout, wanted.Image.TaskJson);
+        (running.Host, running.Port, running.Image.TaskJson) != (wanted.Host, wanted.Port, wanted.Image.TaskJson)
+        || running.Layout with { Setup = null } != wanted.Layout with { Setup = null };
 
-    private async Task<bool> EndAsync(Follower follower, HostVolume volume, bool keepsFiles)
+    private async Task<bool> EndAsync(Follower follower, HostVolume volume, bool keepsFiles, long? archived)
     {
         follower.EndedGeneration = Math.Max(follower.EndedGeneration, volume.Generation);
         if (follower.Server is null || follower.Server.Generation == volume.Generation)
@@ -151,7 +160,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         }
 
         var files = _directories.StandbyOf(volume.Id, volume.Generation);
-        if (keepsFiles && files.IsWhole && Directory.Exists(files.Content)) _directories.AddCopy(volume, files.Content, files.Promote());
+        if (keepsFiles && files.IsWhole && Directory.Exists(files.Content)) _directories.AddCopy(volume, files.Content, files.Promote(archived));
         VolumeDirectories.Remove(files.Folder);
         context.Volumes.Survey();
         return context.Volumes.Copies.Any(copy => copy.VolumeId == volume.Id && copy.Generation == volume.Generation);
@@ -187,6 +196,15 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
 
         /// <summary>Why the last server failed, or null.</summary>
         public string? LastProblem { get; private set; }
+
+        public ConcurrentQueue<string> Output { get; } = new();
+
+        public string? TakeOutput()
+        {
+            List<string> lines = [];
+            for (var left = Output.Count; left > 0 && Output.TryDequeue(out var line); left--) lines.Add(line);
+            return lines.Count == 0 ? null : string.Join('\n', lines);
+        }
 
         public async Task StopAsync(string? problem, DateTimeOffset startAt)
         {

@@ -52,7 +52,7 @@ internal sealed class WalHandover(ClientContext context)
     {
         if (FindServer(volume) is not { } server) return;
         var command = PostgresTasks.Command(FlushScript);
-        if (await TaskScripts.TryRunAsync(server.Running, command, "", FlushWithin, cancellationToken).ConfigureAwait(false) is not null) return;
+        if (await TaskScripts.RunAsync(server.Running, command, "", FlushWithin, cancellationToken).ConfigureAwait(false) is { Problem: not null }) return;
         for (var begun = context.Time.GetTimestamp(); context.Time.GetElapsedTime(begun) < FlushWithin && FindBacklog(volume) is not null;)
             await Task.Delay(LookAgain, context.Time, cancellationToken).ConfigureAwait(false);
     }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Text.RegularExpressions;
 using Actors.Client.Images;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
@@ -12,105 +11,158 @@ using Actors.Machine;
 namespace Actors.Client.Volumes.Databases;
 
 /// <summary>
-/// Answers <see cref="VolumeMethods.Replay"/>. The job's own image recovers the staged files in single-user mode, which needs neither a network nor a
-/// password.
+/// Answers <see cref="VolumeMethods.Replay"/>. PostgreSQL gets each segment when it asks for it, and deletes those before its last checkpoint. So the
+/// space does not grow with the archive.
 /// </summary>
 /// <param name="stage">Has the <see cref="VolumeDirectories.Content"/>. No task can reach it.</param>
-internal sealed partial class WalReplayer(TaskImages images, string stage, HostVolume volume, WalDelivery delivery, CancellationToken cancellationToken)
+internal sealed class WalReplayer(TaskImage image, string stage, HostVolume volume, WalDelivery delivery, CancellationToken cancellationToken)
 {
-    private const int KeptCharacters = 8 * 1024;
+    private const int SegmentsPerCheckpoint = 8;
 
     // PostgreSQL says this where no commit is later than the target.
     private const string NoLaterCommit = "recovery ended before configured recovery target was reached";
 
-    // The arguments are the data directory and the target. The end of the input means that the agent is gone.
-    private const string Script = $"""
-        exec 3<&0
-        (cat <&3; kill -KILL -1) >/dev/null 2>&1 &
-        rm -f "$1/postmaster.pid" "$1/standby.signal"
-        : >"$1/recovery.signal"
-        echo "SELECT 'reached ' || (pg_last_wal_replay_lsn() - '0/0')" | postgres --single -D "$1" \
-          -c 'restore_command=gzip -dc {WalSpool.Inside}/%f{WalSpool.Suffix} >%p 2>/dev/null' -c "recovery_target_time=$2" \
-          -c recovery_target_timeline=current -c recovery_target_action=promote -c hot_standby=off -c archive_mode=off -c lc_messages=C \
-          -c log_destination=stderr -c log_checkpoints=off template1
+    // The arguments are max_wal_size and the options of the target. A replication slot would keep all segments. An exit code above 125 ends the server.
+    private const string Script = """
+        size=$1; shift
+        rm -rf "$PGDATA/standby.signal" "$PGDATA"/pg_replslot/*
+        : >"$PGDATA/recovery.signal"
+        start_server $log_only "$@" -c 'restore_command=echo "wants %f"; read -r code || code=200; exit $code' -c recovery_target_timeline=current \
+          -c recovery_target_action=promote -c hot_standby=off -c wal_recycle=off -c "max_wal_size=$size" -c checkpoint_completion_target=0 \
+          -c recovery_min_apply_delay=0 -c archive_cleanup_command= -c recovery_end_command=
+        stop_server
+        ask_files 'SELECT count(*) FROM pg_database WHERE datconnlimit = -2'
+        echo "invalid $answer"
         """;
+
+    private const string PreviewScript = $"TZ=UTC pg_waldump -p {WalSpool.Inside} \"$1\" \"$2\" | grep -E '{DropFinder.Filter}'";
+
+    private OfflineDatabase _database = null!;
+    private SegmentStream _segments = null!;
+    private int _unread = delivery.Segments;
+    private bool _hasReachedEnd;
+    private int _invalidDatabases;
+
+    private string Container => $"actors-replay-{volume.Id}";
 
     private string Content => Path.Combine(stage, VolumeDirectories.Content);
 
-    private string Segments => Path.Combine(stage, "wal");
+    private string Log => Path.GetFullPath(Path.Combine(Content, _database.Layout.Folder, "pg_wal"));
 
     private VolumeOperation Operation => volume.Data!.Operation!;
 
     /// <exception cref="IOException">The database cannot apply all of the log.</exception>
-    public async Task RunAsync(AnswerInput input, AnswerWriter write)
+    public async Task RunAsync(AnswerInput input)
     {
-        WalSegment? last = null;
-        await BlockingWork.AnswerAsync((from, _) => last = Receive(from), input, write, cancellationToken).ConfigureAwait(false);
-        var target = Operation.Replay!.To?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss.ffffff+00", CultureInfo.InvariantCulture) ?? "";
-        var said = await RecoverAsync(target).ConfigureAwait(false);
-        if (said.Contains(NoLaterCommit, StringComparison.Ordinal))
-            said = await RecoverAsync(target = "").ConfigureAwait(false);
+        _database = await BlockingWork.RunAsync(() => OfflineDatabase.Find(image, Content)).ConfigureAwait(false);
+        await using var pieces = input.ReadAllAsync(cancellationToken).GetAsyncEnumerator(cancellationToken);
+        _segments = new SegmentStream(pieces, Operation.Backup!.Wal!.Line);
+        var target = Operation.Replay!.To is { } to ? await FindTargetAsync(to).ConfigureAwait(false) : [];
+        await ReadNextAsync().ConfigureAwait(false);
+        if (delivery.IsOfLaterGeneration) await BlockingWork.RunAsync(CheckContinuation).ConfigureAwait(false);
 
-        var reached = ReachedPosition().Match(said);
-        if (!reached.Success) throw new IOException($"PostgreSQL cannot apply its log: {Reason(said)}");
+        var problem = await RecoverAsync(target).ConfigureAwait(false);
+        if (problem == NoLaterCommit) problem = await RecoverAsync(target = []).ConfigureAwait(false);
+        if (problem is not null) throw new IOException($"PostgreSQL cannot apply its log: {problem}");
 
         // PostgreSQL takes a segment that it cannot read for the end of the log.
-        if (target.Length == 0 && long.Parse(reached.Groups[1].Value, CultureInfo.InvariantCulture) < last!.Position)
-            throw new IOException($"PostgreSQL has stopped before the end of its log, which is in {last.Name}");
-        await BlockingWork.RunAsync(Finish).ConfigureAwait(false);
+        if (target.Length == 0 && !_hasReachedEnd) throw new IOException($"PostgreSQL has stopped in {_segments.Current.Name}, before the end of its log");
+        if (Operation.Replay.To is not null && _invalidDatabases > (_database.Setup?.InvalidDatabases ?? 0))
+            throw new IOException("At that time, DROP DATABASE had already made a database invalid. Choose an earlier time");
+        while (_unread > 0) await ReadNextAsync().ConfigureAwait(false);
+        await BlockingWork.RunAsync(() => Inodes.FlushFileSystem(stage)).ConfigureAwait(false);
     }
 
-    private static string Reason(string said)
+    private async Task<string[]> FindTargetAsync(DateTimeOffset to)
     {
-        var lines = said.Split('\n', StringSplitOptions.RemoveEmptyEntries);
-        return lines.FirstOrDefault(line => line.Contains("FATAL:", StringComparison.Ordinal) || line.Contains("PANIC:", StringComparison.Ordinal))
-            ?? lines.LastOrDefault("it said nothing");
+        var drop = new DropFinder(to);
+        if (delivery.Previews > 0) await PreviewAsync(drop).ConfigureAwait(false);
+        return drop.Position is { } position
+            ? ["-c", $"recovery_target_lsn={position}", "-c", "recovery_target_inclusive=off"]
+            : ["-c", string.Create(CultureInfo.InvariantCulture, $"recovery_target_time={to.UtcDateTime:yyyy-MM-dd HH:mm:ss.ffffff}+00")];
     }
 
-    /// <returns>The last segment.</returns>
-    private WalSegment? Receive(Stream from)
+    // In an image without these programs, the check for invalid databases remains.
+    private async Task PreviewAsync(DropFinder drop)
     {
-        const UnixFileMode Readable = (UnixFileMode)0b111_101_101;
-        ThisMachine.Files.SetMode(Directory.CreateDirectory(Segments).FullName, Readable);
-        var reader = new BinaryReader(from);
-        WalSegment? segment = null;
-        for (var received = 0; received < delivery.Segments; received++)
+        var folder = Directory.CreateDirectory(Path.Combine(stage, "wal")).FullName;
+        List<string> names = [];
+        while (names.Count < delivery.Previews)
         {
-            var length = reader.ReadInt32();
-            if (length is < 0 or > WalReport.MaxBytes) throw new IOException($"A segment has {length} bytes");
-            DiskReserve.Demand(stage, length);
-            var content = new byte[length];
-            from.ReadExactly(content);
-            segment = WalSegment.ReadOfLine(Operation.Backup!.Wal!.Line, WalSegment.ReadHeader(new MemoryStream(content)))
-                ?? throw new IOException("A segment of the archive is damaged");
-            var path = Path.Combine(Segments, segment.Name + WalSpool.Suffix);
-            File.WriteAllBytes(path, content);
-            ThisMachine.Files.SetMode(path, Readable);
+            await _segments.ReadNextAsync().ConfigureAwait(false);
+            names.Add(_segments.Current.Name);
+            await BlockingWork.RunAsync(() => Unpack(Path.Combine(folder, names[^1]))).ConfigureAwait(false);
         }
 
-        return segment;
+        _database.Give(folder);
+        var reader = new OfflineDatabase(image, Content, _database.Layout, _database.Setup) { Mounts = [new(folder, WalSpool.Inside, ReadOnly: true)] };
+        await reader.RunAsync(Container, PreviewScript, [names[0], names[^1]], Read, cancellationToken).ConfigureAwait(false);
+        VolumeDirectories.Remove(folder);
+
+        Task Read(IDriverExec container, string line)
+        {
+            drop.Read(line);
+            return Task.CompletedTask;
+        }
     }
 
-    /// <returns>The end of what PostgreSQL wrote.</returns>
-    private async Task<string> RecoverAsync(string target)
+    // A primary may have written records that never reached the standby which took over.
+    private void CheckContinuation()
     {
-        var data = DatabaseFiles.FindPostgres(Content) ?? throw new IOException("The backup has no files of PostgreSQL");
-        var (user, group) = ThisMachine.Files.OwnersOf(data) ?? throw new IOException("The owner of the database's files is unknown");
-        TaskMount[] mounts = [new(Content, delivery.Folder, ReadOnly: false), new(Segments, WalSpool.Inside, ReadOnly: true)];
-        string[] arguments = [Path.Join(delivery.Folder, Path.GetRelativePath(Content, data)), target];
-        var script = new ImageScript($"actors-replay-{volume.Id}", string.Create(CultureInfo.InvariantCulture, $"{user}:{group}"), mounts, Script, arguments);
-        await using var run = await images.RunAsync(delivery.Image, script, cancellationToken).ConfigureAwait(false);
-        var said = await TaskScripts.ReadEndAsync(run, KeptCharacters, cancellationToken).ConfigureAwait(false);
-        var code = await run.Exited.WaitAsync(cancellationToken).ConfigureAwait(false);
-        return code == 0 ? said : ReachedPosition().Replace(said, "");
+        using var own = PlainFiles.OpenToRead(Content, Path.Combine(Log, _segments.Current.Name)) is { } file ? new FileStream(file, FileAccess.Read) : null;
+        if (own is not null && !_segments.Continues(own))
+            throw new IOException("This backup has changes that never reached the standby, so the archive does not continue it. Choose a backup with -at");
     }
 
-    private void Finish()
+    private Task<string?> RecoverAsync(string[] target)
     {
-        VolumeDirectories.Remove(Segments);
-        Inodes.FlushFileSystem(stage);
+        var size = string.Create(CultureInfo.InvariantCulture, $"{SegmentsPerCheckpoint * (_segments.Current.Size >> 20)}MB");
+        return _database.RunAsync(Container, Script, [size, .. target], AnswerAsync, cancellationToken);
     }
 
-    [GeneratedRegex("\"reached ([0-9]{1,18})\"")]
-    private static partial Regex ReachedPosition();
+    private async Task AnswerAsync(IDriverExec container, string line)
+    {
+        switch (line.Split(' '))
+        {
+            case ["wants", var name]:
+                var isDelivered = WalSegment.IsName(name) && await TryDeliverAsync(name).ConfigureAwait(false);
+                await container.WriteAsync((isDelivered ? "0\n"u8 : "1\n"u8).ToArray(), cancellationToken).ConfigureAwait(false);
+                break;
+            case ["invalid", var count] when int.TryParse(count, CultureInfo.InvariantCulture, out var number):
+                _invalidDatabases = number;
+                break;
+        }
+    }
+
+    // PostgreSQL has the segments before the current one.
+    private async Task<bool> TryDeliverAsync(string name)
+    {
+        while (_unread > 0 && string.CompareOrdinal(_segments.Current.Name, name) < 0) await ReadNextAsync().ConfigureAwait(false);
+        _hasReachedEnd |= _unread == 0 && string.CompareOrdinal(_segments.Current.Name, name) <= 0;
+        if (_segments.Current.Name != name) return false;
+        await BlockingWork.RunAsync(Deliver).ConfigureAwait(false);
+        return true;
+    }
+
+    private void Deliver()
+    {
+        var path = Path.Combine(stage, "segment");
+        Unpack(path);
+        using var log = HeldDirectory.Open(Content, Log, out var obstacle) ?? throw new IOException(obstacle);
+        File.Move(path, log.At("RECOVERYXLOG"), overwrite: true);
+    }
+
+    private void Unpack(string path)
+    {
+        DiskReserve.Demand(stage, _segments.Current.Size);
+        _segments.Unpack(path);
+        ThisMachine.Files.SetMode(path, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        _database.Give(path);
+    }
+
+    private Task ReadNextAsync()
+    {
+        _unread--;
+        return _segments.ReadNextAsync();
+    }
 }

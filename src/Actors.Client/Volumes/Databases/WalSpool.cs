@@ -1,4 +1,5 @@
 using Actors.Contracts.Databases;
+using Actors.Contracts.Link;
 using Actors.Drivers;
 using Actors.Machine;
 
@@ -28,7 +29,7 @@ internal sealed class WalSpool(string folder)
     public bool Exists => Directory.Exists(folder);
 
     /// <summary>Whether a command is that of a server without an archive of its own.</summary>
-    public static bool CanArchive(IReadOnlyList<string> command) => DatabaseFiles.IsServer(command)
+    public static bool CanArchive(IReadOnlyList<string> command) => ContainerCommand.IsPostgres(command)
         && !command.Any(word => word.Contains("archive_", StringComparison.Ordinal) || word.Contains("wal_level=minimal", StringComparison.Ordinal));
 
     /// <summary>Lets a server archive into this spool.</summary>
@@ -61,8 +62,10 @@ internal sealed class WalSpool(string folder)
         if (Exists && file == Path.GetFileName(file) && file.EndsWith(Suffix, StringComparison.Ordinal)) File.Delete(Path.Combine(folder, file));
     }
 
-    /// <summary>Drops the oldest segments beyond a tenth of the disk. The database matters more than its archive.</summary>
-    public void Trim() => Trim(new DriveInfo(folder).TotalSize / ShareOfDisk);
+    public void Remove() => VolumeDirectories.Remove(folder);
+
+    /// <summary>Drops the oldest segments beyond a tenth of the disk, and most of them in its reserve. The database matters more than its archive.</summary>
+    public void Trim() => Trim(DiskReserve.HasRoom(folder, 0) ? new DriveInfo(folder).TotalSize / ShareOfDisk : WalReport.MaxBytes);
 
     internal void Trim(long maxBytes)
     {

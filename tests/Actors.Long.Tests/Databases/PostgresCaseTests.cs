@@ -1,0 +1,74 @@
+using Actors.Journey.Fixtures;
+using Actors.Testing;
+using Xunit.Abstractions;
+
+namespace Actors.Long.Tests.Databases;
+
+/// <summary>PostgreSQL as people set it up. The steps are in the script <c>postgres-cases</c>.</summary>
+[Collection(Collections.Compose)]
+public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper log) : IClassFixture<ReleaseRegion>
+{
+    [Theory]
+    [InlineData("plain")]
+    [InlineData("logical")]
+    [InlineData("cron")]
+    [InlineData("port")]
+    [InlineData("initdb")]
+    [InlineData("password-file")]
+    [InlineData("user-file")]
+    [InlineData("config archive")]
+    [InlineData("logical cron port initdb password-file user-file config")]
+    public Task Every_command_keeps_rows_roles_grants_and_settings(string setups) => RunAsync("journey", setups);
+
+    [Fact]
+    public Task A_dropped_database_returns() => RunAsync("dropped_database");
+
+    [Fact]
+    public Task Deleted_rows_return_without_the_loss_of_later_ones() => RunAsync("deleted_rows");
+
+    [Fact]
+    public Task The_archive_continues_through_moves() => RunAsync("moves");
+
+    [Fact]
+    public Task Another_sort_order_is_refused_or_reported_and_can_be_converted() => RunAsync("sort_order");
+
+    [Fact]
+    public Task A_move_keeps_the_image_if_its_tag_sorts_differently_by_now() => RunAsync("moved_tag");
+
+    [Theory]
+    [InlineData("plain")]
+    [InlineData("no-init")]
+    public Task A_cancelled_load_leaves_the_server_as_it_was(string setup) => RunAsync("cancelled_load", setup);
+
+    [Fact]
+    public Task An_init_script_that_fails_ends_the_deployment() => RunAsync("init_script");
+
+    [Fact]
+    public Task Containers_have_limits_that_fit_a_database() => RunAsync("container_defaults");
+
+    [Fact]
+    public Task New_settings_get_a_backup_that_is_verified() => RunAsync("new_settings");
+
+    [Fact]
+    public Task A_week_of_archive_is_restored_within_a_gibibyte() => RunAsync("long_archive", $"{7 * 24 * 60}");
+
+    private async Task RunAsync(params string[] arguments)
+    {
+        await Task.WhenAll(region.ImportPostgresAsync(), region.ImportLaterPostgresAsync(), region.ImportAlpinePostgresAsync());
+        using var folder = new TemporaryFolder("postgres-case-");
+        var machines = Enumerable.Range(0, ContainerRegion.Machines).ToList();
+        var variables = new Dictionary<string, string>(region.User)
+        {
+            ["PBM"] = string.Join('\n', PbmProcess.CommandLineOf(["up"])[..^1]),
+            ["ENGINES"] = string.Join(' ', machines.Select(region.Socket)),
+            ["AGENTS"] = string.Join(' ', machines.Select(region.Data)),
+            ["MAJOR"] = ReleaseRegion.PostgresVersion,
+            ["LATER"] = ReleaseRegion.LaterVersion,
+        };
+        var script = Path.Combine(AppContext.BaseDirectory, "Scripts", "postgres-cases");
+        await using var shell = PbmProcess.StartProgram("bash", [script, folder.Path, .. arguments], variables);
+        var exitCode = await shell.EndAsync(TimeSpan.FromHours(1));
+        log.WriteLine(shell.Output);
+        Assert.Equal(0, exitCode);
+    }
+}
