@@ -9,6 +9,7 @@ namespace Actors.Cluster.Tests;
 public sealed class CommandsTests(ITestOutputHelper output)
 {
     [Fact]
+    [Needs(Need.Night)]
     public Task After_random_commands_of_many_callers_one_server_is_as_its_model() => CompareWithModelAsync(servers: 1, [1, 2]);
 
     [Fact]

@@ -10,6 +10,7 @@ namespace Actors.Cluster.Tests;
 public sealed class TortureTests(ITestOutputHelper output)
 {
     [Fact]
+    [Needs(Need.Night)]
     public async Task After_random_kills_desired_is_actual_and_in_the_end_nothing_is_left()
     {
         var outcome = await ClientTorture.RunAsync(new TortureOptions(TimeSpan.FromSeconds(40), Allocations: 24, Seed: Seeds.Draw(output.WriteLine)));

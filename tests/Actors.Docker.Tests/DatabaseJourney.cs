@@ -1,3 +1,4 @@
+using Actors.Testing.Tiers;
 using Actors.Testing.Volumes;
 using Xunit;
 using Xunit.Abstractions;
@@ -8,6 +9,7 @@ namespace Actors.Docker.Tests;
 public sealed class DatabaseJourney(ITestOutputHelper output)
 {
     [Fact]
+    [Needs(Need.Night)]
     public async Task A_database_under_load_survives_a_mistake_a_drain_its_node_and_its_region()
     {
         await using var region = new VolumeRegion(isReplicated: false, output.WriteLine);

@@ -1,4 +1,5 @@
 using Actors.Testing.Ledgers;
+using Actors.Testing.Tiers;
 using Xunit;
 using Xunit.Abstractions;
 
@@ -8,6 +9,7 @@ namespace Actors.Docker.Tests;
 public sealed class LedgerJourney(ITestOutputHelper output)
 {
     [Fact]
+    [Needs(Need.Night)]
     public Task No_mix_of_commands_and_faults_loses_a_row()
     {
         string[] steps = ["scale", "rename-group", "rename-job", "revert", "settings", "restore", "restore-state", "lose-target", "move"];

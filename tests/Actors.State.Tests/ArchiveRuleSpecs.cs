@@ -1,3 +1,5 @@
+using System.Text.Json;
+using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
 using Actors.State.Volumes;
 using Xunit;
@@ -8,6 +10,7 @@ namespace Actors.State.Tests;
 public sealed class ArchiveRuleSpecs
 {
     private const string Line = "0-0000000000000001-00000001";
+    private const string LaterLine = "7-0000000000000001-00000001";
 
     private static readonly DateTimeOffset Start = new(2026, 1, 5, 3, 0, 0, TimeSpan.Zero);
     private static readonly WalBase Base = new(Line, 2, Minute(1.5));
@@ -85,6 +88,74 @@ public sealed class ArchiveRuleSpecs
     {
         Assert.DoesNotContain(Segments("1 2 3"), segment => ArchiveRules.IsExpired(Saved, segment, Start.AddDays(7)));
         Assert.Equal(Segments("1"), Segments("1 2 3").Where(segment => ArchiveRules.IsExpired(Saved, segment, Start.AddDays(8))));
+    }
+
+    [Fact]
+    public void The_archive_continues_through_a_takeover_without_a_new_backup()
+    {
+        var volume = TakenOver("1 2 3", "4 5");
+
+        Assert.Equal([(Minute(1.5), Minute(5))], volume.RestorableTimes());
+        Assert.Equal(Minute(5), VolumeTexts.ArchiveEnd(volume));
+        Assert.Equal((false, true), (BackupRules.IsBackupDue(volume, Minute(6)), BackupRules.IsBackupDue(volume, Minute(14))));
+        Assert.Null(BackupRules.Problem(volume, hasTarget: true, Minute(6)));
+        Assert.DoesNotContain(Later("4 5"), segment => ArchiveRules.IsExpired(volume, segment, Start.AddDays(8)));
+    }
+
+    [Fact]
+    public void A_link_can_be_stored()
+    {
+        var changed = new VolumeDataChanged([TakenOver("1 2", "3")], "", Start);
+
+        var json = JsonSerializer.Serialize(changed, ContractsJson.Default.VolumeDataChanged);
+
+        Assert.Equal(changed, JsonSerializer.Deserialize(json, ContractsJson.Default.VolumeDataChanged));
+    }
+
+    [Fact]
+    public void Segments_that_never_reached_the_standby_are_not_applied()
+    {
+        var (segments, _) = ArchiveRules.Select(TakenOver("2 3 4", "3"), [.. Segments("2 3 4"), .. Later("3")], Base, to: null, stopsAtGap: false);
+
+        Assert.Equal([.. Segments("2"), .. Later("3")], segments);
+    }
+
+    [Fact]
+    public void A_time_in_a_gap_is_refused_with_the_two_nearest_times()
+    {
+        var volume = TakenOver("1 2 3", "5 6");
+        Assert.Contains("has a gap", ArchiveRules.Problem(volume, Minute(6)), StringComparison.Ordinal);
+        volume = BackupInventory.Add(volume, Backup with { Id = "b", At = Minute(5.4), Wal = new WalBase(LaterLine, 6, Minute(5.501)) }, mayExpire: false);
+
+        var refusal = ArchiveRules.WhyNotRestorable(volume, Minute(4), canFlush: true);
+
+        Assert.EndsWith("2026-01-05 03:03:00 UTC and 2026-01-05 03:05:31 UTC", refusal, StringComparison.Ordinal);
+        Assert.All([3, 5.6, 7], minute => Assert.Null(ArchiveRules.WhyNotRestorable(volume, Minute(minute), canFlush: true)));
+        Assert.NotNull(ArchiveRules.WhyNotRestorable(volume, Minute(7), canFlush: false));
+    }
+
+    [Fact]
+    public void The_first_backup_and_the_first_with_other_settings_are_verified_soon()
+    {
+        var setup = new DatabaseSetup("postgres", 5432, "first");
+        var volume = SetupRules.With(Archived("1 2"), setup, Minute(2));
+        Assert.True(BackupRules.IsVerificationDue(volume, Minute(7)));
+        volume = VolumeDuties.Automatic([volume], VolumeOperationKind.Verify, Minute(7), Guid.Empty)[0].End(null, Minute(8));
+        Assert.False(BackupRules.IsVerificationDue(volume, Minute(90)) || BackupRules.IsBackupDue(volume, Minute(90)));
+
+        volume = SetupRules.With(volume, setup with { SettingsHash = "second" }, Minute(90));
+        Assert.True(BackupRules.IsBackupDue(volume, Minute(90)));
+        volume = BackupInventory.Add(volume, Backup with { Id = "b", At = Minute(91) }, mayExpire: false);
+
+        Assert.Equal((false, true), (BackupRules.IsBackupDue(volume, Minute(96)), BackupRules.IsVerificationDue(volume, Minute(96))));
+    }
+
+    private static List<ArchivedSegment> Later(string numbers) => Segments(numbers).ConvertAll(segment => segment with { Line = LaterLine });
+
+    private static HostVolume TakenOver(string before, string after)
+    {
+        var linked = ArchiveRules.Link(Archived(before), Archived(before) with { Generation = 7 }, Minute(3.5));
+        return Later(after).Aggregate(linked, (volume, segment) => ArchiveRules.Add(volume, segment, segment.ClosedAt));
     }
 
     private static DateTimeOffset Minute(double minute) => Start.AddMinutes(minute);

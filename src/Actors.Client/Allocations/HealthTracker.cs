@@ -49,12 +49,11 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
         var deadline = Since + rules.Deadline;
         if (states.Values.Any(s => s is { State: TaskRunState.Dead, Failed: true })) return (this, false, deadline);
         if (group.Tasks.Any(task => KeepsCrashing(RestartLimitOf(rules, group, task, states[task.Name]), states[task.Name]))) return (this, false, deadline);
-        var passwords = states.Values.Select(PostgresTasks.LastPasswordEvent).ToList();
-        if (passwords.Contains(PostgresTasks.PasswordFailed)) return (this, false, deadline);
+        if (states.Values.Any(PostgresTasks.HasPasswordFailed)) return (this, false, deadline);
 
         var lastStart = states.Values.Select(s => s.LastRestart ?? s.StartedAt).Max();
         var well = (checksPass || TaskCoordinator.HasCompleted(group, states)) && group.Tasks.All(t => IsWell(t, states[t.Name]))
-            && !passwords.Contains(PostgresTasks.PasswordPending);
+            && !states.Values.Any(state => PostgresTasks.IsPasswordPending(state) || PostgresTasks.IsSetupPending(state));
         var next = this with { WellSince = well ? Later(WellSince ?? now, lastStart) : null };
         if (next.WellSince is { } since && now - since >= rules.MinHealthyTime) return (next, true, deadline);
         if (now >= deadline) return (next, false, deadline);

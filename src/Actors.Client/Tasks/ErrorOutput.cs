@@ -19,7 +19,9 @@ internal static partial class ErrorOutput
         var errors = ReadTail(logs, task + ".stderr");
 
         // Logging frameworks and containers with a terminal write their stack traces to stdout.
-        var reason = errors.Length > 0 ? StackTraces.FindException(errors) ?? errors[^1].Trim() : StackTraces.FindException(ReadTail(logs, task + ".stdout"));
+        var reason = errors.Length > 0
+            ? StackTraces.FindException(errors) ?? errors.LastOrDefault(line => !PostgresDetail().IsMatch(line), errors[^1]).Trim()
+            : StackTraces.FindException(ReadTail(logs, task + ".stdout"));
         return reason is not { Length: > MaxLength } ? reason : reason[..(char.IsHighSurrogate(reason[MaxLength - 2]) ? MaxLength - 2 : MaxLength - 1)] + "…";
     }
 
@@ -46,4 +48,8 @@ internal static partial class ErrorOutput
 
     [GeneratedRegex(@"\x1b\[[0-9;?]*[A-Za-z]|[\x00-\x09\x0b-\x1f]")]
     private static partial Regex Escapes();
+
+    // These lines follow an error of psql.
+    [GeneratedRegex(@"^(LINE [0-9]+: |(DETAIL|HINT|QUERY|CONTEXT):  | +\^$)")]
+    private static partial Regex PostgresDetail();
 }

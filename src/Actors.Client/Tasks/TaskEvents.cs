@@ -52,6 +52,8 @@ internal static class TaskEvents
             TaskEventTypes.DriverFailure => "driver_error",
             _ => "setup_error",
         };
-        return new TaskEvent(type, at, cause.Message, new Dictionary<string, string> { [key] = cause.Message });
+        var details = new Dictionary<string, string> { [key] = cause.Message };
+        if (cause is TaskHookException { IsPermanent: true }) details[TaskEvent.Permanent] = "true";
+        return new TaskEvent(type, at, cause.Message, details);
     }
 }

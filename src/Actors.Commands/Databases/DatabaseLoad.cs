@@ -31,7 +31,7 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
 
     private IEnumerable<string> MissingRoles => _roles.Except(_server["role"]);
 
-    private bool IsOfOtherServer => _roles.Except(_server["user"]).Except(_server["superuser"]).Any();
+    private bool IsOfOtherServer => MissingRoles.Any() || _roles.Intersect(_server["loaded"]).Any();
 
     public async Task<int> RunAsync()
     {
@@ -64,8 +64,8 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
     {
         var facts = await session.RunAsync("read the roles", PostgresCommands.DescribeServer(database));
         _server = facts.Split('\n').Select(line => line.Split('|', 2)).ToLookup(fact => fact[0], fact => fact[^1]);
-        var isInvalid = _server.Contains("invalid");
-        _present = DatabaseProperties.Read(isInvalid ? "" : await session.RunAsync($"read the settings of {database}", PostgresCommands.DumpProperties(database)));
+        var own = _server.Contains("invalid") ? "" : await session.RunAsync($"read the settings of {database}", PostgresCommands.DumpProperties(database));
+        _present = DatabaseProperties.Read(own);
 
         using var output = new MemoryStream();
         if (dump.IsArchive && await SendAsync(PostgresCommands.ReadSchema, output) is { } problem) throw Failure(problem);

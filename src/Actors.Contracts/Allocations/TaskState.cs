@@ -109,6 +109,9 @@ public sealed record TaskEvent(
 
     /// <summary>Key in <see cref="Details"/> for a sentence that says what to change after an exit.</summary>
     public const string Advice = "advice";
+
+    /// <summary>Key in <see cref="Details"/> of a failed start that no other allocation of this version can do better.</summary>
+    public const string Permanent = "permanent";
 }
 
 /// <summary>Nomad's values of <see cref="TaskEvent.RestartReason"/> after a failure. Clients of all releases send them, so they do not change.</summary>

@@ -20,6 +20,10 @@ internal static class PostgresTasks
     public const string LoginsRefused = "Logins Refused";
     public const string RefusalsEnded = "Refusals Ended";
 
+    /// <summary>Types of task events: the node finds out whether the database has an archive of its own, which needs a restart.</summary>
+    public const string SetupPending = "Setup Pending";
+    public const string SetupRead = "Setup Read";
+
     /// <summary>The type of a task event: the node runs the image that the files had.</summary>
     public const string ImageKept = "Image Kept";
 
@@ -72,12 +76,17 @@ internal static class PostgresTasks
     public static bool ListensOn(JobTask task, int? reported, int value, int to) =>
         (to > 0 ? to : value) == (reported ?? (int.TryParse(task.Env.GetValueOrDefault("PGPORT"), out var port) ? port : UsualPort));
 
-    /// <summary>The type of the last event about the password since the start of a task, or that of the start.</summary>
-    public static string? LastPasswordEvent(TaskState task) =>
-        task.Events.LastOrDefault(happened => happened.Type is PasswordPending or PasswordSet or PasswordFailed or PasswordKept or TaskEventTypes.Started)?.Type;
+    public static bool IsSetupPending(TaskState task) => IsLatest(task, SetupPending, SetupRead);
 
-    public static bool RefusesPassword(TaskState task) =>
-        task.Events.LastOrDefault(happened => happened.Type is LoginsRefused or RefusalsEnded or TaskEventTypes.Started)?.Type == LoginsRefused;
+    public static bool IsPasswordPending(TaskState task) => IsLatest(task, PasswordPending, PasswordSet, PasswordFailed, PasswordKept);
+
+    public static bool HasPasswordFailed(TaskState task) => IsLatest(task, PasswordFailed, PasswordPending);
+
+    public static bool RefusesPassword(TaskState task) => IsLatest(task, LoginsRefused, RefusalsEnded);
+
+    /// <summary>Whether a task has had an event since its start, and none of those that end it.</summary>
+    private static bool IsLatest(TaskState task, string type, params string[] ends) =>
+        task.Events.LastOrDefault(found => found.Type == type || found.Type == TaskEventTypes.Started || ends.Contains(found.Type))?.Type == type;
 
     private static bool IsPostgres(VolumeWrite write) => IsDataFolder(write.Folder)
         || write.Task.Env.ContainsKey("PGDATA")

@@ -71,6 +71,7 @@ namespace Actors.Contracts.Serialization;
 [JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(VolumeCopy))]
 [JsonSerializable(typeof(WalSpan))]
+[JsonSerializable(typeof(WalLink))]
 [JsonSerializable(typeof(AddHostVolume))]
 [JsonSerializable(typeof(ChangeVolumeData))]
 [JsonSerializable(typeof(VolumeDataChanged))]

@@ -12,8 +12,10 @@ public static partial class PostgresCommands
     /// <summary>For <see cref="Create"/>, if the replaced database cannot tell how it was made.</summary>
     public const string PlainCreation = "CREATE DATABASE :\"name\" TEMPLATE template0;";
 
-    // The owner of the database may use what the new roles own. In the schema public, the dump's own statements may need that owner.
-    private const string CreateScript = """
+    private const string RoleComment = "Created by pbm db load";
+
+    // The owner of the database may use what the new roles own.
+    private const string CreateScript = $"""
         export PGCLIENTENCODING=UTF8
         name=$1 replaced=$2; shift 2
         sql -d template1 -v name="$name"
@@ -22,16 +24,17 @@ public static partial class PostgresCommands
         SQL
         for role; do
           sql -d template1 -v role="$role" -v name="$name" <<'SQL'
-        SELECT format('CREATE ROLE %I ROLE %s', :'role', datdba::regrole) FROM pg_database
+        SELECT format('CREATE ROLE %I ROLE %s', :'role', datdba::regrole), format('COMMENT ON ROLE %I IS %L', :'role', '{RoleComment}') FROM pg_database
         WHERE datname = :'name' AND NOT EXISTS (SELECT FROM pg_roles WHERE rolname = :'role') \gexec
         SQL
         done
         """;
 
-    private const string DescribeScript = """
+    private const string DescribeScript = $$"""
         PGCLIENTENCODING=UTF8 sql -d template1 -v name="$1" <<'SQL'
         SELECT 'role', rolname FROM pg_roles;
-        SELECT CASE WHEN rolsuper THEN 'superuser' ELSE 'user' END, rolname FROM pg_roles WHERE rolcanlogin;
+        SELECT 'user', rolname FROM pg_roles WHERE rolcanlogin AND NOT rolsuper;
+        SELECT 'loaded', rolname FROM pg_roles WHERE NOT rolcanlogin AND shobj_description(oid, 'pg_authid') = '{{RoleComment}}';
         SELECT 'slot', slot_name FROM pg_replication_slots WHERE database = :'name';
         SELECT 'cron' FROM pg_settings WHERE name = 'cron.database_name' AND setting = :'name';
         SELECT 'invalid' FROM pg_database WHERE datname = :'name' AND datconnlimit = -2;

@@ -202,6 +202,10 @@ internal sealed class Progress
             // A client decides once, and only what has failed is placed again.
             if (!allocation.Terminal) group.Hopeless ??= (allocation, "did not become healthy in time");
         }
+        else if (allocation.TaskStates.Values.SelectMany(task => task.Events).Any(found => found.Details?.ContainsKey(TaskEvent.Permanent) == true))
+        {
+            group.Hopeless ??= (allocation, "cannot start on its data");
+        }
         else if (RescheduleRules.NextTime(allocation, group.Policy) is { } next)
         {
             group.Delayed++;

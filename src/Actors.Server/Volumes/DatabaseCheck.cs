@@ -82,7 +82,8 @@ public static class DatabaseCheck
         var answer = await TryAskAsync(region, VolumeMethods.CompareSortOrder, work, cancellationToken).ConfigureAwait(false);
         var setup = volume.Data?.Setup;
         if (answer.Split('\n') is not [var own, var other]) return fit with { SortsDifferently = setup?.HasStaleIndexes == true };
-        return fit with { Files = $"{fit.Files} ({own})", Program = $"{fit.Program} ({other})", Opens = setup?.RefusedSortOrder == other, SortsDifferently = true };
+        var runsEarlierImage = setup?.RefusedSortOrder == other;
+        return fit with { Files = $"{fit.Files} ({own})", Program = $"{fit.Program} ({other})", Opens = runsEarlierImage, SortsDifferently = true };
     }
 
     /// <returns>The answer of the volume's node, or "" if that is away or of an earlier release.</returns>

@@ -207,8 +207,8 @@ internal sealed class VolumeKeeper(LeaderTerm term, VolumeServices services) : L
     {
         foreach (var volume in state.Operator.HostVolumes.Values.Where(volume => !_resting.ContainsKey(SetupKey + volume.Id)))
         {
-            if (state.NodeOf(volume).AsksDatabases() && state.StatusOf(volume) == HostVolumes.Ready && !state.IsIdle(volume))
-                Start(SetupKey + volume.Id, $"ask the database of volume {volume.Name}", StepWithin, token => DatabaseCheck.RecordAsync(services, volume, token));
+            if (!state.NodeOf(volume).AsksDatabases() || state.StatusOf(volume) != HostVolumes.Ready || state.IsIdle(volume)) continue;
+            Start(SetupKey + volume.Id, $"ask the database of volume {volume.Name}", StepWithin, token => DatabaseCheck.RecordAsync(services, volume, token));
         }
     }
 

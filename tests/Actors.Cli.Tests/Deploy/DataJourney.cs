@@ -11,25 +11,25 @@ namespace Actors.Cli.Tests.Deploy;
 public sealed class DataJourney(BaseImage dotnet, ITestOutputHelper log) : StandbyCase(dotnet, log)
 {
     [Fact]
-    public async Task Rows_return_with_a_restore_to_a_second_an_undo_and_a_takeover()
+    public async Task Rows_return_with_an_undo_a_takeover_and_a_restore_to_a_second_after_it()
     {
         await DeployAsync();
-        await RestoreDroppedTableAsync();
         await UndoDroppedColumnAsync();
+        await WaitAsync("the returned data has its backup", CanBeRestoredToASecond);
 
         var dead = MachineOf(await SettleAsync("the undo"));
         await CutPowerAsync(dead);
         await WaitAsync("the standby takes over", volume => MachineOf(volume) != dead);
         await CheckOrdersAsync("the takeover");
+        await RestoreDroppedTableAsync();
     }
 
+    // The line of an archive begins with the generation of its data.
     private static bool CanBeRestoredToASecond(JsonNode volume) =>
-        volume["Data"]!["Operation"] is null && volume["Data"]!["Backups"]?.AsArray().FirstOrDefault()?["Wal"] is not null;
+        volume["Data"]!["Operation"] is null && (string?)volume["Data"]!["Backups"]![0]!["Wal"]?["Line"] is [not '0', ..];
 
     private async Task RestoreDroppedTableAsync()
     {
-        await WaitAsync("the archive has its first backup", CanBeRestoredToASecond);
-        await CheckOrdersAsync("the first backup");
         var kept = Orders.Written;
         var time = DateTimeOffset.UtcNow.ToString("O", CultureInfo.InvariantCulture);
         await App.PbmAsync(["db", "shell", "-c", "DROP TABLE tickets"]);
@@ -37,7 +37,7 @@ public sealed class DataJourney(BaseImage dotnet, ITestOutputHelper log) : Stand
         await App.PbmAsync($"volume restore -yes -to {time} desk--db");
 
         GivenUp.UnionWith(Orders.Written.Except(kept));
-        await SettleAsync("the restore");
+        await CheckOrdersAsync("the restore");
     }
 
     private async Task UndoDroppedColumnAsync()

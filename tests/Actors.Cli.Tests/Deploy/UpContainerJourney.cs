@@ -9,6 +9,7 @@ namespace Actors.Cli.Tests.Deploy;
 public sealed class UpContainerJourney(BaseImage dotnet)
 {
     [Fact]
+    [Needs(Need.Night)]
     public async Task Images_of_the_SDK_and_of_a_Dockerfile_run_without_a_registry()
     {
         using var folder = new TemporaryFolder("pbm-up-");

@@ -59,6 +59,10 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
         }
     }
 
+    private static bool HasBackupOfItsData(JsonNode data) =>
+        data["Ended"]!.AsArray().Where(ended => ended!["Problem"] is null).Select(ended => (string?)ended!["Kind"])
+            .FirstOrDefault(kind => kind is "Backup" or "Restore" or "Upgrade") == "Backup";
+
     private async Task<(string Name, Func<Task> Cause)> DrawFaultAsync()
     {
         (string Role, int Machine)[] victims =
@@ -120,13 +124,13 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
         await App.PbmAsync("job start desk");
     }
 
-    // The archive begins anew whenever the volume gets other files.
+    // The archive continues through moves and takeovers. After other changes of the files, the region makes a backup.
     private async Task RestoreAsync()
     {
+        var begun = DateTimeOffset.UtcNow;
         await App.PbmAsync(["db", "shell", "-database", "desk", "-c", "SELECT pg_switch_wal()"]);
-        await WaitAsync("no backup runs", volume => volume["Data"]!["Operation"] is null);
-        await TryAsync("volume backup desk--db");
-        await WaitAsync("the backup is made", volume => volume["Data"]!["Operation"] is null);
+        await WaitAsync("the segment is archived", volume => (DateTimeOffset?)volume["Data"]!["Archive"]?["Spans"]!.AsArray()[^1]!["Until"] > begun);
+        await WaitAsync("the data has a backup", volume => volume["Data"]!["Operation"] is null && HasBackupOfItsData(volume["Data"]!));
         await CheckOrdersAsync("a backup");
         var kept = Orders.Written;
         await App.PbmAsync($"volume restore -yes -to {DateTime.UtcNow.ToString("O", CultureInfo.InvariantCulture)} desk--db");

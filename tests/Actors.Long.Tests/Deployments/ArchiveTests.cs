@@ -119,7 +119,7 @@ public sealed class ArchiveTests(BaseImage dotnet, ReleaseRegion region, ITestOu
     /// <summary>Waits for the backup that the region makes by itself when the first segment of the present data has arrived.</summary>
     private Task<JsonNode> WaitForBaseAsync(string job) => WaitAsync(job, found =>
         found["Data"] is { } data && data["Operation"] is null && data["Backups"]?.AsArray() is [{ } last, ..] && last["Wal"] is not null
-        && data["Ended"]!.AsArray() is [{ } ended, ..] && (string?)ended["Kind"] == "Backup");
+        && data["Ended"]!.AsArray().Select(ended => (string?)ended!["Kind"]).FirstOrDefault(kind => kind != "Verify") == "Backup");
 
     private Task<JsonNode> WaitAsync(string job, Func<JsonNode, bool> isReached) =>
         Eventually.BecomesAsync(() => ReadVolumeAsync(job), isReached, "the archive reaches the next step", Patience);

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Actors.Contracts.Images;
 using Actors.Testing;
 using Actors.Testing.Machines;
+using Actors.Testing.Volumes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -24,8 +25,11 @@ public sealed class TutorialTests(ITestOutputHelper output) : FreshMachinesCase(
     {
         await StartPebbleAsync();
         await using var registry = await ProvideImagesAsync();
+        await using var bucket = new SeaweedBucket();
+        await bucket.CreateLockedAsync();
 
-        await using var shell = PbmProcess.StartProgram("bash", ["-euo", "pipefail", "-c", WriteScript(new Uri(registry.Urls.First()).Port)]);
+        var script = $"{WriteScript(new Uri(registry.Urls.First()).Port)}\n{WriteLastAdvice(bucket)}";
+        await using var shell = PbmProcess.StartProgram("bash", ["-euo", "pipefail", "-c", script]);
         var exitCode = await shell.EndAsync(TimeSpan.FromMinutes(30));
 
         Assert.True(exitCode == 0, $"A command of the tutorial ended with {exitCode}:\n{shell.Output}");
@@ -89,6 +93,20 @@ public sealed class TutorialTests(ITestOutputHelper output) : FreshMachinesCase(
             {{ReadCommands()}}
             """;
     }
+
+    // The machine reaches the bucket through SSH.
+    private string WriteLastAdvice(SeaweedBucket bucket) => $"""
+        cd '{Laptop.PathOf("")}'
+        ssh -N -R {bucket.Port}:127.0.0.1:{bucket.Port} "root@$server" &>/dev/null &
+        trap "kill $!" EXIT
+        pbm job start visits
+        echo 'actors.{bucket.BackupSettings}' >>servers.hocon
+        pbm machine upgrade -yes -server-config servers.hocon 2>&1 | tee changed
+        grep 'stay in /var/backups/actors' changed
+        grep 'have a backup in s3://backups/region' changed
+        pbm volume verify visits--db
+        pbm doctor
+        """;
 
     // The first block has the values that readers replace.
     private static string ReadCommands()

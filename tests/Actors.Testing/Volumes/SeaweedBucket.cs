@@ -30,7 +30,9 @@ public sealed class SeaweedBucket : IAsyncDisposable
     /// <summary>Where the objects of the bucket "backups" can be read and changed without a signature.</summary>
     public string Filer => $"http://127.0.0.1:{_ports[6]}/buckets/backups";
 
-    private string Endpoint => $"http://127.0.0.1:{_ports[0]}";
+    public int Port => _ports[0];
+
+    private string Endpoint => $"http://127.0.0.1:{Port}";
 
     /// <summary>Creates the bucket "backups" with Object Lock, which keeps each version of an object for a day.</summary>
     public async Task CreateLockedAsync()

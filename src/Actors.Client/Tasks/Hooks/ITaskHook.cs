@@ -40,4 +40,7 @@ internal sealed class TaskHookException(string eventType, string message, bool r
 
     /// <summary>Another attempt may help.</summary>
     public bool Recoverable { get; } = recoverable;
+
+    /// <summary>Another allocation would fail too, so a deployment need not wait for one.</summary>
+    public bool IsPermanent { get; init; }
 }

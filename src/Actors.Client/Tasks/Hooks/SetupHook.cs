@@ -40,9 +40,13 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
             start.OtherImage = image.Name;
             start.Control.Tell(PostgresTasks.ImageKept, $"The image of the job sorts text differently than the indexes, so {image.Name} runs instead");
         }
+        catch (StreamException e) when (e.Status == 409)
+        {
+            throw new TaskHookException(TaskEventTypes.SetupFailure, e.Message, recoverable: false, e) { IsPermanent = true };
+        }
         catch (StreamException e)
         {
-            throw new TaskHookException(e.Status == 409 ? TaskEventTypes.SetupFailure : TaskEventTypes.DriverFailure, e.Message, e.Status != 409, e);
+            throw new TaskHookException(TaskEventTypes.DriverFailure, e.Message, recoverable: true, e);
         }
     }
 
@@ -51,13 +55,20 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
         var probe = new SetupProbe(task, start.Driver, start.FindPostgresVolume()!.Path);
         var waited = await TaskScripts.RunAsync(task, PostgresTasks.CommandAtStart("wait_for_server"), "", StartWithin, stop).ConfigureAwait(false);
         if (waited.LacksProgram) return;
+
+        // Only the running server knows its files of settings. A deployment waits for the answer, so that a restart disturbs nobody.
+        var mayRestart = start == _started && waited.Problem is null && !_hasRestarted && start.FindSpool() is not null;
+        if (mayRestart) start.Control.Tell(PostgresTasks.SetupPending, "The node asks the database for its settings");
         var setup = await probe.RecordAsync(Complete, stop).ConfigureAwait(false);
-        if (setup is not null && NeedsOtherArchive(start, setup))
+        if (mayRestart && NeedsOtherArchive(start, setup))
         {
             _hasRestarted = true;
-            start.Control.Restart(setup.HasOwnArchive ? "The database keeps its own archive_command" : "The database has no archive of its own any more");
+            start.Control.Restart(start.HasOwnArchive ? "The database has no archive of its own any more" : "The database keeps its own archive_command");
             return;
         }
+
+        var wasPending = start.Origin.Allocation.TaskStates.TryGetValue(start.Origin.Task.Name, out var state) && PostgresTasks.IsSetupPending(state);
+        if (mayRestart || wasPending) start.Control.Tell(PostgresTasks.SetupRead, "The database accepts connections");
 
         // The first segment lets the region make the backup which the archive continues. If this fails, it only comes later.
         if (start.FindSpool() is { Exists: true })
@@ -71,10 +82,6 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
         ServerSetup Complete(ServerSetup found) => start == _started ? found with { RefusedSortOrder = _refusedOrder } : found;
     }
 
-    // Only the running server knows its files of settings. A restart right after its start disturbs nobody.
-    private bool NeedsOtherArchive(TaskStart start, ServerSetup setup)
-    {
-        if (start != _started || _hasRestarted || start.FindSpool() is null) return false;
-        return setup.HasOwnArchive ? setup.ArchivesToRegion : start.HasOwnArchive;
-    }
+    private static bool NeedsOtherArchive(TaskStart start, ServerSetup? setup) =>
+        setup is not null && (setup.HasOwnArchive ? setup.ArchivesToRegion : start.HasOwnArchive);
 }

@@ -9,7 +9,7 @@ using Actors.Drivers;
 
 namespace Actors.Client.Volumes.Databases;
 
-/// <summary>Answers <see cref="VolumeMethods.OpenPast"/>, and runs commands there. The node deletes a past that nobody uses, whatever became of the caller.</summary>
+/// <summary>Answers <see cref="VolumeMethods.OpenPast"/>, and runs commands there. The node deletes a past that nobody uses.</summary>
 internal sealed class PastDatabases(ClientContext context)
 {
     private const int MostOpen = 8;

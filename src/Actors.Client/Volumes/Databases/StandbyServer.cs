@@ -36,7 +36,7 @@ internal sealed partial class StandbyServer : IAsyncDisposable
         while :; do pg_isready -h "$2" -p "$3" -q -t 2 -d postgres && echo reached || [ $? != 1 ] || echo reached; sleep 1; done &
         run_server $log_only -c hot_standby=off -c "primary_conninfo=host=$2 port=$3 application_name=$1 options='-c wal_sender_timeout=5s'" \
           -c primary_slot_name= -c restore_command= -c wal_receiver_timeout=10s -c wal_retrieve_retry_interval=1s -c checkpoint_timeout=30s \
-          -c wal_keep_size=256MB
+          -c wal_keep_size=256MB -c max_logical_replication_workers=0
         wait $server
         """;
 
