@@ -12,6 +12,7 @@ internal sealed class ContainerExec : IDriverExec
 {
     private const int PieceSize = 32 * 1024;
     private static readonly TimeSpan EndTold = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan ThawInterval = TimeSpan.FromMilliseconds(200);
 
     // What shells use for a command that can't be run.
     private const int CannotRun = 126;
@@ -47,6 +48,18 @@ internal sealed class ContainerExec : IDriverExec
             if (request is { Columns: > 0, Rows: > 0 }) await exec.ResizeAsync(request.Columns, request.Rows, cancellationToken).ConfigureAwait(false);
             return exec;
         });
+
+    /// <summary>The same where a backup may have frozen the container. The engine does not know of that, so only the output of its runtime tells.</summary>
+    public static async Task<IDriverExec> StartWhenThawedAsync(
+        DockerClient engine, string container, ExecRequest request, TimeProvider time, CancellationToken cancellationToken)
+    {
+        for (var began = time.GetTimestamp(); ; await Task.Delay(ThawInterval, time, cancellationToken).ConfigureAwait(false))
+        {
+            var exec = (ContainerExec)await StartAsync(engine, container, request, time, cancellationToken).ConfigureAwait(false);
+            if (time.GetElapsedTime(began) > EndTold || !await exec.HasMetFreezeAsync().ConfigureAwait(false)) return exec;
+            await exec.DisposeAsync().ConfigureAwait(false);
+        }
+    }
 
     public IAsyncEnumerable<ExecOutput> ReadAsync(CancellationToken cancellationToken) => _output.Reader.ReadAllAsync(cancellationToken);
 
@@ -133,20 +146,38 @@ internal sealed class ContainerExec : IDriverExec
         }
     }
 
+    private async Task<bool> HasMetFreezeAsync()
+    {
+        try
+        {
+            if ((await WaitForStartAsync().ConfigureAwait(false)) is not { Pid: 0, Running: false, ExitCode: > 0 }) return false;
+            await _output.Reader.WaitToReadAsync().AsTask().WaitAsync(EndTold, _time).ConfigureAwait(false);
+            return _output.Reader.TryPeek(out var first) && first.Data.Span.IndexOf("cannot exec in a paused container"u8) >= 0;
+        }
+        catch (Exception e) when (e is DockerApiException or TimeoutException || EngineErrors.IsOutage(e))
+        {
+            return false;
+        }
+    }
+
+    // Docker answers before the command counts as running, and it runs before the engine knows its process.
+    private async Task<ContainerExecInspectResponse> WaitForStartAsync()
+    {
+        for (var began = _time.GetTimestamp(); ; await Task.Delay(TimeSpan.FromMilliseconds(20), _time).ConfigureAwait(false))
+        {
+            var hasExited = _exited.Task.IsCompleted;
+            var inspected = await _engine.Exec.InspectContainerExecAsync(_id, CancellationToken.None).ConfigureAwait(false);
+            var isStarting = inspected is { Pid: 0 } and ({ Running: true } or { ExitCode: null });
+            if (!isStarting || hasExited || _time.GetElapsedTime(began) > EndTold) return inspected;
+        }
+    }
+
     /// <summary>The engine has no call to end a command: its process is ended on the host, where the engine is on this host.</summary>
     private async Task KillAsync()
     {
         try
         {
-            var began = _time.GetTimestamp();
-            var inspected = await _engine.Exec.InspectContainerExecAsync(_id, CancellationToken.None).ConfigureAwait(false);
-            while (inspected is { Pid: 0 } and ({ Running: true } or { ExitCode: null }) && !_exited.Task.IsCompleted && _time.GetElapsedTime(began) < EndTold)
-            {
-                // It is being started: Docker answers before it counts as running, and it runs before the engine knows its process.
-                await Task.Delay(TimeSpan.FromMilliseconds(5), _time).ConfigureAwait(false);
-                inspected = await _engine.Exec.InspectContainerExecAsync(_id, CancellationToken.None).ConfigureAwait(false);
-            }
-
+            var inspected = await WaitForStartAsync().ConfigureAwait(false);
             if (inspected is not { Running: true, Pid: > 1 } || !ProcessTable.IsInGroup((int)inspected.Pid, inspected.ContainerID)) return;
             var container = await _engine.Containers.InspectContainerAsync(inspected.ContainerID, CancellationToken.None).ConfigureAwait(false);
             await CommandProcesses.KillAsync((int)inspected.Pid, (int)container.State!.Pid, _time).ConfigureAwait(false);

@@ -34,6 +34,8 @@ internal sealed class ContainerTask : IDriverTask
     /// <summary>The container stays when the task is destroyed, ended.</summary>
     public bool KeepContainer { get; init; }
 
+    public bool HasVolumes { get; init; }
+
     /// <summary>Told when the task is destroyed.</summary>
     public Action? Removed { get; init; }
 
@@ -137,7 +139,9 @@ internal sealed class ContainerTask : IDriverTask
         return EngineErrors.AskAsync($"could not send {name}", () => _engine.Containers.KillContainerAsync(ContainerId, new ContainerKillParameters { Signal = name }, cancellationToken));
     }
 
-    public Task<IDriverExec> ExecAsync(ExecRequest request, CancellationToken cancellationToken) => ContainerExec.StartAsync(_engine, ContainerId, request, _time, cancellationToken);
+    public Task<IDriverExec> ExecAsync(ExecRequest request, CancellationToken cancellationToken) => HasVolumes
+        ? ContainerExec.StartWhenThawedAsync(_engine, ContainerId, request, _time, cancellationToken)
+        : ContainerExec.StartAsync(_engine, ContainerId, request, _time, cancellationToken);
 
     public async ValueTask DisposeAsync()
     {

@@ -152,6 +152,7 @@ public sealed partial class DockerDriver : ITaskDriver
         var logs = task.Logs.Disabled || _options.DisableLogCollection ? null : new ContainerLogs(_logStream, id, container.Tty, task, _time);
         return new ContainerTask(Name, _engine, _watch, id, sight, logs, events, _time)
         {
+            HasVolumes = task.Mounts.Count > 0,
             KeepContainer = !_options.RemoveContainers,
             Removed = () => _collector.Release(ImageReference.Parse(container.Image!).ToString(), task.HostName, task.NodeId),
             RunOneOff = (request, cancellationToken) =>
