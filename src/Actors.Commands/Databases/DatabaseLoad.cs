@@ -55,7 +55,7 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
         }
 
         Output.Say(_invocation.Cli, $"{database} has the rows of the dump. Its earlier rows are in the database {kept}, until you drop it");
-        if (HasCron) await session.Job.Api.Allocations.StopAsync(session.Allocation.Id, noShutdownDelay: false, _invocation.Cancellation);
+        if (HasCron) await SwitchCronAsync(kept);
         await session.Data.RestartProgramsAsync();
         return await session.Data.VerifyAsync();
     }
@@ -87,7 +87,7 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
         if (_server.Contains("slot"))
             yield return $"These replication slots stay with the earlier rows, and keep their log until you drop them: {string.Join(", ", _server["slot"])}.";
         if (HasCron)
-            yield return $"{session.Name} restarts afterwards, so that pg_cron finds the new database.";
+            yield return $"{session.Name} restarts afterwards, so that pg_cron finds the new database. The earlier one keeps its jobs in the table cron_job.";
         foreach (var left in _server["load"])
             yield return $"Another load has not finished the database {left}. If that has ended, drop it.";
     }
@@ -117,6 +117,12 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
         var changes = _present.Changes.Union(_dumped.SafeChanges(_server["user"].Contains));
         var errors = await session.RunAsync("apply the settings", PostgresCommands.Change(Loaded), string.Join('\n', changes));
         if (errors.Length > 0) _invocation.Cli.Error.WriteLine($"Warning: this server lacks a setting or a role of the dump. {errors.Trim()}");
+    }
+
+    private async Task SwitchCronAsync(string kept)
+    {
+        await session.RunAsync($"remove pg_cron from {kept}", PostgresCommands.RetireCron(kept));
+        await session.Job.Api.Allocations.StopAsync(session.Allocation.Id, noShutdownDelay: false, _invocation.Cancellation);
     }
 
     private async Task CleanUpAsync()

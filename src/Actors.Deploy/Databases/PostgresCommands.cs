@@ -105,6 +105,10 @@ public static partial class PostgresCommands
     /// <summary>Gives a loaded database the name of another one, which is kept under a third name.</summary>
     public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => PostgresTasks.Command(SwapScript, database, loaded, kept);
 
+    /// <summary>A renamed database with pg_cron could not be upgraded or loaded again. It may lack the extension, so a failure does not count.</summary>
+    public static IReadOnlyList<string> RetireCron(string database) => PostgresTasks.Command(
+        "export PGDATABASE=\"$1\"; sql -c 'CREATE TABLE public.cron_job AS TABLE cron.job; DROP EXTENSION pg_cron' || :", database);
+
     public static IReadOnlyList<string> Drop(string database) => PostgresTasks.Command(DropScript, database);
 
     [GeneratedRegex(@"\bcopy\b.*\bfrom\s+(p?stdin\b|'/dev/stdin')", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
