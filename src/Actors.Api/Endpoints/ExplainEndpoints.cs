@@ -55,8 +55,8 @@ internal static class ExplainEndpoints
         var explanation = Explanations.Of(state, job, request.Time.GetUtcNow());
         var scaling = ScalingReport.Of(JobEndpoints.Find(state, id), request.Region.Usage);
         var release = Releases.ReleaseEndpoints.RecordsOf(request).Explain(state, JobEndpoints.Find(state, id));
-        var standbys = StandbyTexts.OfJob(state, job, request.Time.GetUtcNow());
-        var text = explanation.Text.Concat(standbys).Concat(release).Concat(scaling).Concat(Sizing.SizingLines.OfJob(request, state, job));
+        var databases = SetupRules.ProblemsOf(state, job).Concat(StandbyTexts.OfJob(state, job, request.Time.GetUtcNow()));
+        var text = explanation.Text.Concat(databases).Concat(release).Concat(scaling).Concat(Sizing.SizingLines.OfJob(request, state, job));
         await request.WriteExplanationAsync(state, explanation with { Nodes = nodes, Text = [.. text] }, index);
     }
 }

@@ -53,7 +53,7 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
 
         var lastStart = states.Values.Select(s => s.LastRestart ?? s.StartedAt).Max();
         var well = (checksPass || TaskCoordinator.HasCompleted(group, states)) && group.Tasks.All(t => IsWell(t, states[t.Name]))
-            && !states.Values.Any(state => PostgresTasks.IsPasswordPending(state) || PostgresTasks.IsSetupPending(state));
+            && !states.Values.Any(PostgresTasks.IsBeingPrepared);
         var next = this with { WellSince = well ? Later(WellSince ?? now, lastStart) : null };
         if (next.WellSince is { } since && now - since >= rules.MinHealthyTime) return (next, true, deadline);
         if (now >= deadline) return (next, false, deadline);

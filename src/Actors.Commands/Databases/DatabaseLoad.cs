@@ -68,7 +68,8 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
         _present = DatabaseProperties.Read(own);
 
         using var output = new MemoryStream();
-        if (dump.IsArchive && await SendAsync(PostgresCommands.ReadSchema, output) is { } problem) throw Failure(problem);
+        if (dump.IsArchive && await SendAsync(PostgresCommands.ReadSchema, output) is { } problem)
+            throw Failure($"{problem}\nIf a later pg_dump than the server's has made it, dump SQL text instead, without -Fc.");
         var schema = Encoding.UTF8.GetString(output.ToArray());
         _dumped = DatabaseProperties.Read(schema);
         _roles = [.. dump.Roles.Union(schema.Split('\n').SelectMany(DumpFile.RolesOf)).Where(role => !role.StartsWith("pg_", StringComparison.Ordinal))];
@@ -130,7 +131,8 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
         using var deadline = new CancellationTokenSource(CleanUpTimeout);
         try
         {
-            await (session with { Invocation = _invocation with { Cancellation = deadline.Token } }).RunAsync($"drop {Loaded}", PostgresCommands.Drop(Loaded));
+            var uncancelled = session with { Invocation = _invocation with { Cancellation = deadline.Token } };
+            await uncancelled.RunAsync($"drop {Loaded}", PostgresCommands.Drop(Loaded, MissingRoles));
         }
         catch (Exception e) when (e is CommandFailedException or OperationCanceledException)
         {

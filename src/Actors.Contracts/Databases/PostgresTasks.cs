@@ -20,6 +20,10 @@ internal static class PostgresTasks
     public const string LoginsRefused = "Logins Refused";
     public const string RefusalsEnded = "Refusals Ended";
 
+    /// <summary>Types of task events: the image runs its init scripts on a temporary server, which may pass the task's checks.</summary>
+    public const string InitPending = "Init Scripts Running";
+    public const string InitDone = "Init Scripts Done";
+
     /// <summary>Types of task events: the node finds out whether the database has an archive of its own, which needs a restart.</summary>
     public const string SetupPending = "Setup Pending";
     public const string SetupRead = "Setup Read";
@@ -76,9 +80,13 @@ internal static class PostgresTasks
     public static bool ListensOn(JobTask task, int? reported, int value, int to) =>
         (to > 0 ? to : value) == (reported ?? (int.TryParse(task.Env.GetValueOrDefault("PGPORT"), out var port) ? port : UsualPort));
 
+    public static bool IsInitPending(TaskState task) => IsLatest(task, InitPending, InitDone);
+
     public static bool IsSetupPending(TaskState task) => IsLatest(task, SetupPending, SetupRead);
 
-    public static bool IsPasswordPending(TaskState task) => IsLatest(task, PasswordPending, PasswordSet, PasswordFailed, PasswordKept);
+    /// <summary>Whether a database is not ready for its users yet, whatever its checks say.</summary>
+    public static bool IsBeingPrepared(TaskState task) =>
+        IsInitPending(task) || IsSetupPending(task) || IsLatest(task, PasswordPending, PasswordSet, PasswordFailed, PasswordKept);
 
     public static bool HasPasswordFailed(TaskState task) => IsLatest(task, PasswordFailed, PasswordPending);
 

@@ -56,7 +56,7 @@ public sealed partial record DumpFile(string Path, string Name, bool IsArchive, 
             await target.WriteAsync(Encoding.UTF8.GetBytes($"\n;\n\\echo {PostgresCommands.Loaded}\n"), cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>The roles that a line of a dump names as owners or in grants.</summary>
+    /// <summary>The roles that a line of a dump names as owners, in grants or in policies.</summary>
     public static IEnumerable<string> RolesOf(string line) =>
         from role in RoleOfStatement().Match(line).Groups["role"].Captures.Select(found => found.Value)
         where role != "PUBLIC"
@@ -150,7 +150,8 @@ public sealed partial record DumpFile(string Path, string Name, bool IsArchive, 
 
     [GeneratedRegex(
         """^(ALTER .* OWNER TO|GRANT .* TO|REVOKE .* FROM|ALTER DEFAULT PRIVILEGES FOR ROLE (?<role>\w+|("[^"]*")+) .* (TO|FROM)) """
-        + """(?<role>\w+|("[^"]*")+)( WITH GRANT OPTION)?;$""",
+        + """(?<role>\w+|("[^"]*")+)( WITH GRANT OPTION)?;$"""
+        + """|^CREATE POLICY (\w+|("[^"]*")+) ON [^(]*? TO ((?<role>\w+|("[^"]*")+)(, )?)+""",
         RegexOptions.ExplicitCapture)]
     private static partial Regex RoleOfStatement();
 }

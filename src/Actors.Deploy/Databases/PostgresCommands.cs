@@ -61,6 +61,21 @@ public static partial class PostgresCommands
         SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE datname = :'name';
         DROP DATABASE IF EXISTS :"name";
         SQL
+        shift
+        for role; do echo 'DROP ROLE IF EXISTS :"role"' | PGCLIENTENCODING=UTF8 sql -d template1 -v role="$role"; done
+        """;
+
+    // Since version 17, pg_dump begins with a setting that earlier servers lack, also in a dump of such a server.
+    private const string LoadTextScript = """
+        export PGDATABASE="$1"
+        {
+          while IFS= read -r line; do
+            case $line in 'SET transaction_timeout = 0;'*) break ;; esac
+            printf '%s\n' "$line"
+            case $line in '' | ? | *--* | 'SET '* | '\restrict '*) ;; *) break ;; esac
+          done
+          cat
+        } | sql -o /dev/null
         """;
 
     /// <summary>Prints a line for each database.</summary>
@@ -95,7 +110,7 @@ public static partial class PostgresCommands
         "PGCLIENTENCODING=UTF8 PGOPTIONS='-c client_min_messages=error' sql -d template1 -v name=\"$1\" -v ON_ERROR_STOP=0 2>&1", database);
 
     /// <summary>Reads SQL. The caller appends a line that prints <see cref="Loaded"/>, because <c>psql</c> ends with 0 if its input breaks off.</summary>
-    public static IReadOnlyList<string> LoadText(string database) => PostgresTasks.Command("export PGDATABASE=\"$1\"; sql -o /dev/null", database);
+    public static IReadOnlyList<string> LoadText(string database) => PostgresTasks.Command(LoadTextScript, database);
 
     public static IReadOnlyList<string> LoadArchive(string database, bool keepsRights) => PostgresTasks.Command(
         $"PGDATABASE=\"$1\" LC_MESSAGES=C pg_restore -w -d '' --exit-on-error $2; echo '{Loaded}'", database, keepsRights ? "" : "--no-owner --no-acl");
@@ -109,7 +124,7 @@ public static partial class PostgresCommands
     public static IReadOnlyList<string> RetireCron(string database) => PostgresTasks.Command(
         "export PGDATABASE=\"$1\"; sql -c 'CREATE TABLE public.cron_job AS TABLE cron.job; DROP EXTENSION pg_cron' || :", database);
 
-    public static IReadOnlyList<string> Drop(string database) => PostgresTasks.Command(DropScript, database);
+    public static IReadOnlyList<string> Drop(string database, params IEnumerable<string> roles) => PostgresTasks.Command(DropScript, [database, .. roles]);
 
     [GeneratedRegex(@"\bcopy\b.*\bfrom\s+(p?stdin\b|'/dev/stdin')", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
     private static partial Regex CopyFromInput();

@@ -26,6 +26,8 @@ public static class AppChangeRules
 
     public static NextStep Next(ChangeOrder order, ChangeFacts facts)
     {
+        // A person may have cancelled it after the snapshot.
+        if (IsReversible(facts.Change) && facts.Change.ModifyIndex < facts.State.RestoredIndex) return facts.Abort("The state of the region was restored");
         if (facts.Change.Phase != AppChangePhase.Reverting) return order.Next(facts);
         var ended = VolumeSteps.EndOperations(facts.State, facts.Change.Id, facts.Now);
         return ended.Count > 0 ? facts.Do(facts.Send(context => new ChangeVolumeData(context, [.. ended]))) : order.Revert(facts);
@@ -38,10 +40,8 @@ public static class AppChangeRules
     public static string? WhyNotCancellable(AppChange change, DateTimeOffset now)
     {
         if (change.Phase == AppChangePhase.Reverting) return $"The {change.Kind.Noun()} is being taken back already";
-        var isReversible = change.Phase
-            is AppChangePhase.Checking or AppChangePhase.BackingUp or AppChangePhase.Staging or AppChangePhase.Pausing or AppChangePhase.Stopping;
         var isStuck = change.Problem is not null || now > change.Deadline;
-        return isReversible || isStuck || OnlyWaits(change)
+        return IsReversible(change) || isStuck || OnlyWaits(change)
             ? null
             : $"The {change.Kind.Noun()} would stay half done, so it goes on. It can be cancelled if it has a problem or misses its deadline";
     }
@@ -76,6 +76,9 @@ public static class AppChangeRules
 
     internal static string? WhyStopped(JobState job) =>
         job.Job.Stop == true ? $"The job is stopped. Start it first: pbm job start {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)}" : null;
+
+    private static bool IsReversible(AppChange change) =>
+        change.Phase is AppChangePhase.Checking or AppChangePhase.BackingUp or AppChangePhase.Staging or AppChangePhase.Pausing or AppChangePhase.Stopping;
 
     private static bool OnlyWaits(AppChange change) => change.Phase == AppChangePhase.Starting;
 

@@ -149,10 +149,10 @@ public static class ArchiveRules
         if (whole.Count < later.Count && (to is not null || !stopsAtGap))
         {
             var resumed = VolumeTexts.Time(later[whole.Count].ClosedAt, now: null);
-            return ([], $"The archive has a gap between {end} and {resumed}. Choose a time before it with -to, or a backup with -at");
+            return ([], $"The archive has a gap between {end} and {resumed}. Choose a time before it, or a backup with: pbm volume restore -at");
         }
 
-        return to is null ? (whole, null) : ([], $"The archive of that backup ends at {end}. Choose an earlier time with -to, or a backup with -at");
+        return to is null ? (whole, null) : ([], $"The archive of that backup ends at {end}. Choose an earlier time");
     }
 
     /// <returns>Null: nothing is wrong, or there is no archive.</returns>

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;
 using Actors.Server.Alerts;
@@ -77,6 +78,23 @@ public sealed class ChangeFailureTests(ChangeHost host) : IClassFixture<ChangeHo
 
         Assert.EndsWith($"The disk is full. {outcome}.", Assert.Single(FindAlerts(shop)).Reason);
         Assert.Equal(before, shop.Files);
+        ChangeMatrixTests.AssertWhole(shop);
+    }
+
+    [Fact]
+    public async Task A_restored_snapshot_does_not_resume_a_removal_that_was_cancelled()
+    {
+        var shop = await ChangingShop.StartAsync(host);
+        await shop.BeginAsync(AppChangeKind.Remove);
+        await shop.RunUntilAsync(() => shop.Change.Phase == AppChangePhase.BackingUp);
+        var saved = shop.State.ToChunks().Select(chunk => new SavedChunk(chunk.Manifest, chunk.Payload)).ToList();
+        Assert.Null(await shop.TryAsync(HttpMethod.Delete, "changes/shop"));
+        await shop.SettleAsync();
+
+        shop.Region.Append(new RegionRestored(saved, "restore", shop.Now) { KeepsVolumes = true });
+        await shop.SettleAsync();
+
+        Assert.EndsWith("was restored. Nothing was deleted", shop.Change.Problem);
         ChangeMatrixTests.AssertWhole(shop);
     }
 

@@ -17,7 +17,7 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     [InlineData("password-file")]
     [InlineData("user-file")]
     [InlineData("config archive")]
-    [InlineData("logical cron port initdb password-file user-file config")]
+    [InlineData("logical cron port initdb password-file user-file config rules")]
     public Task Every_command_keeps_rows_roles_grants_and_settings(string setups) => RunAsync("journey", setups);
 
     [Fact]
@@ -39,6 +39,9 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     [InlineData("plain")]
     [InlineData("no-init")]
     public Task A_cancelled_load_leaves_the_server_as_it_was(string setup) => RunAsync("cancelled_load", setup);
+
+    [Fact]
+    public Task A_dump_of_another_server_brings_its_roles_only_if_it_loads() => RunAsync("foreign_dump");
 
     [Fact]
     public Task An_init_script_that_fails_ends_the_deployment() => RunAsync("init_script");

@@ -14,16 +14,21 @@ internal sealed class PasswordHook : DatabaseHook
     private const int Attempts = 5;
 
     // The password comes as input: after a restart of the agent, the container may have an earlier one. Where the local socket asks for a
-    // password, it is opened for the moment of the change.
+    // password, it is opened for the moment of the change. The argument is the file of the rules. If that is mounted read-only from
+    // the task's folders, it can still be written there.
     private const string Script = """
         IFS= read -r password
         export password
-        use_rules() { printf '%s\n' "$@" >"$PGDATA/pg_hba.conf"; read -r server <"$PGDATA/postmaster.pid"; kill -HUP "$server"; sleep 1; }
+        use_rules() { printf %s "$1" >"$file"; read -r server <"$PGDATA/postmaster.pid"; kill -HUP "$server"; sleep 1; }
         wait_for_server
         if ! log_in; then
-          rules=$(cat "$PGDATA/pg_hba.conf")
-          trap 'use_rules "$rules"' EXIT
-          use_rules 'local all all trust' "$rules"
+          file=${1:-$PGDATA/pg_hba.conf}
+          for own in /local/* /local/*/* /secrets/*; do [ ! "$own" -ef "$file" ] || file=$own; done
+          (: >>"$file") 2>/dev/null || { echo "The node cannot log in. Begin pg_hba.conf with: local all $task_user trust" >&2; exit 1; }
+          rules=$(cat "$file"; echo .)
+          trap 'use_rules "${rules%.}"' EXIT
+          use_rules "local all all trust
+        ${rules%.}"
           log_in || :
         fi
         sql -d template1 -v user="$task_user" <<'SQL'
@@ -46,7 +51,8 @@ internal sealed class PasswordHook : DatabaseHook
         var known = start.Client.Volumes.Directories.Passwords;
         if (!await Task.Run(() => known.IsOutdated(volume, password), stop).ConfigureAwait(false)) return;
         start.Control.Tell(PostgresTasks.PasswordPending, "The database gets the password of its task");
-        var result = await SetAsync(task, password, stop).ConfigureAwait(false);
+        var rules = await Task.Run(() => ServerSetup.Read(start.FindPostgresVolume()!.Path)?.RulesFile ?? "", stop).ConfigureAwait(false);
+        var result = await SetAsync(task, password, rules, stop).ConfigureAwait(false);
         if (result.LacksProgram)
         {
             start.Control.Tell(PostgresTasks.PasswordKept, "The image lacks psql or pg_isready, so the database keeps the password of its files");
@@ -56,12 +62,13 @@ internal sealed class PasswordHook : DatabaseHook
         for (var attempt = 1; result.Problem is not null && attempt < Attempts; attempt++)
         {
             await Task.Delay(Pauses.Delay(attempt - 1), start.Client.Time, stop).ConfigureAwait(false);
-            result = await SetAsync(task, password, stop).ConfigureAwait(false);
+            result = await SetAsync(task, password, rules, stop).ConfigureAwait(false);
         }
 
         if (result.Problem is { } problem)
         {
-            start.Control.Tell(PostgresTasks.PasswordFailed, $"The database may still have another password: {problem}");
+            var failure = $"The database may still have another password: {problem}";
+            start.Control.Tell(PostgresTasks.PasswordFailed, failure, new Dictionary<string, string> { ["setup_error"] = failure });
             return;
         }
 
@@ -77,6 +84,6 @@ internal sealed class PasswordHook : DatabaseHook
         return read.Problem is null ? read.Output.TrimEnd('\n') : "";
     }
 
-    private static Task<ScriptResult> SetAsync(IDriverTask task, string password, CancellationToken stop) =>
-        TaskScripts.RunAsync(task, PostgresTasks.CommandAtStart(Script), $"{password}\n", StartWithin, stop);
+    private static Task<ScriptResult> SetAsync(IDriverTask task, string password, string rules, CancellationToken stop) =>
+        TaskScripts.RunAsync(task, PostgresTasks.CommandAtStart(Script, rules), $"{password}\n", StartWithin, stop);
 }

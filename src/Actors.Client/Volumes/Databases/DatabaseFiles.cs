@@ -33,15 +33,15 @@ internal static partial class DatabaseFiles
     public static string? FindPostgres(string volume) => Find(volume).Where(found => found.Version.Product == DatabaseVersion.Postgres)
         .OrderByDescending(found => found.Version.Major).Select(found => found.Folder).FirstOrDefault();
 
-    /// <summary>Whether the last server on the files was the image's temporary one, which it stops only when all init scripts have succeeded.</summary>
-    public static bool IsHalfInitialized(string volume)
+    /// <summary>Whether the last server on the files was the one that the image starts for its init scripts; null if none has started.</summary>
+    public static bool? HasTemporaryServer(string volume)
     {
-        if (!Directory.Exists(volume) || FindPostgres(volume) is not { } data) return false;
-        return Read(PostgresTasks.SetupFile) is null && Read("postmaster.pid") is not null
-            && TemporaryOptions().IsMatch(Encoding.UTF8.GetString(Read("postmaster.opts") ?? []));
-
-        byte[]? Read(string name) => ReadStart(volume, Path.Combine(data, name), MaxBytes);
+        if (ReadOfPostgres(volume, PostgresTasks.SetupFile) is not null) return false;
+        return ReadOfPostgres(volume, "postmaster.opts") is { Length: > 0 } options ? TemporaryOptions().IsMatch(Encoding.UTF8.GetString(options)) : null;
     }
+
+    /// <summary>The image stops its temporary server only when all init scripts have succeeded.</summary>
+    public static bool IsHalfInitialized(string volume) => HasTemporaryServer(volume) == true && ReadOfPostgres(volume, "postmaster.pid") is not null;
 
     /// <returns>Null if the file has no segment of that name.</returns>
     public static WalSegment? ReadSegment(string volume, string log, string name) =>
@@ -88,6 +88,20 @@ internal static partial class DatabaseFiles
         return waiting.Min(file => (DateTimeOffset?)file.LastWriteTimeUtc);
     }
 
+    /// <summary>The beginning of a file in the data directory of PostgreSQL, or null.</summary>
+    public static byte[]? ReadOfPostgres(string volume, string name, int maxBytes = MaxBytes)
+    {
+        try
+        {
+            return FindPostgres(volume) is { } data ? ReadStart(volume, Path.Combine(data, name), maxBytes) : null;
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            // An agent that is not root cannot read the files of the database's user.
+            return null;
+        }
+    }
+
     private static List<string> NamesIn(string volume, string folder)
     {
         using var held = HeldDirectory.Open(volume, folder, out _);
@@ -101,7 +115,7 @@ internal static partial class DatabaseFiles
     {
         using var file = PlainFiles.OpenToRead(volume, path);
         if (file is null) return null;
-        var bytes = new byte[length];
+        var bytes = new byte[Math.Min(length, RandomAccess.GetLength(file))];
         return bytes[..RandomAccess.Read(file, bytes, 0)];
     }
 

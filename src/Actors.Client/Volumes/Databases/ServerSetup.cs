@@ -3,7 +3,6 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Volumes;
-using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
 
@@ -21,6 +20,9 @@ internal sealed record ServerSetup
     public string Database { get; init => field = value ?? ""; } = "";
 
     public int Port { get; init; }
+
+    /// <summary>The path of its <c>pg_hba.conf</c> in the container.</summary>
+    public string? RulesFile { get; init; }
 
     /// <summary>The settings that matter wherever its files are opened, as lines of <c>postgresql.conf</c>.</summary>
     public string Settings { get; init => field = value ?? ""; } = "";
@@ -65,14 +67,8 @@ internal sealed record ServerSetup
 
     /// <summary>Reads the file of a volume. It blocks.</summary>
     /// <returns>Null if the server has never answered.</returns>
-    public static ServerSetup? Read(string volume)
-    {
-        if (!Directory.Exists(volume) || DatabaseFiles.FindPostgres(volume) is not { } data) return null;
-        using var file = PlainFiles.OpenToRead(volume, Path.Combine(data, PostgresTasks.SetupFile));
-        if (file is null) return null;
-        var bytes = new byte[Math.Min(RandomAccess.GetLength(file), MaxBytes)];
-        return Parse(Encoding.UTF8.GetString(bytes, 0, RandomAccess.Read(file, bytes, 0)).Split('\n', 2)[^1]);
-    }
+    public static ServerSetup? Read(string volume) =>
+        DatabaseFiles.ReadOfPostgres(volume, PostgresTasks.SetupFile, MaxBytes) is { } bytes ? Parse(Encoding.UTF8.GetString(bytes).Split('\n', 2)[^1]) : null;
 
     /// <returns>Null if the text is damaged.</returns>
     public static ServerSetup? Parse(string json)

@@ -31,7 +31,7 @@ internal sealed class SetupProbe(IDriverTask task, ITaskDriver? driver, string v
         written AS (SELECT DISTINCT ON (lower(name)) lower(name) AS name, setting FROM pg_file_settings ORDER BY lower(name), seqno DESC),
         invalid AS (SELECT count(*) AS databases FROM pg_database WHERE datconnlimit = -2)
         SELECT json_build_object(
-          'Superuser', session_user, 'Database', :'database', 'Port', current_setting('port')::int,
+          'Superuser', session_user, 'Database', :'database', 'Port', current_setting('port')::int, 'RulesFile', current_setting('hba_file'),
           'Locale', nullif(:'locale', ''), 'SortOrder', nullif(:'order', ''), 'HasStaleIndexes', :'stale'::bool, 'HasCustomLog', :'custom'::bool,
           'PreparedTransactions', current_setting('max_prepared_transactions')::int, 'InvalidDatabases', invalid.databases,
           'Settings', (
@@ -67,6 +67,8 @@ internal sealed class SetupProbe(IDriverTask task, ITaskDriver? driver, string v
     /// <returns>Null if the server does not answer.</returns>
     public async Task<ServerSetup?> RecordAsync(Func<ServerSetup, ServerSetup>? complete, CancellationToken stop)
     {
+        // The temporary server has other settings, and the file would say that the init scripts have finished.
+        if (await Task.Run(() => DatabaseFiles.HasTemporaryServer(volume), stop).ConfigureAwait(false) != false) return null;
         var answer = await TaskScripts.RunAsync(task, PostgresTasks.Command(AskScript), "", Timeout, stop).ConfigureAwait(false);
         if (answer.Problem is not null || ServerSetup.Parse(answer.Output) is not { } asked) return null;
         var image = await IdentifyAsync(stop).ConfigureAwait(false);
