@@ -98,7 +98,7 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
 
     private async Task FillAsync()
     {
-        Output.Say(_invocation.Cli, $"Loading {Path.GetFileName(dump.Name)} into the new database {Loaded}");
+        Output.Say(_invocation.Cli, $"Loading {Path.GetFileName(dump.Name)} into a new database beside {database}");
         var problem = await SendAsync(dump.IsArchive ? PostgresCommands.LoadArchive(Loaded, keepsRights: true) : PostgresCommands.LoadText(Loaded));
         if (problem is not null && IsOfOtherServer && FailedRight().IsMatch(problem))
         {
@@ -133,6 +133,7 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
         {
             var uncancelled = session with { Invocation = _invocation with { Cancellation = deadline.Token } };
             await uncancelled.RunAsync($"drop {Loaded}", PostgresCommands.Drop(Loaded, MissingRoles));
+            if (_invocation.Cancellation.IsCancellationRequested) _invocation.Cli.Error.WriteLine("The load was cancelled, and left no unfinished database.");
         }
         catch (Exception e) when (e is CommandFailedException or OperationCanceledException)
         {

@@ -7,6 +7,7 @@ using Actors.Contracts.Volumes;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Operations.Changes;
 
@@ -46,6 +47,8 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         {
             if (FindOnly(state, source, pair.From) is not { } from || FindOnly(state, job, pair.To) is not { } to)
                 return ChangePlan.Refuse($"The region lacks volume {pair.From} or {pair.To}, or has several of that name");
+            if (SortsDifferently(state, from, to))
+                return ChangePlan.Refuse($"The image for {to.Name} sorts text differently than that for {from.Name}. Use the same image, or load a dump");
             var (restore, problem) = PlanRestore(state, from, to, at, now);
             if (restore is null) return ChangePlan.Refuse(problem);
             restores.Add(restore);
@@ -119,6 +122,13 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         let program = DatabaseVersion.OfTag(ImageOf(copy.Task))
         where files is not null && program?.Opens(files) == false
         select $"{copy.Task.Name} runs {program}, which cannot open the files of {files}. Load a dump instead").FirstOrDefault();
+
+    // With one image, another order only means another locale, which the copy brings along.
+    private static bool SortsDifferently(RegionState state, HostVolume from, HostVolume to)
+    {
+        if (from.Data?.Setup?.SortOrder is not { } given || to.Data?.Setup?.SortOrder is not { } taken || given == taken) return false;
+        return state.ServerOf(from) is { } source && state.ServerOf(to) is { } copy && ImageOf(source.Task) != ImageOf(copy.Task);
+    }
 
     private static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
 

@@ -17,10 +17,13 @@ internal sealed class PastDatabases(ClientContext context)
     private const string Script = """
         end_with_agent
         find_superuser
-        start_server -c default_transaction_read_only=on
+        start_server -c default_transaction_read_only=on $1
         printf '%s\n' "$PGUSER"
         wait $server
         """;
+
+    /// <summary>For a time before a change of the sort order. The rows themselves do not depend on it.</summary>
+    private const string WithoutIndexes = "-c enable_indexscan=off -c enable_indexonlyscan=off -c enable_bitmapscan=off -c enable_partition_pruning=off";
 
     private const string EnterScript = "export PGDATA=\"$1\" POSTGRES_USER=\"$2\" POSTGRES_PASSWORD_FILE=; shift 2; exec \"$@\"";
 
@@ -33,8 +36,8 @@ internal sealed class PastDatabases(ClientContext context)
     /// <exception cref="IOException">The database does not start.</exception>
     public async Task OpenAsync(HostVolume volume, TaskImage image, string staged, CancellationToken cancellationToken)
     {
-        var (chosen, _) = await SortOrders.ChooseAsync(image, ServerSetup.Read(staged), cancellationToken).ConfigureAwait(false);
-        var past = new Past(volume, chosen);
+        var otherOrder = await SortOrders.FindOtherAsync(image, ServerSetup.Read(staged), cancellationToken).ConfigureAwait(false);
+        var past = new Past(volume, image, otherOrder is null ? "" : WithoutIndexes);
         var container = Enumerable.Range(1, MostOpen).Select(number => $"actors-past-{number}-{volume.Id}").FirstOrDefault(name => _open.TryAdd(name, past))
             ?? throw new StreamException(409, $"{MostOpen} earlier states of volume {volume.Name} are open already");
         var serving = ServeAsync(container, past, staged);
@@ -70,7 +73,7 @@ internal sealed class PastDatabases(ClientContext context)
             var content = Path.Combine(directories.CreatePrivate(folder), VolumeDirectories.Content);
             Directory.Move(staged, content);
             var database = OfflineDatabase.Find(past.Image, content);
-            var running = database.RunAsync(container, Script, [], Enter, stop.Token);
+            var running = database.RunAsync(container, Script, [past.Options], Enter, stop.Token);
             await Task.WhenAny(running, WaitUntilIdleAsync(past, stop.Token)).ConfigureAwait(false);
             await stop.CancelAsync().ConfigureAwait(false);
             throw new IOException($"PostgreSQL does not start: {await running.ConfigureAwait(false)}");
@@ -101,7 +104,7 @@ internal sealed class PastDatabases(ClientContext context)
         }
     }
 
-    private sealed record Past(HostVolume Volume, TaskImage Image)
+    private sealed record Past(HostVolume Volume, TaskImage Image, string Options)
     {
         /// <summary>The words before a command, known when the server is ready.</summary>
         public TaskCompletionSource<string[]> Entry { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
