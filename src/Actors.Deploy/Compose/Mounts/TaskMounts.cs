@@ -240,7 +240,9 @@ internal sealed class TaskMounts(
         if (subpath.Length > 0)
             Meta = TaskMeta.Subpath(Volumes.Count).With(Meta, subpath);
 
-        var before = RunningMount.At(service, mount.Target)?.Volume;
+        // PostgreSQL 18 needs the same volume one folder higher.
+        var lower = mount.Target == KnownImage.PostgresHome ? RunningMount.At(service, KnownImage.PostgresData) : null;
+        var before = (RunningMount.At(service, mount.Target) ?? lower)?.Volume;
         if (before is not null && before != volume)
             reader.Note(mount.Place, $"{service.Name} gets the volume {volume} at {mount.Target}. Its present data stays in {before}, and is not copied");
         else if (before is null && service.Running is not null && target.Running!.Stop != true)
