@@ -1,5 +1,6 @@
 using Actors.Client.Volumes.Databases;
 using Actors.Testing;
+using Xunit;
 
 namespace Actors.Client.Tests;
 

@@ -100,8 +100,7 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
             var (allocation, method, arguments) = read(allowed);
             await using var call = await allowed.Region.CallClientAsync(allocation.NodeId, method, arguments, allowed.Aborted);
             using var silence = CancellationTokenSource.CreateLinkedTokenSource(allowed.Aborted);
-            silence.CancelAfter(allowed.Options.ExecSilence);
-            heard = ReceiveAsync(call, socket, () => silence.CancelAfter(allowed.Options.ExecSilence), receiving.Token);
+            heard = ReceiveAsync(call, socket, silence, allowed.Options.ExecSilence, receiving.Token);
             await using var awake = KeepAwake(allowed, allocation);
             await TalkAsync(allowed, call, socket, heard, silence.Token);
         }
@@ -166,16 +165,20 @@ internal sealed class ClientExecEndpoints(RequestAccess access)
     }
 
     /// <summary>One line for each message that the caller sends.</summary>
-    private static async Task ReceiveAsync(IClientCall call, WebSocket socket, Action alive, CancellationToken cancellationToken)
+    private static async Task ReceiveAsync(
+        IClientCall call, WebSocket socket, CancellationTokenSource silence, TimeSpan timeout, CancellationToken cancellationToken)
     {
         var buffer = new byte[16 * 1024];
         var message = new MemoryStream();
         while (true)
         {
+            silence.CancelAfter(timeout);
             var received = await socket.ReceiveAsync(buffer.AsMemory(), cancellationToken);
             if (received.MessageType == WebSocketMessageType.Close)
                 return;
-            alive();
+
+            // While the command reads no input, as psql during a long statement, the caller cannot be heard.
+            silence.CancelAfter(Timeout.InfiniteTimeSpan);
             message.Write(buffer, 0, received.Count);
             if (message.Length >= ExecArguments.MaxLine)
                 throw new ApiException(400, $"a message is larger than {ExecArguments.MaxLine} bytes");

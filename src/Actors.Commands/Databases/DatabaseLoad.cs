@@ -4,7 +4,6 @@ using System.Text.RegularExpressions;
 using Actors.Commands.Allocations;
 using Actors.Commands.Changes;
 using Actors.Commands.CommandLine;
-using Actors.Commands.Terminal;
 using Actors.Deploy.Databases;
 
 namespace Actors.Commands.Databases;

@@ -1,5 +1,4 @@
 using Actors.Machine;
-using Actors.Machine.Linux;
 
 namespace Actors.Drivers.Docker;
 

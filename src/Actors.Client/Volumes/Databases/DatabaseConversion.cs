@@ -53,6 +53,7 @@ internal sealed class DatabaseConversion(TaskImages images, HostVolume volume, s
         old >locale <<'SQL'
         SELECT unnest(array_remove(ARRAY['--encoding=' || pg_encoding_to_char(encoding), '--lc-collate=' || datcollate, '--lc-ctype=' || datctype,
           '--locale-provider=' || provider, '--' || provider || '-locale=' || coalesce(facts->>'datlocale', facts->>'daticulocale'),
+          '--wal-segsize=' || nullif(substring(current_setting('wal_segment_size') FROM '^([0-9]{1,2})MB'), '16'),
           CASE current_setting('data_checksums') WHEN 'on' THEN '--data-checksums' END], NULL))
         FROM pg_database d, to_jsonb(d) AS facts,
           LATERAL (SELECT CASE facts->>'datlocprovider' WHEN 'i' THEN 'icu' WHEN 'b' THEN 'builtin' END) AS own(provider)
