@@ -106,6 +106,7 @@ internal sealed class InMemoryRegion(JobAdmission admission, TimeProvider time) 
             }
 
             _state = _state.Apply(entries, out var changes);
+            foreach (var owner in changes.IsRestore ? _sequence.Keys.ToList() : []) _sequence[owner] = _state.PositionOf(owner).SequenceNr;
             var touched = changes.Targets.ToHashSet();
             foreach (var follower in _followers)
                 follower(new ReplicaUpdate(_state, changes));
