@@ -134,7 +134,7 @@ public static class RescheduleRules
         // Where the version works elsewhere, its policy goes on to decide.
         if (allocation is { DeploymentId: { } id, Health: not { Healthy: true } }
             && input.Deployment is { } deployment && deployment.Id == id
-            && (deployment.Status == DeploymentStatus.Paused || (deployment.Status == DeploymentStatus.Failed && input.Job?.Stable != true)))
+            && (deployment.Status == DeploymentStatus.Paused || HasFailedForGood(input, deployment)))
         {
             return null;
         }
@@ -142,6 +142,10 @@ public static class RescheduleRules
         if (NextTime(allocation, policy) is not { } at) return null;
         return at - input.Now <= Window || allocation.FollowupEvaluation == input.Evaluation.Id ? input.Now : at;
     }
+
+    // A later version gets a new chance even if its tasks are the same, as after a stop and a start.
+    private static bool HasFailedForGood(ReconcileInput input, Deployment deployment) =>
+        deployment.Status == DeploymentStatus.Failed && input.Job?.Stable != true && !(input.Job?.Version > deployment.JobVersion);
 
     private static TimeSpan Fibonacci(TimeSpan beforeLast, TimeSpan last, ReschedulePolicy policy) =>
         // The series was reset: it starts anew.
