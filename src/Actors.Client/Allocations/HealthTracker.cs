@@ -76,7 +76,7 @@ internal sealed record HealthTracker(DateTimeOffset Since, DateTimeOffset? WellS
 
     private bool KeepsCrashing(int? limit, TaskState state) =>
         state.State == TaskRunState.Pending && state.LastRestart > Since && (long)state.Restarts >= limit
-        && state.Events.LastOrDefault(last => last.Type is TaskEventTypes.RestartSignaled or TaskEventTypes.Started)?.Type != TaskEventTypes.RestartSignaled;
+        && (state.Events.LastOrDefault(last => last.Type == TaskEventTypes.Restarting) is not { } restart || RestartReasons.FollowsFailure(restart));
 
     private static DateTimeOffset Later(DateTimeOffset a, DateTimeOffset? b) => b is { } other && other > a ? other : a;
 }

@@ -80,12 +80,11 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
             await write(Encoding.UTF8.GetBytes($"{setup!.ForRegion().SortOrder}\n{other}"), cancellationToken).ConfigureAwait(false);
     }
 
-    // A database that has never answered gets its password at its start.
     private async Task ReplaceLoginsAsync(HostVolume volume, TaskImage image, CancellationToken cancellationToken)
     {
         await new VolumeTasks(context).RecordSetupAsync(volume, cancellationToken).ConfigureAwait(false);
-        if (await ReadSetupAsync(volume).ConfigureAwait(false) is { } own)
-            await CopiedLogins.ReplaceAsync(image, volume.Id, ContentOf(volume), own, cancellationToken).ConfigureAwait(false);
+        var own = await ReadSetupAsync(volume).ConfigureAwait(false);
+        await CopiedLogins.ReplaceAsync(image, volume.Id, ContentOf(volume), own, cancellationToken).ConfigureAwait(false);
     }
 
     private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)

@@ -60,7 +60,7 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
             [
                 .. pairs.Select(pair => ("Data", $"{pair.From} → {pair.To}")),
                 .. PostgresServer.Of(job.Job).Where(server => targets.Contains(server.Volume))
-                    .Select(server => ("Logins", $"The roles of {server.Task.Name} keep their passwords. Roles that only the source has get none.")),
+                    .Select(server => ("Logins", DescribeLogins(state, FindOnly(state, job, server.Volume)!, server.Task.Name))),
             ],
             Rights =
             [
@@ -129,6 +129,10 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         if (from.Data?.Setup?.SortOrder is not { } given || to.Data?.Setup?.SortOrder is not { } taken || given == taken) return false;
         return state.ServerOf(from) is { } source && state.ServerOf(to) is { } copy && ImageOf(source.Task) != ImageOf(copy.Task);
     }
+
+    private static string DescribeLogins(RegionState state, HostVolume volume, string task) => state.NodeOf(volume).AsksDatabases()
+        ? $"The roles of {task} keep their passwords. Roles that only the source has get none."
+        : $"Except for its superuser, {task} gets the passwords of the source. To prevent that, upgrade node {state.NodeNameOf(volume)} first.";
 
     private static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
 

@@ -17,7 +17,7 @@ public sealed class BackupAudit(IRegion region, VolumeRecords volumes, BackupRep
         foreach (var before in chosen.Where(volume => volume.Data is not null))
         {
             var snapshots = await ListSnapshotsAsync(before, cancellationToken).ConfigureAwait(false);
-            await ChangeAsync(before, volume => BackupInventory.Compare(volume, before, snapshots), cancellationToken).ConfigureAwait(false);
+            await volumes.UpdateAsync(before, volume => BackupInventory.Compare(volume, before, snapshots), cancellationToken).ConfigureAwait(false);
         }
     }
 
@@ -32,7 +32,7 @@ public sealed class BackupAudit(IRegion region, VolumeRecords volumes, BackupRep
             var snapshots = await ListSnapshotsAsync(before, cancellationToken).ConfigureAwait(false);
             if (BackupInventory.CountMissing(Compare(before)) is > 0 and var missing)
                 lines.Add($"Volume {VolumeTexts.Argument(before)}: {missing} of {before.Data!.Backups.Count} backups");
-            if (!isDryRun) await ChangeAsync(before, volume => BackupInventory.WithoutMissing(Compare(volume)), cancellationToken).ConfigureAwait(false);
+            if (!isDryRun) await volumes.UpdateAsync(before, volume => BackupInventory.WithoutMissing(Compare(volume)), cancellationToken).ConfigureAwait(false);
 
             HostVolume Compare(HostVolume volume) => BackupInventory.Compare(volume, before, snapshots);
         }
@@ -54,12 +54,5 @@ public sealed class BackupAudit(IRegion region, VolumeRecords volumes, BackupRep
     {
         var files = await repositories.Store.ListAsync(RepositoryPath.OfVolume(volume.Id) + "snapshots/", cancellationToken).ConfigureAwait(false);
         return [.. files.Select(file => Path.GetFileName(file.Name))];
-    }
-
-    private async Task ChangeAsync(HostVolume before, Func<HostVolume, HostVolume> change, CancellationToken cancellationToken)
-    {
-        if (change(before) == before) return;
-        await volumes.ChangeAsync(state => state.Operator.HostVolumes.TryGetValue(before.Id, out var known) ? [change(known)] : [], cancellationToken)
-            .ConfigureAwait(false);
     }
 }

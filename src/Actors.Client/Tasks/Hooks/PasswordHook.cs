@@ -45,7 +45,8 @@ internal sealed class PasswordHook : DatabaseHook
 
     protected override async Task WorkAsync(TaskStart start, IDriverTask task, string volume, CancellationToken stop)
     {
-        var password = await ReadPasswordAsync(start, task, stop).ConfigureAwait(false);
+        var (password, unreadable) = await ReadPasswordAsync(start, task, stop).ConfigureAwait(false);
+        if (unreadable is not null) ReportFailure(start, unreadable);
         if (password.Length == 0 || password.Contains('\n', StringComparison.Ordinal)) return;
 
         var known = start.Client.Volumes.Directories.Passwords;
@@ -67,8 +68,7 @@ internal sealed class PasswordHook : DatabaseHook
 
         if (result.Problem is { } problem)
         {
-            var failure = $"The database may still have another password: {problem}";
-            start.Control.Tell(PostgresTasks.PasswordFailed, failure, new Dictionary<string, string> { ["setup_error"] = failure });
+            ReportFailure(start, problem);
             return;
         }
 
@@ -76,12 +76,23 @@ internal sealed class PasswordHook : DatabaseHook
         start.Control.Tell(PostgresTasks.PasswordSet, "The database has the password of its task");
     }
 
-    private static async Task<string> ReadPasswordAsync(TaskStart start, IDriverTask task, CancellationToken stop)
+    private static void ReportFailure(TaskStart start, string problem)
     {
-        if (start.Environment.GetValueOrDefault(PostgresTasks.PasswordVariable) is { Length: > 0 } password) return password;
-        if (start.Environment.GetValueOrDefault(PostgresTasks.PasswordFileVariable) is not { Length: > 0 } file) return "";
-        var read = await TaskScripts.RunAsync(task, ["cat", "--", file], "", StartWithin, stop).ConfigureAwait(false);
-        return read.Problem is null ? read.Output.TrimEnd('\n') : "";
+        var failure = $"The database may still have another password: {problem}";
+        start.Control.Tell(PostgresTasks.PasswordFailed, failure, new Dictionary<string, string> { ["setup_error"] = failure });
+    }
+
+    private static async Task<(string Password, string? Problem)> ReadPasswordAsync(TaskStart start, IDriverTask task, CancellationToken stop)
+    {
+        if (start.Environment.GetValueOrDefault(PostgresTasks.PasswordVariable) is { Length: > 0 } password) return (password, null);
+        if (start.Environment.GetValueOrDefault(PostgresTasks.PasswordFileVariable) is not { Length: > 0 } file) return ("", null);
+        for (var attempt = 1; ; attempt++)
+        {
+            var read = await TaskScripts.RunAsync(task, ["cat", "--", file], "", StartWithin, stop).ConfigureAwait(false);
+            if (read.Problem is null) return (read.Output.TrimEnd('\n'), null);
+            if (attempt == Attempts) return ("", read.Problem);
+            await Task.Delay(Pauses.First, start.Client.Time, stop).ConfigureAwait(false);
+        }
     }
 
     private static Task<ScriptResult> SetAsync(IDriverTask task, string password, string rules, CancellationToken stop) =>

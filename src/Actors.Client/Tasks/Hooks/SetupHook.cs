@@ -15,6 +15,7 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
     private const string BeginArchiveScript = $"sql -d template1 -c 'SELECT pg_reload_conf()'; {WalHandover.FlushScript}";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan CollectTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Each failure may leave a refused login in the database's log.</summary>
     private static readonly Backoff Pauses = new(TimeSpan.FromSeconds(2), TimeSpan.FromHours(1));
@@ -32,7 +33,7 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
         var setup = await Task.Run(() => ServerSetup.Read(volume.Path), cancellationToken).ConfigureAwait(false);
         _started = start;
         start.HasOwnArchive = setup?.HasOwnArchive == true;
-        if (start.HasOwnArchive) start.FindSpool()?.Remove();
+        if (start.HasOwnArchive && start.FindSpool() is { } spool) await EndArchiveAsync(spool, start.Client.Time, cancellationToken).ConfigureAwait(false);
         try
         {
             (var image, _refusedOrder) = await SortOrders.ChooseAsync(new TaskImage(start), setup, cancellationToken).ConfigureAwait(false);
@@ -80,6 +81,14 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
         }
 
         ServerSetup Complete(ServerSetup found) => start == _started ? found with { RefusedSortOrder = _refusedOrder } : found;
+    }
+
+    /// <summary>Lets the leader collect the last segments, and removes their folder.</summary>
+    private static async Task EndArchiveAsync(WalSpool spool, TimeProvider time, CancellationToken cancellationToken)
+    {
+        for (var began = time.GetTimestamp(); spool.HasSegments && time.GetElapsedTime(began) < CollectTimeout;)
+            await Task.Delay(Pauses.First, time, cancellationToken).ConfigureAwait(false);
+        spool.Remove();
     }
 
     private static bool NeedsOtherArchive(TaskStart start, ServerSetup? setup) =>

@@ -110,7 +110,6 @@ internal sealed partial class OfflineDatabase(TaskImage image, string? content, 
         return image.RunAsync(container, cancellationToken);
     }
 
-    /// <summary>Runs a script to its end.</summary>
     /// <param name="read">Gets the container and each line of its standard output.</param>
     /// <returns>Why it failed, or null.</returns>
     /// <exception cref="IOException">It was ended before it took the reserve of the disk.</exception>

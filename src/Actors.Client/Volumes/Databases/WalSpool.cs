@@ -28,6 +28,8 @@ internal sealed class WalSpool(string folder)
 
     public bool Exists => Directory.Exists(folder);
 
+    public bool HasSegments => List().Count > 0;
+
     /// <summary>Whether a command is that of a server without an archive of its own.</summary>
     public static bool CanArchive(IReadOnlyList<string> command) => ContainerCommand.IsPostgres(command)
         && !command.Any(word => word.Contains("archive_", StringComparison.Ordinal) || word.Contains("wal_level=minimal", StringComparison.Ordinal));
