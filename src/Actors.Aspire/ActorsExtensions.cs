@@ -93,7 +93,14 @@ public static class ActorsExtensions
     /// <typeparam name="T">The type of the resource.</typeparam>
     /// <param name="builder">A server with a data volume, in a region with three servers.</param>
     public static IResourceBuilder<T> WithActorsStandby<T>(this IResourceBuilder<T> builder) where T : IComputeResource =>
-        builder.WithAnnotation(new StandbyAnnotation());
+        builder.WithAnnotation(new StandbyAnnotation(MaxLoss: null));
+
+    /// <summary>Keeps a copy of a resource's volumes on another node, which takes over when the resource's machine dies.</summary>
+    /// <typeparam name="T">The type of the resource.</typeparam>
+    /// <param name="builder">A resource with a volume, in a region with three servers.</param>
+    /// <param name="maxLoss">The changes of at most this time are lost. It must be at least a minute.</param>
+    public static IResourceBuilder<T> WithActorsStandby<T>(this IResourceBuilder<T> builder, TimeSpan maxLoss) where T : IComputeResource =>
+        builder.WithAnnotation(new StandbyAnnotation(maxLoss));
 
     /// <summary>Changes the task group of a resource, for what Aspire cannot express: constraints, scaling, the update strategy.</summary>
     /// <typeparam name="T">The type of the resource.</typeparam>

@@ -145,6 +145,7 @@ internal static class Catalogue
         new("deployment unblock", "Unblock a deployment that is waiting for other regions", DeploymentUnblockCommand.Make),
         new("deployment resume", "Resume a paused deployment", DeploymentResumeCommand.Make),
         new("image list", "List the images stored in the region", ImageListCommand.Make),
+        new("ingress dns", "Keep the DNS records of hosts on working nodes", IngressDnsCommand.Make),
         new("ingress maintenance", "Show a maintenance page at the addresses of a job", IngressMaintenanceCommand.Make),
         new("ingress status", "List public addresses and stable ports", IngressStatusCommand.Make),
         new("ingress why", "Explain where a request to a URL is sent", IngressWhyCommand.Make),

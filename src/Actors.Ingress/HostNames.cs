@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 
 namespace Actors.Ingress;
@@ -20,6 +21,14 @@ public static class HostNames
             return lower;
         }
     }
+
+    public static string WithoutWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal) ? host[2..] : host;
+
+    /// <summary>The wildcard whose certificate is valid for a host: <c>*.example.com</c> for <c>shop.example.com</c>.</summary>
+    public static string WildcardOf(string host) => host.IndexOf('.', StringComparison.Ordinal) is >= 0 and var dot ? $"*{host[dot..]}" : "*";
+
+    /// <summary>Stands for a host where all tasks can read it.</summary>
+    public static string Hash(string host) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(host)), 0, 6);
 
     /// <summary>The host as people write it: <c>münchen.example</c> for <c>xn--mnchen-3ya.example</c>.</summary>
     public static string ToUnicode(string host)

@@ -22,6 +22,9 @@ public sealed record ProxyRequest
     /// <summary>Name the services for which requests are held. The answer comes as soon as there is a new one, or after a few seconds.</summary>
     public bool Awaited { get; init; }
 
+    /// <summary>Whether load balancers should send visitors elsewhere; null: as before.</summary>
+    public bool? IsNodeLeaving { get; init; }
+
     /// <summary>End now.</summary>
     public bool Stop { get; init; }
 }

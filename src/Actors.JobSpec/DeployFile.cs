@@ -52,6 +52,8 @@ public sealed record DeploySettings
     /// <summary>What differs with <c>pbm up -env</c>. Without a name or namespace, it gets a job such as <c>shop-staging</c>.</summary>
     public EquatableMap<DeploySettings> Environments { get; init; } = EquatableMap<DeploySettings>.Empty;
 
+    private EquatableList<string>? OwnStandbys { get; init; }
+
     /// <summary>The settings in an environment: what it sets wins.</summary>
     public DeploySettings In(DeploySettings environment) => this with
     {
@@ -66,8 +68,15 @@ public sealed record DeploySettings
         Dashboard = (environment.HasTelemetry() ? environment : this).Dashboard,
         Otlp = (environment.HasTelemetry() ? environment : this).Otlp,
         Variables = environment.Variables.Aggregate(Variables, (all, variable) => all.SetItem(variable.Key, variable.Value)),
-        Services = environment.Services.Aggregate(Services, (all, service) => all.SetItem(service.Key, all.TryGetValue(service.Key, out var common) ? common.With(service.Value) : service.Value)),
+        OwnStandbys = environment.Confined == true && Confined != true
+            ? [.. environment.Services.Where(service => service.Value.Standby is not null).Select(service => service.Key)]
+            : null,
+        Services = environment.Services.Aggregate(
+            Services, (all, service) => all.SetItem(service.Key, all.TryGetValue(service.Key, out var common) ? common.With(service.Value) : service.Value)),
     };
+
+    /// <summary>A confined environment has only the standbys that it asks for itself.</summary>
+    public bool KeepsStandbyOf(string service) => OwnStandbys?.Contains(service) != false;
 
     public bool HasTelemetry() => Dashboard.Length > 0 || Otlp.Length > 0;
 }
@@ -148,8 +157,8 @@ public sealed record ServiceSettings
     /// <summary>How the volumes that it writes are <see href="volumes.md#settings">backed up</see>.</summary>
     public BackupSettings? Backup { get; init; }
 
-    /// <summary>Whether a PostgreSQL has a <see href="databases.md#a-standby">standby</see> that takes over when its machine dies.</summary>
-    public bool? Standby { get; init; }
+    /// <summary>A <see href="availability.md">second copy</see> of its data: <c>true</c> for PostgreSQL, or the allowed loss, such as <c>"1m"</c>.</summary>
+    public StandbySetting? Standby { get; init; }
 
     /// <summary>The image of a service that is not built, such as a <see href="dotnet.md#databases">database</see>.</summary>
     public string Image { get; init; } = "";

@@ -15,6 +15,7 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
     private static readonly TimeSpan LookAgain = TimeSpan.FromSeconds(10);
     // Callers choose the hosts that they ask for.
     private const int MostProblems = 100;
+    private const int MostKnown = 10_000;
 
     private static readonly TimeSpan OwnValidity = TimeSpan.FromDays(365);
 
@@ -28,30 +29,43 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
     /// <param name="directory">Has <c>host.crt</c> and <c>host.key</c>, or <c>_.example.com.crt</c> for all hosts below; "": there is none.</param>
     public SslStreamCertificateContext Find(string directory, string host)
     {
-        var key = $"{directory}\0{host}";
+        // Callers choose the names below a wildcard, so these share one entry.
+        var wildcard = HostNames.WildcardOf(host);
+        var key = $"{directory}\0{(!HasFile(directory, host) && HasFile(directory, wildcard) ? wildcard : host)}";
 
         // The first certificate of a host is awaited by its users.
-        var written = AcmeFiles.IsHost(host) && new FileInfo(ordered.CertificateOf(host)) is { Exists: true } file ? file.LastWriteTimeUtc : default;
-        if (_known.TryGetValue(key, out var known) && known.Ordered == written && Environment.TickCount64 - known.At < LookAgain.TotalMilliseconds) return known.Context;
-        var found = Read(directory, host, hasOrdered: written != default) ?? (written != default ? ReadOrdered(host) : null)
+        var files = new[] { host, wildcard }.Where(AcmeFiles.IsHostOrWildcard).Select(ordered.CertificateOf).Where(File.Exists).ToList();
+        var written = files.Select(File.GetLastWriteTimeUtc).DefaultIfEmpty().Max();
+        if (_known.TryGetValue(key, out var known) && known.Ordered == written && Environment.TickCount64 - known.At < LookAgain.TotalMilliseconds)
+            return known.Context;
+        var found = Read(directory, host, hasOrdered: files.Count > 0)
+            ?? files.Select(file => ReadOrdered(host, file)).MaxBy(certificate => certificate?.TargetCertificate.NotAfter)
             ?? (known.Context is { } before && IsOwn(before.TargetCertificate) ? before : Make(host));
+        if (_known.Count >= MostKnown) _known.Clear();
         _known[key] = (found, Environment.TickCount64, written);
         return found;
     }
 
+    private bool HasFile(string directory, string host)
+    {
+        if (!AcmeFiles.IsHostOrWildcard(host)) return false;
+        var names = directory.Length == 0 ? [] : new[] { host, HostNames.ToUnicode(host) }.Select(name => name.Replace('*', '_') + ".crt");
+        return names.Select(name => Path.Combine(directory, name)).Prepend(ordered.CertificateOf(host)).Any(File.Exists);
+    }
+
     private static bool IsOwn(X509Certificate2 certificate) => certificate.Subject == certificate.Issuer && certificate.NotAfter > DateTime.Now.AddDays(1);
 
-    private SslStreamCertificateContext? ReadOrdered(string host)
+    private SslStreamCertificateContext? ReadOrdered(string host, string file)
     {
         try
         {
-            var pem = File.ReadAllText(ordered.CertificateOf(host));
+            var pem = File.ReadAllText(file);
             using var certificate = X509Certificate2.CreateFromPem(pem, pem);
             return WithChain(certificate, pem);
         }
         catch (Exception e) when (e is CryptographicException or ArgumentException or IOException)
         {
-            Tell(host, $"Cannot read the certificate in {ordered.CertificateOf(host)}: {e.Message}");
+            Tell(host, $"Cannot read the certificate in {file}: {e.Message}");
             return null;
         }
     }
@@ -90,7 +104,7 @@ internal sealed class Certificates(AcmeFiles ordered, ILogger log)
         return null;
     }
 
-    private static string PatternOf(string host) => host.IndexOf('.', StringComparison.Ordinal) is >= 0 and var dot ? $"_{host[dot..]}" : "_";
+    private static string PatternOf(string host) => HostNames.WildcardOf(host).Replace('*', '_');
 
     private void Tell(string host, string problem)
     {

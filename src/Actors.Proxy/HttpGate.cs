@@ -13,6 +13,7 @@ internal sealed partial class HttpGate
 {
     // A service that calls others through the ingress passes the header on.
     private const int MaxHops = 8;
+    private const string ReadyPath = "/.well-known/actors/ready";
 
     private readonly ProxyTables _tables;
     private readonly WaitingRoom _waitingRoom;
@@ -27,6 +28,9 @@ internal sealed partial class HttpGate
     /// <summary>Another process takes the new connections: callers are asked to open one.</summary>
     public bool IsLeaving { get; set; }
 
+    /// <inheritdoc cref="ProxyRequest.IsNodeLeaving"/>
+    public bool IsNodeLeaving { get; set; }
+
     public async Task HandleAsync(HttpContext context)
     {
         var view = _tables.Current;
@@ -34,6 +38,12 @@ internal sealed partial class HttpGate
         var host = RequestTarget.HostOf(context.Request);
         var path = context.Request.Path.Value ?? "/";
         SayGoodbye(context);
+        if (path == ReadyPath)
+        {
+            var (status, text) = IsNodeLeaving ? (StatusCodes.Status503ServiceUnavailable, "leaving") : (StatusCodes.Status200OK, "ready");
+            await AnswerAsync(context, status, text).ConfigureAwait(false);
+            return;
+        }
 
         // Where a trusted proxy in front ends TLS, services with an https address are asked for without it.
         var origin = RequestOrigin.Of(context, entry, view);
@@ -210,7 +220,7 @@ internal sealed partial class HttpGate
 
     private void SayGoodbye(HttpContext context)
     {
-        if (IsLeaving && context.Request.Protocol == HttpProtocol.Http11) context.Response.Headers.Connection = "close";
+        if ((IsLeaving || IsNodeLeaving) && context.Request.Protocol == HttpProtocol.Http11) context.Response.Headers.Connection = "close";
     }
 
     private static Target? Choose(HttpContext context, RequestOrigin origin, Route route, Backend backend, Target? failed) => route.Rule.Sticky switch

@@ -164,6 +164,7 @@ public sealed class ProxyHost : IAsyncDisposable
                 await ListenAsync().ConfigureAwait(false);
             }
 
+            _http.IsNodeLeaving = request.IsNodeLeaving ?? _http.IsNodeLeaving;
             if (request.Stop) await StopAsync().ConfigureAwait(false);
             if (request.HandOver) return HandOver();
             return (new ProxyReply { Status = request.Status ? Status() : null, Traffic = request.Traffic ? TakeTraffic() : null }, []);

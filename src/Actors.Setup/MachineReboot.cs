@@ -26,7 +26,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         var turns = await PlanAsync([.. names.OrderBy(name => servers.Any(server => server.Leader && server.Id == name))]).ConfigureAwait(false);
         await _services.BeginAsync().ConfigureAwait(false);
         _withStandby = [.. turns.SelectMany(turn => turn.Instances).Where(instance => instance.HasStandby).Select(KeyOf)];
-        if (!Confirm(turns, servers))
+        if (!Confirm(turns, servers, await _proof.DescribeHostsAsync(turns.Select(turn => turn.Node)).ConfigureAwait(false)))
             return false;
         foreach (var turn in turns)
             await RebootAsync(turn, servers.Count).ConfigureAwait(false);
@@ -62,7 +62,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         return turns;
     }
 
-    private bool Confirm(List<Turn> turns, IReadOnlyList<ApiPeer> servers)
+    private bool Confirm(List<Turn> turns, IReadOnlyList<ApiPeer> servers, IEnumerable<string> hosts)
     {
         _host.Report("Context", context.Name);
         foreach (var (index, (node, instances)) in turns.Index())
@@ -72,6 +72,8 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
             _host.Report(index == 0 ? "Plan" : "", $"reboot {node.Name}: {string.Join("; ", effects)}");
         }
 
+        foreach (var host in hosts)
+            _host.Note(host);
         if (servers.Count < 3 && turns.Exists(turn => servers.Any(server => server.Id == turn.Node.Name)))
             _host.Note("With fewer than three servers, the region takes no changes while one of them is off.");
         return _host.Confirm();
@@ -86,6 +88,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         try
         {
             await MoveInstancesAsync(node).ConfigureAwait(false);
+            await _proof.WaitForVisitorsAsync(node).ConfigureAwait(false);
             _host.Report("Reboot", node.Name);
             await new RemoteShell(session, context.Machines[node.Name]).RebootAsync().ConfigureAwait(false);
             await _proof.WaitAsync(FindOldBootAsync, BootWithin).ConfigureAwait(false);
@@ -119,7 +122,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
             await WaitUntilLeftAsync(node, instance).ConfigureAwait(false);
         }
 
-        // A database leaves a node that is not eligible by itself.
+        // A volume with a standby leaves a node that is not eligible by itself.
         foreach (var instance in instances.Where(instance => instance.HasStandby))
             await WaitUntilLeftAsync(node, instance).ConfigureAwait(false);
     }
@@ -130,7 +133,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
             : await FindUnhealthyAsync().ConfigureAwait(false),
         ServiceWatch.WorkWithin);
 
-    /// <summary>An earlier reboot may have moved a database here, or stopped its standby.</summary>
+    /// <summary>An earlier reboot may have moved a volume here, or stopped its standby.</summary>
     private async Task<string?> FindLateStandbyAsync(Turn turn)
     {
         var instances = await ListInstancesAsync(turn.Node).ConfigureAwait(false);

@@ -22,10 +22,14 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
         var others = await ExamineOthersAsync(server).ConfigureAwait(false);
         await CheckAsync(others, nodes, peers, isServer: server is not null).ConfigureAwait(false);
         var layout = RegionLayout.Of(others, wantedInterface: null);
-        if (!Confirm(layout))
+        if (!Confirm(layout, await _proof.DescribeHostsAsync(nodes).ConfigureAwait(false)))
             return false;
         foreach (var node in nodes.Where(RegionProof.IsReady))
+        {
             await session.Host.DrainAsync(node.Id).ConfigureAwait(false);
+            await _proof.WaitForVisitorsAsync(node).ConfigureAwait(false);
+        }
+
         await RetireAsync(nodes, server).ConfigureAwait(false);
         await RearrangeAsync(layout).ConfigureAwait(false);
         await WaitForReplacementsAsync().ConfigureAwait(false);
@@ -73,10 +77,12 @@ public sealed class MachineRemoval(SetupSession session, RegionClient region, Re
         return own.Count == 0 ? null : $"{name} has the volumes {string.Join(", ", own)}. {remedy}";
     }
 
-    private bool Confirm(RegionLayout layout)
+    private bool Confirm(RegionLayout layout, IEnumerable<string> hosts)
     {
         var promotions = layout.Servers.Where(server => server.NeedsToken).Select(server => $"; {server.Facts.Name} becomes a server");
         session.Host.Report("Plan", $"{(isGone ? "" : "drain and ")}remove {name} from context \"{context.Name}\"{string.Concat(promotions)}");
+        foreach (var host in hosts)
+            session.Host.Note(host);
         if (layout.Servers.Count == 2)
             session.Host.Note("Two servers remain. Until you add a machine, the region takes no changes while either of them is away.");
         return session.Host.Confirm();

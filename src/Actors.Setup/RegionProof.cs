@@ -114,6 +114,25 @@ internal sealed class RegionProof(SetupSession session, RegionClient region)
             : $"Node {name} cannot run containers. Check there: systemctl status docker";
     });
 
+    /// <summary>Waits until resolvers have forgotten the records of a node that takes no work.</summary>
+    public async Task WaitForVisitorsAsync(ApiNode node)
+    {
+        if (await ReadAsync(FindRecordsAsync).ConfigureAwait(false) is null) return;
+        session.Host.Report("DNS", $"withdraw {node.Name}, and wait for the TTL");
+        await WaitAsync(FindRecordsAsync, ServiceWatch.WorkWithin).ConfigureAwait(false);
+
+        async Task<string?> FindRecordsAsync() => (await region.Nodes.ExplainLossAsync(node.Id, session.Cancellation).ConfigureAwait(false)).HasManagedRecords
+            ? $"DNS still sends visitors to {node.Name}. See: pbm ingress dns"
+            : null;
+    }
+
+    /// <summary>Says which hosts lead to nodes whatever happens to these.</summary>
+    public async Task<IEnumerable<string>> DescribeHostsAsync(IEnumerable<ApiNode> nodes)
+    {
+        var losses = await Task.WhenAll(nodes.Select(node => region.Nodes.ExplainLossAsync(node.Id, session.Cancellation))).ConfigureAwait(false);
+        return losses.SelectMany(loss => loss.Hosts).Distinct();
+    }
+
     /// <summary>Waits until each node has sent a packet of full size to every other one through its tunnel.</summary>
     public Task WaitForMeshAsync() => WaitAsync(async () =>
         (await region.Nodes.GetMeshAsync(session.Cancellation).ConfigureAwait(false)).Problems is [_, ..] problems ? string.Join('\n', problems) : null);

@@ -135,6 +135,9 @@ internal static class SettingsSchema
         ConfigKey.List("server.acme.hosts", "a list of hosts such as [\"shop.example.com\", \"*.example.org\"]", (s, value) => Acme(s, o => o with { Hosts = value }), text => AcmeFiles.IsHost(text.ToLowerInvariant().Replace("*.", "a.", StringComparison.Ordinal))),
         ConfigKey.List("server.acme.challenges", "a list of http-01 and tls-alpn-01", (s, value) => Acme(s, o => o with { Challenges = value.Count > 0 ? value : o.Challenges }), text => text is AcmeOptions.Http or AcmeOptions.TlsAlpn),
         ConfigKey.Duration("server.acme.retry", TimeSpan.FromSeconds(1), (s, value) => Acme(s, o => o with { Retry = value })),
+        ConfigKey.List("server.dns.command", "a program and its arguments", (s, value) => Server(s, o => o with { Dns = o.Dns with { Command = value } })),
+        new("server.dns.url", "a URL", (s, node, _) =>
+            node is HoconScalar text && IsHttpUrl(text.Text) ? Server(s, o => o with { Dns = o.Dns with { Url = new Uri(text.Text) } }) : null),
         ConfigKey.Duration("server.gc.interval", TimeSpan.FromSeconds(1), (s, value) => Server(s, o => o with { GcInterval = value })),
         ConfigKey.Duration("server.gc.jobs", TimeSpan.Zero, (s, value) => Gc(s, o => o with { Jobs = value })),
         ConfigKey.Duration("server.gc.evaluations", TimeSpan.Zero, (s, value) => Gc(s, o => o with { Evaluations = value })),

@@ -86,6 +86,7 @@ internal static class RouteNeeds
         ("GET /v1/ingress/ports", Need.List(ReadJob)),
         ("* /v1/ingress/maintenance/{id}", Need.InNamespace(SubmitJob)),
         ("* /v1/ingress/pause/{id}", Need.InNamespace(SubmitJob)),
+        ("* /v1/ingress/dns", Need.Management),
         ("GET /v1/ingress/why", Need.InAnyNamespace(ReadJob)),
         ("GET /v1/usage", Need.List(ReadJob)),
         ("GET /v1/usage/region", Need.NodeRead),

@@ -8,6 +8,7 @@ using Actors.Operations.Health;
 using Actors.Operations.Volumes;
 using Actors.Server;
 using Actors.Server.Alerts;
+using Actors.Server.Entrance;
 using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Access;
@@ -25,7 +26,7 @@ internal sealed record MeshModel(IReadOnlyList<string> Problems, IReadOnlyList<O
 internal sealed record OutsideMeshModel([property: JsonPropertyName("ID")] string Id, string Namespace, string Job, string Group);
 
 /// <summary><c>/v1/nodes/doctor</c>: what is wrong with the machines and the network between them, and the open alerts.</summary>
-internal sealed class DoctorEndpoints(RequestAccess access, RegionRecords records, AlertSurvey alerts)
+internal sealed class DoctorEndpoints(RequestAccess access, RegionRecords records, AlertSurvey alerts, PublicHosts hosts)
 {
     private const int MaxFindings = 200;
 
@@ -53,9 +54,19 @@ internal sealed class DoctorEndpoints(RequestAccess access, RegionRecords record
         var ofVolumes = VolumeFindings.Of(state, home => Requirement.InNamespace(home, Capabilities.HostVolumeRead).IsMetBy(request.Caller.Rights));
         var ofNodes = NodeFindings.Of(state, home => SeesJobs(request, home));
         List<NodeFinding> all = [.. ofVolumes, .. OfVoters(request.Region), .. OfRestic(state, request.Region), .. ofNodes];
+        all.AddRange(await OfHostsAsync(request, state));
         all.AddRange(OfRecords(request, state, all));
         var findings = all.OrderByDescending(finding => finding.IsProblem).ToList();
         await request.WriteJsonAsync(new DoctorModel(state.Nodes.Count, [.. findings.Take(MaxFindings)], Math.Max(0, findings.Count - MaxFindings)), index);
+    }
+
+    private async Task<IEnumerable<NodeFinding>> OfHostsAsync(ApiRequest request, RegionState state)
+    {
+        var tied = from host in await hosts.ResolveAsync(state, job: null, request.Aborted)
+                   where host is { DependsOnNodes: true, DeadNode: null } && state.Nodes.Count > 1 && SeesJobs(request, host.Namespace)
+                   select new NodeFinding(host.Nodes[0].Name, IsProblem: false, $"{host.Dependence}.", host.Remedy);
+        var withIpv6 = hosts.FindSettings(state)?.WithIpv6 ?? [];
+        return tied.Concat(withIpv6.Select(name => new NodeFinding("", IsProblem: false, ManagedDns.DescribeIpv6(name), "Details: pbm ingress dns")));
     }
 
     /// <param name="known">Alerts that repeat one of these are left out.</param>

@@ -5,6 +5,7 @@ using Actors.Contracts.Link;
 using Actors.Ingress;
 using Actors.Operations.Health;
 using Actors.Server.Certificates;
+using Actors.Server.Entrance;
 using Actors.Server.Ingress;
 using Actors.Server.Variables;
 using Actors.State;
@@ -27,12 +28,17 @@ internal static class IngressEndpoints
         routes.Get("/v1/client/ingress/stats", "Returns the status and statistics of a node's proxy", StatisticsAsync);
     }
 
+    public static PublicHosts HostsOf(ApiRequest request) => request.Http.RequestServices.GetRequiredService<PublicHosts>();
+
     private static async Task RoutesAsync(ApiRequest request)
     {
         var (state, index) = await request.ReadAsync(WatchTarget.Services, WatchTarget.Jobs);
         var certificates = (request.Http.RequestServices.GetService<IRegionCertificates>()?.List(state) ?? []).ToDictionary(certificate => certificate.Host);
+        var hosts = (await HostsOf(request).ResolveAsync(state, job: null, request.Aborted)).ToLookup(host => host.Host);
         var routes = Table(request, state).Routes.Where(route => IsVisible(request, route.Service)).Select(route => ToModel(route) with
         {
+            Entrance = hosts[route.Address.Host].FirstOrDefault()?.Describe(state) ?? "",
+            LeadsToDeadNode = hosts[route.Address.Host].Any(host => host.DeadNode is not null),
             Certificate = route is { Conflict.Length: 0, Address.Protocol: IngressProtocol.Https } ? certificates.GetValueOrDefault(route.Address.Host) : null,
         });
         await request.WriteJsonAsync(routes.ToList(), index);
@@ -70,6 +76,9 @@ internal static class IngressEndpoints
         var broken = instances.SelectMany(instance => BrokenRoutes.Of(state)[instance.AllocationId].Where(route => route.Service.Port == instance.Service.Port));
         found = found with { Reasons = [.. found.Reasons, .. broken.Select(route => $"{route.Problem} {route.Advice}").Distinct().Take(MaxBrokenRoutes)] };
 
+        var hosts = await HostsOf(request).ResolveAsync(state, job: null, request.Aborted);
+        if (hosts.FirstOrDefault(host => host.Host == found.Route?.Address.Host)?.Describe(state) is { } entrance)
+            found = found with { Reasons = [.. found.Reasons, entrance] };
         var model = found.Route is { } route ? ToModel(route) : null;
         await request.WriteJsonAsync(new IngressExplanation(url.ToString(), found.Reasons, model) { IsPortClosed = isClosed }, index);
     }

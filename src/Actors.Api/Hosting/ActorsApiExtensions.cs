@@ -53,6 +53,8 @@ public static class ActorsApiExtensions
         services.TryAddSingleton<Server.Changes.AppChanges>();
         services.TryAddSingleton(new MachineOptions());
         services.TryAddSingleton<MachineAdvisor>();
+        services.TryAddSingleton(new Server.Entrance.DnsProviderOptions());
+        services.TryAddSingleton<Server.Entrance.PublicHosts>();
         services.TryAddSingleton<Server.Alerts.AlertSurvey>();
         services.AddSingleton<Server.Alerts.IExplainer, Explaining.Explainer>();
         services.AddSingleton<RequestAccess>().AddSingleton<TrustedKeys>().AddSingleton<ForeignTokens>().AddSingleton<OidcSignIn>().AddSingleton<SignInEndpoints>();
@@ -92,6 +94,7 @@ public static class ActorsApiExtensions
         DeploymentEndpoints.Map(routes);
         ServiceEndpoints.Map(routes);
         IngressEndpoints.Map(routes);
+        ActivatorUtilities.CreateInstance<DnsEndpoints>(endpoints.ServiceProvider).Map(routes);
         new MaintenanceEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         Releases.ReleaseEndpoints.Map(routes);
         Changes.ChangeEndpoints.Map(routes);

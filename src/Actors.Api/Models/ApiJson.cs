@@ -68,6 +68,8 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(List<ServiceListModel>))]
 [JsonSerializable(typeof(List<IngressRouteModel>))]
 [JsonSerializable(typeof(List<IngressPortModel>))]
+[JsonSerializable(typeof(Endpoints.DnsRequest))]
+[JsonSerializable(typeof(Endpoints.DnsModel))]
 [JsonSerializable(typeof(IngressExplanation))]
 [JsonSerializable(typeof(Endpoints.DoctorModel))]
 [JsonSerializable(typeof(Endpoints.MeshModel))]

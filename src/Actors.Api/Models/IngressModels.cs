@@ -19,6 +19,11 @@ internal sealed record IngressRouteModel(
     public string RedirectsTo { get; init; } = "";
 
     public bool InMaintenance { get; init; }
+
+    /// <summary>Says that DNS ties its host to certain nodes, and what helps; or "".</summary>
+    public string Entrance { get; init; } = "";
+
+    public bool LeadsToDeadNode { get; init; }
 }
 
 /// <param name="Weight">The share of all canaries together, in percent; null: it has none.</param>

@@ -204,6 +204,10 @@ internal sealed record JobPlanResponse : MetaModel
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Sizing { get; init; }
 
+    /// <summary>For a job with a standby: sentences about what still depends on one machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SinglePoints { get; init; }
+
     [JsonPropertyName("FailedTGAllocs")]
     public required IReadOnlyDictionary<string, AllocMetricModel>? FailedTgAllocs { get; init; }
 

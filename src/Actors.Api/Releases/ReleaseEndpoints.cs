@@ -44,7 +44,8 @@ internal static class ReleaseEndpoints
         var state = await request.ReadOnceAsync();
         var model = ReleaseModel.Of(RecordsOf(request).Read(state, request.JobId), state.FindJob(request.JobId));
         var archives = request.Region.HasBackupTarget && request.Region.Supports(WalArchive.Feature);
-        model = model with { Archives = archives, Standbys = request.Region.HasServersForStandbys() };
+        var standbys = request.Region.HasServersForStandbys();
+        model = model with { Archives = archives, Standbys = standbys, FileStandbys = standbys && request.Region.Supports(MirroredFiles.Feature) };
         await request.WriteJsonAsync(model with { RecordsChanges = request.Region.Supports(AppChange.Feature) }, state.Index);
     }
 

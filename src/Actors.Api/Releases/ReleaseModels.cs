@@ -40,6 +40,9 @@ internal sealed record ReleaseModel
     /// <summary>The region can keep the standby of a database.</summary>
     public bool Standbys { get; init; }
 
+    /// <summary>The region can keep the standby of any volume.</summary>
+    public bool FileStandbys { get; init; }
+
     /// <summary>The region carries out changes: see <c>/v1/changes/{id}</c>.</summary>
     public bool RecordsChanges { get; init; }
 

@@ -1,7 +1,10 @@
+using Actors.Api.Endpoints;
 using Actors.Api.Http;
 using Actors.Contracts;
+using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.Operations.Entrance;
 using Actors.Operations.Volumes;
 using Actors.Server;
 using Actors.State;
@@ -28,21 +31,39 @@ internal static class NodeLossEndpoints
         [
             .. from volume in visible
                where volume.NodeId == node.Id.ToString() && volume.SyncedStandby() is null
-               select Describe(state, volume, now),
+               select Describe(state, volume, now) + Advise(state, volume),
             .. node.HostVolumes.Where(volume => volume.Value is { Id: null, ReadOnly: false })
                 .Select(volume => $"Volume {volume.Key} is in the node's configuration, so the region has no backup of it."),
         ];
         var (hasMajority, servers) = JudgeServers(request.Region.Members, node);
+        var all = IngressEndpoints.HostsOf(request);
+        var dns = all.FindSettings(state);
+        var hosts = (await all.ResolveAsync(state, job: null, request.Aborted)).Where(host => request.Sees(host.Namespace) && host.LeadsTo(node)).ToList();
         List<string> lines =
         [
             .. allocations.Select(Describe).DefaultIfEmpty("No service or batch job would stop."),
             .. visible.Select(volume => DescribeStandby(state, volume, node)).OfType<string>(),
             .. data.DefaultIfEmpty("No volume would be lost."),
+            .. hosts.Select(host => host.DescribeLoss(dns?.Ttl ?? default)),
             servers,
         ];
-        var survives = hasMajority && data.Count == 0 && allocations.TrueForAll(lost => lost.Obstacle is null);
+        var survives = hasMajority && data.Count == 0 && allocations.TrueForAll(lost => lost.Obstacle is null) && hosts.TrueForAll(host => host.IsManaged);
         string[] text = [$"If node {node.Name} were lost:", .. lines.Select(line => $"  {line}")];
-        await request.WriteJsonAsync(new NodeLossModel(survives, text, allocations.ConvertAll(ToModel)), state.Index);
+        var address = EntranceRules.RecordOf(node);
+        var canLeave = EntranceRules.CandidatesOf(state).Any(other => other.AcceptsAllocations && EntranceRules.RecordOf(other) != address);
+        var model = new NodeLossModel(survives, text, allocations.ConvertAll(ToModel))
+        {
+            Hosts = [.. hosts.Where(host => !host.IsManaged).Select(host => $"{host.Dependence}. {host.Remedy}")],
+            HasManagedRecords = canLeave && dns is { CertificatesOnly: false } && dns.MayLeadTo(address, now),
+        };
+        await request.WriteJsonAsync(model, state.Index);
+    }
+
+    private static string Advise(RegionState state, HostVolume volume)
+    {
+        if (volume.Data?.Standby is not null) return " Its standby is not in sync.";
+        var isPossible = volume.HostPath.Length == 0 && state.Nodes.Count > 1;
+        return isPossible && state.UsersOf(volume).FirstOrDefault() is { } user ? $" {SinglePoints.HowToAddStandby(user.Job, user.Group)}." : "";
     }
 
     private static LostAllocationModel ToModel(LostAllocation lost) => new(
@@ -66,9 +87,12 @@ internal static class NodeLossEndpoints
     private static string? DescribeStandby(RegionState state, HostVolume volume, Node lost)
     {
         if (state.StandbyNodeOf(volume) is not { } follower) return null;
-        if (follower.Id == lost.Id) return $"Volume {volume.Name} would lose its standby. Commits would wait for about 10 s, and then have one copy.";
+        var files = volume.Data!.Standby!.Files;
+        var alone = files is null ? "Commits would wait for about 10 s, and then have one copy" : "It would have one copy until another node has caught up";
+        if (follower.Id == lost.Id) return $"Volume {volume.Name} would lose its standby. {alone}.";
         var takesOver = volume.NodeId == lost.Id.ToString() && volume.SyncedStandby() is not null;
-        return takesOver ? $"The standby of volume {volume.Name} on node {follower.Name} would take over with all commits." : null;
+        var result = files is null ? " with all commits" : $", and lose at most the changes of the last {GoDuration.Format(files.MaxLoss)}";
+        return takesOver ? $"The standby of volume {volume.Name} on node {follower.Name} would take over{result}." : null;
     }
 
     private static (bool HasMajority, string Text) JudgeServers(IReadOnlyList<ServerMember> members, Node node)

@@ -106,12 +106,19 @@ internal sealed record RepositoryModel(string Repository, string Password);
 
 /// <summary>What the loss of a node would mean.</summary>
 /// <param name="Survives">Everything would run again by itself, no data would be lost, and the servers would keep their majority.</param>
-internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text, IReadOnlyList<LostAllocationModel> Allocations);
+internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text, IReadOnlyList<LostAllocationModel> Allocations)
+{
+    /// <summary>Sentences about the hosts whose records would still lead to the node.</summary>
+    public IReadOnlyList<string> Hosts { get; init; } = [];
+
+    /// <summary>Records that the region keeps may still send visitors to it. That ends one TTL after it has become ineligible.</summary>
+    public bool HasManagedRecords { get; init; }
+}
 
 /// <param name="Others">The instances of its group that run on other nodes.</param>
 /// <param name="IsReplaced">Another node could run it.</param>
 /// <param name="HasData">It keeps files on this node.</param>
-/// <param name="HasStandby">It is a database whose standby would take over.</param>
+/// <param name="HasStandby">The standby of its volumes would take over.</param>
 internal sealed record LostAllocationModel(
     [property: JsonPropertyName("ID")] string Id,
     string Namespace,

@@ -49,6 +49,8 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
             Show($"Migration {migration.Describe()}");
         if (plan.Upgrade is { } upgrade)
             Show($"Upgrade of {upgrade}");
+        foreach (var line in plan.Changes.SinglePoints)
+            Show(line);
         _indexBefore = (await api.AskAsync<JobFound>(new FindJob(id), context.CancellationToken).ConfigureAwait(false)).Index;
         return true;
     }

@@ -79,6 +79,6 @@ internal sealed record MemoryAnnotation(int Megabytes) : IResourceAnnotation;
 
 internal sealed record GroupAnnotation(Func<TaskGroup, TaskGroup> Change) : IResourceAnnotation;
 
-internal sealed record StandbyAnnotation : IResourceAnnotation;
+internal sealed record StandbyAnnotation(TimeSpan? MaxLoss) : IResourceAnnotation;
 
 internal sealed record BackupAnnotation(BackupSettings Settings) : IResourceAnnotation;

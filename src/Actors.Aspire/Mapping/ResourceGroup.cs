@@ -51,7 +51,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             Settings = new()
             {
                 Backup = resource.Annotations.OfType<BackupAnnotation>().LastOrDefault()?.Settings,
-                Standby = resource.HasAnnotationOfType<StandbyAnnotation>(),
+                Standby = resource.Annotations.OfType<StandbyAnnotation>().LastOrDefault() is { MaxLoss: var loss } ? new(loss is null, loss) : null,
             },
             Customize = group => resource.Annotations.OfType<GroupAnnotation>().Aggregate(group, (changed, annotation) => annotation.Change(changed)),
         };
@@ -95,7 +95,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     }
 
     private static bool LeadsToStandby(object? value) => value is ConnectionStringReference reference
-        && ((reference.Resource as IResourceWithParent)?.Parent ?? reference.Resource).HasAnnotationOfType<StandbyAnnotation>();
+        && ((reference.Resource as IResourceWithParent)?.Parent ?? reference.Resource).Annotations.Contains(new StandbyAnnotation(MaxLoss: null));
 
     // The program itself connects to these, and to the addresses of its own endpoints. Others may reach a browser.
     private static bool IsForServers(string variable) =>

@@ -108,6 +108,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<LeftoverRemoved>(OnLeftoverRemoved);
         Receive<CollectNow>(now => { Ended().Where(e => now.Allocation is null || e.Id == now.Allocation).ToList().ForEach(e => Remove(e.Id)); Sender.Tell(Done.Instance); });
         Receive<RemoveEverything>(_ => RemoveAll());
+        Receive<AnnounceShutdown>(_ => { _facts.MarkShuttingDown(); Compose(); });
         Receive<StopForShutdown>(StopInOrder);
         Receive<Status.Failure>(failure => _log.Warning("Background work failed: {Problem}", failure.Cause.Message));
         Receive<Done>(_ => { });

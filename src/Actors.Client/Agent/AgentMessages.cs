@@ -72,3 +72,6 @@ internal sealed record SilenceDue : IAgentEvent;
 
 /// <summary>Look for ended allocations to remove.</summary>
 internal sealed record CollectDue : IAgentEvent;
+
+/// <summary>The machine shuts down. The servers should know before the tasks stop.</summary>
+internal sealed record AnnounceShutdown : IAgentEvent;

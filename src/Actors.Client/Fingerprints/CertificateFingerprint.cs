@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Actors.Client.Hosting;
 using Actors.Contracts.Nodes;
+using Actors.Ingress;
 
 namespace Actors.Client.Fingerprints;
 
@@ -15,8 +16,15 @@ internal static class CertificateFingerprint
         if (options.Tls is { } tls) NodeKeys.AgentCertificateExpiry.Write(attributes, [tls.Expires]);
         var directory = options.Services.Ingress.Proxy.Certificates;
         if (!Directory.Exists(directory)) return;
-        var ends = Directory.EnumerateFiles(directory, "*.crt", new EnumerationOptions()).Select(EndOf).OfType<DateTimeOffset>();
-        NodeKeys.IngressCertificateExpiry.Write(attributes, [.. ends.Distinct().Order().Take(MaxTimes)]);
+        var files = (
+            from path in Directory.EnumerateFiles(directory, "*.crt", new EnumerationOptions())
+            let end = EndOf(path)
+            where end is not null
+            orderby end, path
+            select (Host: HostNames.Normalize(Path.GetFileNameWithoutExtension(path)).Replace('_', '*'), End: end.Value)).ToList();
+        NodeKeys.IngressCertificateExpiry.Write(attributes, [.. files.Select(file => file.End).Distinct().Take(MaxTimes)]);
+        var named = files.Take(MaxTimes).Select(file => $"{HostNames.Hash(file.Host)}={file.End.ToUnixTimeSeconds()}");
+        NodeKeys.IngressCertificateFiles.Write(attributes, [.. named]);
     }
 
     private static DateTimeOffset? EndOf(string path)

@@ -42,6 +42,9 @@ internal sealed class ClientService(
     private const string NodeFact = "node_id";
     private const string SecretFact = "node_secret";
 
+    private static readonly TimeSpan OfferLasts = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan SwitchTimeout = TimeSpan.FromMinutes(3);
+
     private ActorSystem? _system;
     private ClientStore? _store;
     private ClientMetrics? _metrics;
@@ -140,7 +143,7 @@ internal sealed class ClientService(
         }
 
         _proxy?.Start();
-        status.StopForShutdown = StopForShutdownAsync;
+        status.StopForShutdown = stop => StopForShutdownAsync(volumes, stop);
         logger.LogInformation("Client {NodeId} ({NodeName}) is starting with {Count} allocations from {DataDir}", status.NodeId, options.NodeName, remembered.Count, data);
     }
 
@@ -176,8 +179,16 @@ internal sealed class ClientService(
         foreach (var driver in (IEnumerable<ITaskDriver>)[.. drivers, .. _plugins]) await driver.DisposeAsync().ConfigureAwait(false);
     }
 
-    private async Task StopForShutdownAsync(CancellationToken cancellationToken)
+    private async Task StopForShutdownAsync(NodeVolumes volumes, CancellationToken cancellationToken)
     {
+        _agent.Tell(new AnnounceShutdown());
+        _proxy?.Withdraw();
+
+        // The leader repeats its offer each second, until the volume has switched to its standby.
+        var began = time.GetTimestamp();
+        while (volumes.SwitchOfferedAt is { } at && time.GetElapsedTime(at) < OfferLasts && time.GetElapsedTime(began) < SwitchTimeout)
+            await Task.Delay(TimeSpan.FromSeconds(1), time, cancellationToken).ConfigureAwait(false);
+
         logger.LogInformation("The machine is shutting down. Stopping {Count} allocations", status.Allocations);
         await _agent.Ask<Done>(new StopForShutdown(), Timeout.InfiniteTimeSpan, cancellationToken).ConfigureAwait(false);
         if (_proxy is { } proxy) await proxy.StopProxyAsync(cancellationToken).ConfigureAwait(false);

@@ -30,7 +30,7 @@ internal sealed partial class CertificateWriter(string proxyDirectory, TimeProvi
     /// <summary>Writes in the background. Not for several threads at once.</summary>
     public void Take(HostCertificates frame, CancellationToken cancellationToken)
     {
-        foreach (var host in frame.Hosts.Where(host => AcmeFiles.IsHost(host.Host))) _unwritten[host.Host] = host;
+        foreach (var host in frame.Hosts.Where(host => AcmeFiles.IsHostOrWildcard(host.Host))) _unwritten[host.Host] = host;
         _writing = _writing.ContinueWith(_ => WriteAsync(cancellationToken), cancellationToken, TaskContinuationOptions.None, TaskScheduler.Default).Unwrap();
     }
 

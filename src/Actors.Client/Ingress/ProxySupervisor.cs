@@ -42,6 +42,8 @@ internal sealed partial class ProxySupervisor(
     private Task _running = Task.CompletedTask;
     private volatile TaskCompletionSource _wake = New();
     private volatile TaskCompletionSource _applied = New();
+    private volatile bool _isIneligible;
+    private volatile bool _isShuttingDown;
 
     /// <summary>How the proxy was a moment ago; null: there is none.</summary>
     public ProxyStatus? Status { get => field is { } status ? status with { Challenges = _certificates.Challenges } : null; private set; }
@@ -66,7 +68,15 @@ internal sealed partial class ProxySupervisor(
     /// <param name="claims">Null: the servers send none.</param>
     public void Take(IngressClaims? claims)
     {
+        _isIneligible = claims?.LeavingNodes.Contains(settings.NodeId) == true;
         _claims.Take(claims?.ClaimsDeflated.ToByteArray() ?? JobClaim.Pack([]));
+        _wake.TrySetResult();
+    }
+
+    /// <summary>Tells load balancers that the machine shuts down.</summary>
+    public void Withdraw()
+    {
+        _isShuttingDown = true;
         _wake.TrySetResult();
     }
 
@@ -220,7 +230,8 @@ internal sealed partial class ProxySupervisor(
                 }
                 : null;
             (needsWhole, told, toldClaims) = (needsWhole && !isWhole, current, latest);
-            var reply = await proxy.AskAsync(new ProxyRequest { Update = update, Status = true }, _stop.Token).ConfigureAwait(false);
+            var request = new ProxyRequest { Update = update, Status = true, IsNodeLeaving = _isIneligible || _isShuttingDown };
+            var reply = await proxy.AskAsync(request, _stop.Token).ConfigureAwait(false);
             if (reply.HasLeft) return true;
             Status = reply.Status;
             Findings.Observe(reply.Status);

@@ -10,6 +10,7 @@ using Actors.Client.Ingress;
 using Actors.Client.Reachability;
 using Actors.Client.Tasks;
 using Actors.Client.Volumes;
+using Actors.Client.Volumes.Mirrors;
 using Actors.Contracts;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Link;
@@ -29,7 +30,7 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
     private static readonly TimeSpan UsageWithin = TimeSpan.FromSeconds(5);
     private static readonly byte[] Nothing = "{}"u8.ToArray();
 
-    private readonly VolumeService _volumes = new(context, images);
+    private readonly VolumeService _volumes = new(context, images, new MirrorService(context));
 
     public DateTimeOffset Now => context.Time.GetUtcNow();
 

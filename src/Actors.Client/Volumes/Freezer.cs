@@ -19,6 +19,9 @@ internal sealed class Freezer(string record)
     private static readonly (string File, string Frozen, string Thawed) Words =
         ControlGroup.IsUnified ? ("cgroup.freeze", "1", "0") : ("freezer.state", "FROZEN", "THAWED");
 
+    /// <summary>One hold must not thaw the tasks of another.</summary>
+    private readonly Lock _holding = new();
+
     /// <summary>The file that freezes a task; null: the task has no cgroup of its own.</summary>
     /// <param name="allocation">With the task's name, it names the cgroup of an isolated process.</param>
     /// <param name="container">The ID of its container, or null.</param>
@@ -36,6 +39,7 @@ internal sealed class Freezer(string record)
     /// <returns>The length of the pause; null: the tasks were thawed before the work was done.</returns>
     public TimeSpan? Hold(IReadOnlyList<string> controls, TimeSpan limit, Action work)
     {
+        using var turn = _holding.EnterScope();
         File.WriteAllLines(record, controls);
         var seconds = limit.TotalSeconds.ToString("0.000", CultureInfo.InvariantCulture);
         var start = new ProcessStartInfo("/bin/sh", ["-c", Guard, "thaw", seconds, Words.Thawed, .. controls])

@@ -60,6 +60,9 @@ internal sealed class NodeVolumes(
     /// <summary>The standbys at the last look. See <see cref="NodeKeys.Standbys"/>.</summary>
     public IReadOnlyList<string> Standbys { get; private set; } = [];
 
+    /// <summary>The timestamp of the last order that said <see cref="Contracts.Link.StandbyOrder.CanSwitch"/>.</summary>
+    public long? SwitchOfferedAt { get; set; }
+
     /// <summary>Renews <see cref="Missing"/>, <see cref="Copies"/> and <see cref="Standbys"/>. Blocks.</summary>
     public void Survey()
     {
@@ -205,7 +208,8 @@ internal sealed class NodeVolumes(
     private void SetAside(HostVolume own, HostVolume next)
     {
         var wasFollowed = directories.PrimaryOf(own.Id, own.Generation).Mode.Awaited == next.Generation;
-        directories.SetAside(own.Id, own.Generation, isKept: !IsSealed(own) && !wasFollowed);
+        var isKept = !IsSealed(own) && !wasFollowed && !directories.LastCopyOf(own).HasAll(next.Generation, directories.PathOf(own));
+        directories.SetAside(own.Id, own.Generation, isKept);
     }
 
     private List<VolumeCopy> FindCopies() => directories.FindCopies([.. Volatile.Read(ref _made).Values.Select(directories.PathOf)]);

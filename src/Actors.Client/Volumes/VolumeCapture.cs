@@ -1,5 +1,4 @@
 using Actors.Client.Volumes.Copying;
-using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
 
@@ -9,19 +8,17 @@ namespace Actors.Client.Volumes;
 /// Copies volumes as they are at one moment: most of it while their tasks run, and the rest while those are frozen. A copy of a running database can
 /// start, pass its checks, and still have wrong rows. So a capture that cannot freeze fails.
 /// </summary>
-internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
+internal sealed class VolumeCapture(ClientContext context)
 {
     private const string DumpFile = "dump";
 
     /// <summary>After the first one. Each has less to copy than the one before, unless the tasks write too much.</summary>
     private const int MostPasses = 3;
 
-    private static readonly TimeSpan DefaultMaxPause = TimeSpan.FromSeconds(5);
-
     private readonly VolumeTasks _tasks = new(context);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
 
-    /// <summary>One capture at a time: each needs room, and one must not thaw the tasks of another.</summary>
+    /// <summary>One capture at a time, because each needs room.</summary>
     private readonly SemaphoreSlim _turn = new(1, 1);
 
     /// <summary>Completes when the last finished capture has given its room back.</summary>
@@ -89,35 +86,19 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
     private async Task<TimeSpan> CopyAsync(List<HostVolume> volumes, CancellationToken cancellationToken)
     {
         // Fails before anything is copied if a task cannot be frozen.
-        await FindControlsAsync(volumes, cancellationToken).ConfigureAwait(false);
-        var limit = volumes.Min(volume => volume.Backup?.MaxPause) ?? DefaultMaxPause;
+        var pause = new WriterPause(context, volumes);
+        await pause.FindControlsAsync(cancellationToken).ConfigureAwait(false);
         var writers = volumes.ConvertAll(volume => new TreeWriter(ContentOf(volume)));
-        var thawed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         try
         {
             var copies = volumes.Zip(writers, (volume, to) => new TreeCopy(context.Volumes.CurrentPathOf(volume), to, context.Time, cancellationToken))
                 .ToList();
             await Task.WhenAll(copies.Select(copy => BlockingWork.RunAsync(() => copy.Pass()))).ConfigureAwait(false);
-            var expected = TimeSpan.Zero;
-            await BlockingWork.RunAsync(() => expected = Converge(copies, limit)).ConfigureAwait(false);
-            var controls = await FindControlsAsync(volumes, cancellationToken).ConfigureAwait(false);
-            if (controls.Count == 0)
-            {
-                await BlockingWork.RunAsync(Complete).ConfigureAwait(false);
-                return TimeSpan.Zero;
-            }
-
-            if (expected > limit) throw TooSlow($"The tasks would be frozen for {expected.TotalSeconds:0.000} s", limit);
-            foreach (var task in volumes.SelectMany(_tasks.Of)) task.Allocation.Checks?.SuspendUntil(thawed.Task);
-            TimeSpan? pause = null;
-            await BlockingWork.RunAsync(() => pause = freezer.Hold(controls, limit, Complete)).ConfigureAwait(false);
-            return pause ?? throw TooSlow("The tasks were thawed before the copy was complete", limit);
-
-            void Complete() => copies.ForEach(copy => copy.LastPass());
+            var expected = await BlockingWork.RunAsync(() => Converge(copies, pause.Limit)).ConfigureAwait(false);
+            return await pause.RunAsync(expected, () => copies.ForEach(copy => copy.LastPass()), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            thawed.SetResult();
             writers.ForEach(writer => writer.Dispose());
         }
     }
@@ -131,21 +112,4 @@ internal sealed class VolumeCapture(ClientContext context, Freezer freezer)
             if (pass == MostPasses || took < limit / 2) return took;
         }
     }
-
-    private async Task<List<string>> FindControlsAsync(List<HostVolume> volumes, CancellationToken cancellationToken)
-    {
-        var controls = new List<string>();
-        foreach (var writer in volumes.SelectMany(_tasks.Of).Where(task => task.Writes))
-        {
-            if (await writer.Running.InspectAsync(cancellationToken).ConfigureAwait(false) is not { Running: true } found) continue;
-            var control = Freezer.ControlOf(found.Pid, writer.Allocation.Allocation.Id.ToString(), found.Attributes.GetValueOrDefault("container_id"));
-            controls.Add(control ?? throw new IOException(
-                $"Task {writer.Task.Name} cannot be frozen, because {writer.Task.Driver} gives it no cgroup. Use exec or docker, or stop the job first"));
-        }
-
-        return controls;
-    }
-
-    private static IOException TooSlow(string what, TimeSpan limit) =>
-        new($"{what}, and max_pause is {GoDuration.Format(limit)}. Raise it, put the node's volumes on XFS or btrfs, or back up a dump");
 }

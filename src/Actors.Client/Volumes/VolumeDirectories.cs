@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Globalization;
 using Actors.Client.Volumes.Databases;
+using Actors.Client.Volumes.Mirrors;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
 
@@ -16,6 +17,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute | UnixFileMode.GroupExecute | UnixFileMode.OtherExecute;
 
     private readonly ConcurrentDictionary<string, Primary> _primaries = new();
+    private readonly ConcurrentDictionary<string, WriterLease> _leases = new();
     private readonly Lock _writingAccount = new();
 
     private ReplacedData Replaced { get; } = new(Path.Combine(root, "replaced"), time);
@@ -42,9 +44,17 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     public Primary PrimaryOf(string id, long generation) =>
         _primaries.GetOrAdd(Path.Combine(Primaries, NameOf(id, generation)), folder => new Primary(new PrimarySettings(folder), time));
 
+    public WriterLease LeaseOf(string id, long generation) =>
+        _leases.GetOrAdd(Path.Combine(Primaries, NameOf(id, generation)), folder => new WriterLease(folder, WriterLease.ReadUptime));
+
+    public LastCopy LastCopyOf(HostVolume volume) => new(Path.Combine(Primaries, NameOf(volume.Id, volume.Generation), "copied"));
+
     public StandbyFiles StandbyOf(string id, long generation) => new(Path.Combine(Standbys, NameOf(id, generation)));
 
     public IEnumerable<string> FindStandbys() => Folders(Standbys).Select(path => Path.GetFileName(path));
+
+    /// <summary>The folders of the standbys with a generation.</summary>
+    public IEnumerable<string> FindStandbys(long generation) => Folders(Standbys).Where(folder => Parse(folder, folder)?.Generation == generation);
 
     public string PathOf(HostVolume volume) => volume.HostPath.Length > 0 ? volume.HostPath : Path.Combine(root, NameOf(volume.Id, volume.Generation));
 

@@ -4,6 +4,7 @@ using Actors.Client.Images;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
 using Actors.Client.Volumes.Databases;
+using Actors.Client.Volumes.Mirrors;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Machine;
@@ -11,10 +12,10 @@ using Actors.Machine;
 namespace Actors.Client.Volumes;
 
 /// <summary>Answers <see cref="VolumeMethods"/>.</summary>
-internal sealed class VolumeService(ClientContext context, TaskImages images)
+internal sealed class VolumeService(ClientContext context, TaskImages images, MirrorService mirrors)
 {
-    private readonly VolumeCapture _capture = new(context, context.Freezer);
-    private readonly StandbyService _standbys = new(context, images);
+    private readonly VolumeCapture _capture = new(context);
+    private readonly StandbyService _standbys = new(context, images, mirrors);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
 
     public PastDatabases Past { get; } = new(context);
@@ -24,6 +25,7 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
         var volumes = work.Volumes;
         if (volumes.Count == 0 || volumes.Any(volume => !Guid.TryParseExact(volume.Id, "D", out _)))
             throw new StreamException(400, "Volumes: expected at least one, each with a UUID");
+        if (method == VolumeMethods.Retire) mirrors.Forget(volumes);
         return method switch
         {
             VolumeMethods.Backup => _capture.RunAsync(volumes, pause => UploadAsync(work, pause, write, cancellationToken), cancellationToken),
@@ -45,8 +47,10 @@ internal sealed class VolumeService(ClientContext context, TaskImages images)
             VolumeMethods.CompareSortOrder when work.Server is { } task => CompareSortOrderAsync(volumes[0], images.Of(task), write, cancellationToken),
             VolumeMethods.ReplaceLogins when work.Server is { } task => ReplaceLoginsAsync(volumes[0], images.Of(task), cancellationToken),
             VolumeMethods.OpenPast when work.Server is { } task => Past.OpenAsync(volumes[0], images.Of(task), ContentOf(volumes[0]), cancellationToken),
-            VolumeMethods.LeadStandby when work.Order is { } order => _standbys.LeadAsync(volumes[0], order, write, cancellationToken),
-            VolumeMethods.FollowPrimary when work.Order is { } order => _standbys.FollowAsync(volumes[0], order, write, cancellationToken),
+            VolumeMethods.LeadStandby when work.Order is { } order => _standbys.LeadAsync(volumes, order, write, cancellationToken),
+            VolumeMethods.FollowPrimary when work.Order is { } order => _standbys.FollowAsync(volumes, order, write, cancellationToken),
+            VolumeMethods.SendToStandby when work.Order is { } order => mirrors.SendAsync(volumes, order, input, write, cancellationToken),
+            VolumeMethods.ReceiveFromPrimary when work.Order is { } order => mirrors.ReceiveAsync(volumes, order, input, write, cancellationToken),
             VolumeMethods.CheckStandby => _standbys.CheckAsync(volumes[0]),
             VolumeMethods.DetachStandby => _standbys.EndAsync(volumes[0], keepsFiles: true, work.ArchivedSegment, cancellationToken),
             VolumeMethods.DeleteStandby => _standbys.EndAsync(volumes[0], keepsFiles: false, archived: null, cancellationToken),

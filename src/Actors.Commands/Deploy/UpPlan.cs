@@ -34,7 +34,7 @@ internal static class UpPlan
             cli.Out.WriteLine("         " + cli.Paint(Paint.Yellow, line));
         foreach (var sharing in job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>())
             Output.Note(cli, sharing);
-        foreach (var warning in FollowUp.Warnings(plan.Changes.Warnings, plan.Document.Warnings))
+        foreach (var warning in FollowUp.Warnings(plan.Changes.Warnings, plan.Document.Warnings).Concat(plan.Changes.SinglePoints))
             Output.Note(cli, warning);
         foreach (var line in plan.Changes.Sizing)
             cli.Out.WriteLine("Sizing   " + line);

@@ -29,6 +29,7 @@ internal static class IngressStatusCommand
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
+        foreach (var entrance in wanted.Select(route => route.Entrance).Where(text => text.Length > 0).Distinct()) Output.Say(invocation.Cli, entrance);
         await OtherNamespaces.MentionAsync(invocation, api, api.Ingress.ListRoutesAsync, "public addresses").ConfigureAwait(false);
         await ShowCertificatesAsync(invocation, wanted).ConfigureAwait(false);
         if (rows.Count > 0) await ShowProxyAsync(invocation, api).ConfigureAwait(false);
@@ -48,7 +49,7 @@ internal static class IngressStatusCommand
     private static string Note(ApiRoute route)
     {
         var maintenance = route.InMaintenance ? "Shows the maintenance page." : "";
-        string[] notes = [route.Conflict, maintenance, .. route.Problems];
+        string[] notes = [route.Conflict, maintenance, route.LeadsToDeadNode ? "DNS leads to a dead node." : "", .. route.Problems];
         return string.Join(' ', notes.Where(text => text.Length > 0));
     }
 
@@ -68,6 +69,7 @@ internal static class IngressStatusCommand
         {
             (null, var hasProblem) => hasProblem ? "missing" : "ordering",
             ({ } expires, _) when expires <= clock.GetUtcNow() => "expired",
+            _ when certificate.IsFile => "from a file",
             (_, var hasProblem) => hasProblem ? "valid, not renewed" : "valid",
         };
     }

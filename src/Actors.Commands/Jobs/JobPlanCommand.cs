@@ -97,6 +97,8 @@ internal static class JobPlanCommand
                 .Select(allocation => Output.Row(Output.Id(allocation.Id, invocation.Flags.IsOn("verbose")), allocation.JobId, allocation.TaskGroup))]));
         }
 
+        if (plan.SinglePoints.Count > 0)
+            output.WriteLine($"\nDepends on one machine:\n{string.Join('\n', plan.SinglePoints.Select(line => "* " + line))}");
         if (plan.Sizing.Count > 0)
             output.WriteLine($"\nSizing:\n{string.Join('\n', plan.Sizing.Select(line => "* " + line))}");
         if (FollowUp.Warnings(plan.Warnings, loaded.Warnings).ToList() is { Count: > 0 } warnings)

@@ -62,7 +62,7 @@ internal static class JobStatusCommand
         var health = await JobHealthView.OfJobAsync(api, id, ns, invocation.Cancellation).ConfigureAwait(false);
         await output.WriteLineAsync(Facts(job, health.StatusOf(job, summary), ns, invocation.Cli.Time, submission)).ConfigureAwait(false);
         await ShowHealthAsync(invocation, health.Lines(withJob: false)).ConfigureAwait(false);
-        if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta[TaskMeta.Standby] is not ""))
+        if (job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Meta[TaskMeta.Standby] is not "" || task.Meta[TaskMeta.VolumeStandby] is not ""))
         {
             var volumes = await api.Volumes.ListStatusAsync(ns, invocation.Cancellation).ConfigureAwait(false);
             VolumeDataView.ShowStandbys(invocation, volumes.Where(volume => volume.Jobs.Contains(id)));

@@ -5,10 +5,12 @@ public sealed class ApiRoute : ApiObject
 {
     public ApiCertificate? Certificate => Child<ApiCertificate>("Certificate");
     public string Conflict => Json.Text("Conflict");
+    public string Entrance => Json.Text("Entrance");
     public string Host => Json.Text("Host");
     public bool InMaintenance => Json.Flag("InMaintenance");
     public IReadOnlyList<ApiRouteInstance> Instances => List<ApiRouteInstance>("Instances");
     public IReadOnlyList<string> Jobs => Texts("Jobs");
+    public bool LeadsToDeadNode => Json.Flag("LeadsToDeadNode");
     public long? Port => OptionalNumber("Port");
     public IReadOnlyList<string> Problems => Texts("Problems");
     public string RedirectsTo => Json.Text("RedirectsTo");
@@ -29,6 +31,7 @@ public sealed class ApiCertificate : ApiObject
 {
     public DateTimeOffset? Expires => Json.Time("Expires");
     public string Host => Json.Text("Host");
+    public bool IsFile => Json.Flag("IsFile");
     public DateTimeOffset? NextAttempt => Json.Time("NextAttempt");
     public string Problem => Json.Text("Problem");
 }
@@ -105,4 +108,10 @@ public sealed class ApiNamespaceServices : ApiObject
 {
     public string Namespace => Json.Text("Namespace");
     public IReadOnlyList<ApiServiceInstance> Services => List<ApiServiceInstance>("Services");
+}
+
+public sealed class ApiDns : ApiObject
+{
+    public string Problem => Json.Text("Problem");
+    public IReadOnlyList<string> Text => Texts("Text");
 }

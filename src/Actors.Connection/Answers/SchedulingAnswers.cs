@@ -20,6 +20,7 @@ public sealed class ApiPlan : ApiObject
     public long JobModifyIndex => Json.Number("JobModifyIndex");
     public DateTimeOffset? NextPeriodicLaunch => Json.Time("NextPeriodicLaunch");
     public IReadOnlyList<string> Sizing => Texts("Sizing");
+    public IReadOnlyList<string> SinglePoints => Texts("SinglePoints");
     public IEnumerable<string> Warnings => Bullets("Warnings");
 }
 
@@ -117,6 +118,8 @@ public sealed class ApiExplanation : ApiObject
     /// <summary>Null: the server is of an earlier release.</summary>
     public IReadOnlyList<ApiLostAllocation>? Allocations => Json.TryGetProperty("Allocations", out _) ? List<ApiLostAllocation>("Allocations") : null;
     public ApiMap<ApiPlacement> Failed => Map<ApiPlacement>("Failed");
+    public bool HasManagedRecords => Json.Flag("HasManagedRecords");
+    public IReadOnlyList<string> Hosts => Texts("Hosts");
     public ApiMap<ApiList<ApiNodeScore>> Nodes => new(Member("Nodes"), nodes => new(nodes));
     public IReadOnlyList<string> Text => Texts("Text");
     public IReadOnlyList<string> Unplaced => Texts("Unplaced");

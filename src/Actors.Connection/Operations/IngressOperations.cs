@@ -2,6 +2,9 @@ using Actors.Connection.Answers;
 
 namespace Actors.Connection.Operations;
 
+/// <summary>What is null stays as it is.</summary>
+public sealed record DnsChange(string? Provider, string? Token, IEnumerable<string>? Names, string? Ttl, bool? CertificatesOnly);
+
 public sealed class IngressOperations(RegionClient client) : ApiArea(client)
 {
     public Task<ApiList<ApiRoute>> ListRoutesAsync(string? jobNamespace, CancellationToken cancellation) =>
@@ -17,6 +20,15 @@ public sealed class IngressOperations(RegionClient client) : ApiArea(client)
 
     public Task<ApiRouteExplanation> ExplainAsync(string url, CancellationToken cancellation) =>
         Get("/v1/ingress/why").With("url", url).ReadAsync<ApiRouteExplanation>(cancellation);
+
+    public Task<ApiDns> GetDnsAsync(CancellationToken cancellation) => Get("/v1/ingress/dns").ReadAsync<ApiDns>(cancellation);
+
+    public Task<ApiDns> SetDnsAsync(DnsChange change, bool isDryRun, CancellationToken cancellation) => Put("/v1/ingress/dns")
+        .Members(json => json.Add("Provider", change.Provider).Add("Token", change.Token).Add("Names", change.Names).Add("TTL", change.Ttl)
+            .Add("CertificatesOnly", change.CertificatesOnly).Add("DryRun", isDryRun))
+        .ReadAsync<ApiDns>(cancellation);
+
+    public Task RemoveDnsAsync(CancellationToken cancellation) => Delete("/v1/ingress/dns").SendAsync(cancellation);
 
     /// <param name="page">HTML, or "" for the default page.</param>
     /// <param name="allowed">The addresses of callers who still reach the job.</param>

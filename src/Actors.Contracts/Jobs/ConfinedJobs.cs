@@ -49,7 +49,7 @@ internal static class ConfinedJobs
         foreach (var key in ContainerRights.FindWaysOut(task.Driver, config))
             yield return $"task \"{task.Name}\" leaves its container with config.{key}";
         if (TaskMeta.Standby.Read(task.Meta))
-            yield return $"task \"{task.Name}\" has a standby, which would run in the network of its node";
+            yield return $"task \"{task.Name}\" has a standby, which would run in the network of its node (set standby = false for it)";
     }
 
     public static string Refusal(string jobNamespace, IEnumerable<string> problems) =>

@@ -44,6 +44,9 @@ public static class TaskMeta
     /// <summary>The region keeps a standby of the task's PostgreSQL on another node.</summary>
     public static TypedKey<bool> Standby { get; } = new("postgres_standby", text => text == "true", isOn => isOn ? "true" : null);
 
+    /// <summary>The region keeps a standby of the volumes of the task's group. A takeover may lose the changes of this time.</summary>
+    public static TypedKey<TimeSpan?> VolumeStandby { get; } = TypedKey.Duration("volume_standby");
+
     /// <summary>The number of restarts after which a deployment stops waiting for the task.</summary>
     public static TypedKey<int?> UnhealthyRestarts { get; } = TypedKey.Number("unhealthy_restarts");
 

@@ -13,6 +13,18 @@ public sealed record StandbyOrder(Standby Standby, string Password)
     /// <summary>The job is stopped, so the standby stops too.</summary>
     public bool IsIdle { get; init; }
 
+    /// <summary>The volume would switch to its standby if its machine shut down, so a shutdown waits for that.</summary>
+    public bool CanSwitch { get; init; }
+
+    /// <summary>A <see cref="PrimaryReport.Stamp"/>: for the standby the latest one, and for the primary one that the standby has granted.</summary>
+    public long? Stamp { get; init; }
+
+    /// <summary>For the primary of files: it ends its writers and its lease, because its engine is gone.</summary>
+    public bool MustYield { get; init; }
+
+    /// <summary>The term of the leader. Its passes replace those of an earlier one.</summary>
+    public long Term { get; init; }
+
     /// <summary>For the primary: new output of the standby, which it keeps with its own logs; or null.</summary>
     public string? Output { get; init; }
 }
@@ -54,6 +66,15 @@ public sealed record PrimaryReport(long Epoch)
     /// <summary>How long commits have waited for a standby that is not there.</summary>
     public TimeSpan MissingFor { get; init; }
 
+    /// <summary>The database does not answer its node, so nobody knows whether commits wait.</summary>
+    public bool IsSilent { get; init; }
+
+    /// <summary>The uptime of its machine in seconds, from which it asks for a lease; or null if it takes none.</summary>
+    public long? Stamp { get; init; }
+
+    /// <summary>Its writers have ended for this epoch, and the standby has all their files.</summary>
+    public bool HasYielded { get; init; }
+
     /// <summary>Why its commits cannot wait for a standby, or null.</summary>
     public string? Problem { get; init; }
 }
@@ -70,6 +91,9 @@ public sealed record FollowerReport(long Epoch)
 
     /// <summary>How long the primary has not answered it; null: it does not run.</summary>
     public TimeSpan? LostFor { get; init; }
+
+    /// <summary>The <see cref="StandbyOrder.Stamp"/> for which it grants a lease, or null.</summary>
+    public long? GrantedStamp { get; init; }
 
     /// <summary>What it has written since the last report, or null.</summary>
     public string? Output { get; init; }

@@ -65,6 +65,12 @@ public static class VolumeMethods
     /// <summary>Keeps the standby of one volume running: a <see cref="FollowerReport"/>.</summary>
     public const string FollowPrimary = Prefix + "follow_primary";
 
+    /// <summary>Brings the standby of files to the present state. The caller connects it with <see cref="ReceiveFromPrimary"/> in both directions.</summary>
+    public const string SendToStandby = Prefix + "send_to_standby";
+
+    /// <summary>The other end of <see cref="SendToStandby"/>.</summary>
+    public const string ReceiveFromPrimary = Prefix + "receive_from_primary";
+
     /// <summary>409 if one volume has data that a standby does not get.</summary>
     public const string CheckStandby = Prefix + "check_standby";
 

@@ -82,9 +82,10 @@ public sealed record Node
     /// <summary>The latest things that happened to it, oldest first, ten at most.</summary>
     public IReadOnlyList<NodeLogEvent> Events { get; init; } = [];
 
-    /// <summary>Ready, eligible and not draining: may take new allocations.</summary>
+    /// <summary>Ready, eligible, and neither draining nor shutting down: may take new allocations.</summary>
     [JsonIgnore]
-    public bool AcceptsAllocations => Status == NodeStatus.Ready && Eligibility == NodeEligibility.Eligible && Drain is null;
+    public bool AcceptsAllocations =>
+        Status == NodeStatus.Ready && Eligibility == NodeEligibility.Eligible && Drain is null && !NodeKeys.IsShuttingDown.Read(Attributes);
 
     /// <summary>The numbers of its cores that tasks may have whole, the lowest first.</summary>
     [JsonIgnore]

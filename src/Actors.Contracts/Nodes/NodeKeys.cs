@@ -39,6 +39,15 @@ public static class NodeKeys
     /// <summary>The node asks databases how they are set up, and can open their past.</summary>
     public static TypedKey<bool> AsksDatabases { get; } = TypedKey.Flag("plugins.host_volume.mkdir.database_setups");
 
+    /// <summary>The node can keep the standby of files.</summary>
+    public static TypedKey<bool> MirrorsFiles { get; } = TypedKey.Flag("plugins.host_volume.mkdir.file_standbys");
+
+    /// <summary>The node's ingress uses the wildcard certificates that the region orders.</summary>
+    public static TypedKey<bool> TakesWildcards { get; } = TypedKey.Flag("actors.wildcards");
+
+    /// <summary>The machine was told to shut down or to reboot. Its next agent registers without this key.</summary>
+    public static TypedKey<bool> IsShuttingDown { get; } = TypedKey.Flag("unique.os.shutting_down");
+
     /// <summary>The standbys of which the node has files, each as the ID of its volume, a dot and its generation.</summary>
     public static TypedKey<IReadOnlyList<string>> Standbys { get; } = TypedKey.List("unique.storage.standbys");
 
@@ -80,6 +89,9 @@ public static class NodeKeys
 
     /// <summary>When the certificates in the files of the ingress expire.</summary>
     public static TypedKey<IReadOnlyList<DateTimeOffset>> IngressCertificateExpiry { get; } = Times("unique.ingress.expires");
+
+    /// <summary>The same files, each as a hash of its host, <c>=</c> and the Unix time at which it expires.</summary>
+    public static TypedKey<IReadOnlyList<string>> IngressCertificateFiles { get; } = TypedKey.List("unique.ingress.files");
 
     /// <inheritdoc cref="NetworkAttributes.Firewall"/>
     public static TypedKey<string?> Firewall { get; } = TypedKey.Text(NetworkAttributes.Firewall);

@@ -1,4 +1,6 @@
 using System.Text.Json.Serialization;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Serialization;
 
 namespace Actors.Contracts.Volumes;
 
@@ -19,7 +21,7 @@ public enum StandbyPhase
     TakingOver,
 }
 
-/// <summary>A second copy of the PostgreSQL in a volume. It follows the first one, the primary, on another node.</summary>
+/// <summary>A second copy of a volume, or of the PostgreSQL in it. It follows the first one, the primary, on another node.</summary>
 /// <param name="Epoch">Rises whenever the nodes get other orders. They ignore those of an earlier epoch.</param>
 /// <param name="Since">Since when commits have had two copies if it is in sync, or else only one.</param>
 public sealed record Standby(long Epoch, DateTimeOffset Since)
@@ -35,6 +37,28 @@ public sealed record Standby(long Epoch, DateTimeOffset Since)
 
     /// <summary>What keeps it from getting in sync, or null.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>What it copies in passes, or null if it is a PostgreSQL that gets each commit.</summary>
+    [Feature(MirroredFiles.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public MirroredFiles? Files { get; init; }
+}
+
+/// <summary>The files that a <see cref="Standby"/> copies.</summary>
+/// <param name="MaxLoss">The changes of at most this time are lost when it takes over by itself.</param>
+/// <param name="VolumeIds">The volumes that are used together, in order. They are copied at one moment, and have the same record.</param>
+public sealed record MirroredFiles(TimeSpan MaxLoss, [property: JsonPropertyName("VolumeIDs")] EquatableList<string> VolumeIds)
+{
+    /// <summary>The feature that all servers need for it.</summary>
+    public const string Feature = "file-standby";
+
+    /// <summary>How long writers run without word from the standby. That outlasts the election of a leader, and the restart of an agent.</summary>
+    public static TimeSpan Lease { get; } = TimeSpan.FromSeconds(25);
+
+    /// <summary>The time after which the writers of a lease have certainly ended.</summary>
+    public static TimeSpan LeaseOver { get; } = Lease + TimeSpan.FromSeconds(4);
+
+    /// <summary>The least <see cref="MaxLoss"/>, which leaves time for passes beside the <see cref="Lease"/>.</summary>
+    public static TimeSpan LeastLoss { get; } = TimeSpan.FromMinutes(1);
 }
 
 /// <summary>The node of a standby, and the resources that are reserved there for a takeover.</summary>

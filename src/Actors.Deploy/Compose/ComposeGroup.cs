@@ -51,7 +51,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
             Volumes = [.. volumes.Select(Volume)],
             Settings = main.Settings with
             {
-                Standby = Service.Settings.Standby ?? reader.Flag(Service["x-standby"]),
+                Standby = Service.Settings.Standby ?? reader.Standby(Service["x-standby"]),
             },
         };
     }

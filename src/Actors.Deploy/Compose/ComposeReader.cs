@@ -79,6 +79,8 @@ internal sealed partial class ComposeReader(ComposeFile file)
 
     public TimeSpan? Duration(YamlValue? value) => Parsed<TimeSpan?>(value, "a duration such as 30s or 1m30s", text => GoDuration.TryParse(text, out var duration) && duration >= TimeSpan.Zero && duration.TotalDays < 365 ? duration : null);
 
+    public StandbySetting? Standby(YamlValue? value) => Parsed(value, StandbySetting.Expected, StandbySetting.Parse);
+
     public long? Bytes(YamlValue? value) => Parsed(value, "a size such as 512m or 2g", BytesOf);
 
     /// <summary>Permissions of a file, in octal digits.</summary>

@@ -72,6 +72,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var release = await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
         release = await new AppTelemetry(_target, user).AddAsync(release, uploaded).ConfigureAwait(false);
         var job = AddressAccess.Restrict(release.Document.Job, _target.Options.Settings);
+        job = StandbyCheck.WithoutInherited(job, _target.Options.Settings);
         return release with { Document = release.Document with { Job = SchemaMeta.AddTo(job, uploaded) } };
     }
 

@@ -4,6 +4,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Databases;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Deploy.Deploying;
 
@@ -63,8 +64,12 @@ internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
     /// <exception cref="DeployException">A database cannot have the standby that it asks for.</exception>
     public async Task CheckStandbysAsync(Job job)
     {
-        if (!StandbyCheck.IsWanted(job)) return;
-        StandbyCheck.Run(job, StandbyCheck.IsWanted(target.JobBefore) || (await FindAsync().ConfigureAwait(false))?.Standbys == true);
+        if (!Standbys.IsAskedFor(job)) return;
+        var release = await FindAsync().ConfigureAwait(false);
+        var hasServers = StandbyCheck.CopiesFiles(job)
+            ? release?.FileStandbys == true || StandbyCheck.CopiesFiles(target.JobBefore)
+            : release?.Standbys == true || (target.JobBefore is { } before && Standbys.IsAskedFor(before));
+        StandbyCheck.Run(job, hasServers);
     }
 
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>

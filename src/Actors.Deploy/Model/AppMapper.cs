@@ -160,8 +160,8 @@ public static class AppMapper
             task = ServiceJob.WithImage(task, build, program.Executable);
         if (program.IsMain)
             task = Schedules.AddTo(task, service);
-        if (program.IsMain && service.Settings.Standby == true)
-            task = task with { Meta = TaskMeta.Standby.With(task.Meta, true) };
+        if (program.IsMain && service.Settings.Standby is { } standby)
+            task = standby.ApplyTo(task);
         if (!service.RunsOnce || !program.IsMain)
             return [task];
 

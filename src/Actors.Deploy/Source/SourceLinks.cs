@@ -103,7 +103,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var (host, port) = AddressOf(image);
         var format = database.Connection.Replace("{host}", host).Replace("{port}", $"{port}")
             .Replace("{name}", ImageServices.DatabaseName(image, target).Replace("%", "%%")).Replace("{password}", "%s");
-        if (image.Settings.Standby == true)
+        if (image.Settings.Standby is { GetsCommits: true })
             format += StandbyCheck.ConnectionOption;
         var expression = $"printf {JobSecrets.Quote(format)} ({JobSecrets.Item(ImageServices.PasswordItem(image))})";
         var isOnly = images.Count(other => other.Database is not null) == 1;

@@ -258,6 +258,7 @@ public sealed partial class DockerDriver : ITaskDriver
                 ($"driver.{Name}.allowed_runtimes", string.Join(',', _options.AllowRuntimes)),
                 ($"driver.{Name}.allowed_caps", string.Join(',', capabilities)),
                 ($"driver.{Name}.engine_socket.enabled", _options.EngineSocket is null ? "false" : "true"),
+                ($"driver.{Name}.live_restore", info.LiveRestoreEnabled == true ? "true" : "false"),
                 ($"driver.{Name}.compose", "1"),
                 ($"driver.{Name}.system_mounts.enabled",
                     _options is { AllowPrivileged: true } or { VolumesEnabled: true, HasVolumesByDefault: false } ? "true" : "false"),

@@ -53,7 +53,7 @@ internal static class DeployDecoder
         Volume = Volume(b),
         DataName = b.Text("data_name"),
         Backup = b.One("backup", null, Backup),
-        Standby = b.Flag("standby"),
+        Standby = Standby(b),
         Image = b.Text("image"),
         Connection = VariableName(b, "connection", b.Text("connection")),
     };
@@ -72,6 +72,14 @@ internal static class DeployDecoder
         }
 
         return items;
+    }
+
+    private static StandbySetting? Standby(BlockReader b)
+    {
+        var text = b.Text("standby");
+        var standby = StandbySetting.Parse(text);
+        if (standby is null && text.Length > 0) Expected(b, "standby", StandbySetting.Expected, text);
+        return standby;
     }
 
     private static string Dashboard(BlockReader b)

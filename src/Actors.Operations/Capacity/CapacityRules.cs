@@ -8,6 +8,7 @@ using Actors.Contracts.Scheduling;
 using Actors.Scheduling.Explaining;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 using static Actors.Operations.Capacity.PoolAdvice;
 
 namespace Actors.Operations.Capacity;
@@ -72,10 +73,16 @@ public sealed class CapacityRules
     }
 
     /// <summary>Why a node must stay whatever runs on it, or null. Completes "because".</summary>
-    internal static string? FindProtection(Node node) =>
-        node.Meta.GetValueOrDefault(KeepKey) == "true" ? $"its metadata has {KeepKey}"
-        : node.HostVolumes.Values.Any(volume => !volume.ReadOnly || volume.Id is not null) ? "it has a host volume"
-        : null;
+    internal static string? FindProtection(RegionState state, Node node)
+    {
+        if (node.Meta.GetValueOrDefault(KeepKey) == "true") return $"its metadata has {KeepKey}";
+        if (node.HostVolumes.Values.Any(volume => !volume.ReadOnly || volume.Id is not null)) return "it has a host volume";
+        if (state.Operator.HostVolumes.Values.Any(volume => state.StandbyNodeOf(volume)?.Id == node.Id)) return "it has the standby of a volume";
+        return LacksStandby(state, node.NodePool) ? "a standby waits for a node" : null;
+    }
+
+    private static bool LacksStandby(RegionState state, string pool) => state.Operator.HostVolumes.Values.Any(volume =>
+        volume is { Data.Standby.Place: null } && volume.NodePool == pool && !state.IsIdle(volume) && Standbys.Obstacle(state, volume) is null);
 
     private static bool IsOfSystemJob(RegionState state, Allocation allocation) => state.FindJob(allocation.JobId)?.Job.Type == JobTypes.System;
 
@@ -96,6 +103,8 @@ public sealed class CapacityRules
         var usable = nodes.Where(node => node.AcceptsAllocations).Select(node => (Node: node, Load: PoolLoad.Of(_state, node))).ToList();
         var load = usable.Aggregate(default(PoolLoad), (sum, node) => sum.Plus(node.Load));
         var advice = WithWaitingWork(new PoolAdvice(pool.Name, nodes.Count(node => node.Status != NodeStatus.Down)), template);
+        if (advice is { Nodes: 1, Missing: 0 } && LacksStandby(_state, pool.Name))
+            advice = advice with { Missing = 1, Reason = "a standby needs a second node" };
         advice = WithLimits(advice, pool.Limits, load, template);
 
         // The work of a node that drains or is cut off may need the room.
@@ -162,7 +171,7 @@ public sealed class CapacityRules
 
             var moving = _state.AllocationsOfNode(node.Id).Where(a => !a.Terminal && !IsOfSystemJob(_state, a)).ToList();
             var obstacle = _servers.Contains(node.Name) ? "it is a server"
-                : FindProtection(node) ?? moving.Select(FindObstacle).FirstOrDefault(found => found is not null);
+                : FindProtection(_state, node) ?? moving.Select(FindObstacle).FirstOrDefault(found => found is not null);
             var isLast = spare.Count == usable.Count - 1;
             if (limits.TargetPercent < 100 && !isLast && load.Without(own).Percent > limits.TargetPercent)
                 obstacle ??= $"{load.Without(own).Percent:0} % of the others would be reserved, target {limits.TargetPercent} %";

@@ -71,7 +71,7 @@ public sealed class ChangeRules(RegionState state, PoolFacts pool, PoolLedger le
     }
 
     private string? FindObstacle(Node node, RemovedMachine machine) =>
-        CapacityRules.FindProtection(node) ?? (machine.Jobs.Any(job => BlockedPlacements.Of(state, job).Count > 0) ? "its work found no room" : null);
+        CapacityRules.FindProtection(state, node) ?? (machine.Jobs.Any(job => BlockedPlacements.Of(state, job).Count > 0) ? "its work found no room" : null);
 
     private bool IsDrained(Node node, RemovedMachine machine) => node.Drain is null
         && state.AllocationsOfNode(node.Id).All(allocation => allocation.ClientTerminal)

@@ -64,8 +64,9 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     }
 
     /// <summary>Null: the node is there, or was removed.</summary>
-    public static CauseOrigin? OriginOf(Node? node) =>
-        node is null or { Status: NodeStatus.Ready } ? null : new CauseOrigin($"Node {node.Name} {VolumeTexts.Absence(node)}", node.Name);
+    public static CauseOrigin? OriginOf(Node? node) => node is null || (node.Status == NodeStatus.Ready && !NodeKeys.IsShuttingDown.Read(node.Attributes))
+        ? null
+        : new CauseOrigin($"Node {node.Name} {VolumeTexts.Absence(node)}", node.Name);
 
     private static TaskGroup GroupOf(RegionState state, Allocation allocation) =>
         state.FindJobVersion(allocation.JobId, allocation.JobVersion)?.TaskGroups.FirstOrDefault(group => group.Name == allocation.TaskGroup) ?? new TaskGroup();
@@ -77,7 +78,7 @@ internal sealed record InstanceHealth(Allocation Allocation, bool Works, HealthC
     private static HealthCause? NodeFault(RegionState state, Allocation allocation, TaskGroup group, DateTimeOffset? now)
     {
         if (state.FindNode(allocation.NodeId) is not { } node) return new HealthCause(CauseKind.Node, $"Node {allocation.NodeName} was removed");
-        if (node.Status == NodeStatus.Ready) return null;
+        if (node.Status == NodeStatus.Ready && (!NodeKeys.IsShuttingDown.Read(node.Attributes) || Runs(allocation, group))) return null;
         var volumes = group.Volumes.Values.Where(volume => volume.IsHost() && !volume.ReadOnly).Select(volume => volume.SourceFor(allocation.NameIndex));
         var needed = volumes.FirstOrDefault(name => HasVolume(state, node, allocation.JobId.Namespace, name));
         return needed is not null && state.VolumesOn(node.Id).FirstOrDefault(volume => volume.Name == needed) is { } recorded

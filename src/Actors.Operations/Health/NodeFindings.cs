@@ -35,6 +35,12 @@ public static class NodeFindings
         if (NodeKeys.NeedsReboot.Read(node.Attributes))
             yield return new(node.Name, IsProblem: false, $"Node {node.Name} has updates that need a reboot.", $"Run: pbm machine reboot {node.Name}");
 
+        if (node.Attributes.GetValueOrDefault("driver.docker.live_restore") == "false")
+        {
+            const string Advice = "Put {\"live-restore\": true} into /etc/docker/daemon.json, and run: systemctl reload docker";
+            yield return new(node.Name, IsProblem: false, $"On node {node.Name}, a restart or an upgrade of Docker stops all containers.", Advice);
+        }
+
         var hasEngine = node.Drivers.Any(driver => driver is { Key: "docker" or "podman", Value.Healthy: true });
         if (hasEngine && !node.Resources.Networks.Any(network => network.Mode == "bridge"))
         {

@@ -17,7 +17,7 @@ public sealed record LostAllocation(Allocation Allocation, int Others, string? O
     /// <summary>It keeps files on this node, which a replacement would not find.</summary>
     public bool HasData { get; init; }
 
-    /// <summary>It is a database whose standby would take over.</summary>
+    /// <summary>The standby of its volumes would take over.</summary>
     public bool HasStandby { get; init; }
 }
 
@@ -37,7 +37,7 @@ public static class NodeLoss
                where job is { Type: JobTypes.Service or JobTypes.Batch }
                orderby job.Priority descending, allocation.Name
                let user = new VolumeUser(job, job.TaskGroups.First(own => own.Name == allocation.TaskGroup), allocation.NameIndex)
-               let hasStandby = state.OwnedBy(user).Any(volume => volume.SyncedStandby() is not null)
+               let hasStandby = state.VolumesOn(node.Id).Any(volume => user.Sources.Contains(volume.Name) && volume.SyncedStandby() is not null)
                select new LostAllocation(allocation, CountOthers(state, allocation), hasStandby ? null : Obstacle(state, trial, job, user, allocation))
                {
                    IsBatch = job.Type == JobTypes.Batch,

@@ -21,20 +21,25 @@ public static class VolumeDestination
     /// <returns>The place; or null and why no node will do.</returns>
     public static (StandbyPlace? Place, string Why) ChooseForStandby(RegionState region, HostVolume volume, DateTimeOffset now)
     {
-        var move = VolumeOperations.New(Guid.Empty, VolumeOperationKind.Move, [volume], now);
-        var architecture = region.NodeOf(volume)?.Attributes.GetValueOrDefault(Architecture);
-        var (node, why) = Choose(region, [volume], move, now, candidate => candidate.Attributes.GetValueOrDefault(Architecture) == architecture
-            ? VolumeOperations.WhyKeepsNoDatabases(candidate)
-            : $"Node {candidate.Name} has another kind of processor");
+        var volumes = region.SharingStandby(volume);
+        var move = VolumeOperations.New(Guid.Empty, VolumeOperationKind.Move, volumes, now);
+        var (node, why) = Choose(region, volumes, move, now, candidate => WhyNoStandby(region, volume, candidate));
         return node is null ? (null, why) : (WithRoom(region, volume, new StandbyPlace(node.Id.ToString(), move.Generation, 0, 0)), "");
     }
 
     /// <summary>A standby's place with what the users of its volume ask for now.</summary>
     public static StandbyPlace WithRoom(RegionState region, HostVolume volume, StandbyPlace place)
     {
-        var wanted = region.UsersOf(volume).Where(user => user.Job.Type == JobTypes.Service)
+        var wanted = region.SharingStandby(volume).SelectMany(region.UsersOf).DistinctBy(user => user.Name).Where(user => user.Job.Type == JobTypes.Service)
             .SelectMany(user => user.Group.Tasks).Select(task => task.Resources).ToList();
         return place with { CpuMhz = wanted.Sum(resources => resources?.CpuMhz ?? 0), MemoryMb = wanted.Sum(resources => resources?.MemoryMb ?? 0) };
+    }
+
+    private static string? WhyNoStandby(RegionState region, HostVolume volume, Node node)
+    {
+        if (node.Attributes.GetValueOrDefault(Architecture) != region.NodeOf(volume)?.Attributes.GetValueOrDefault(Architecture))
+            return $"Node {node.Name} has another kind of processor";
+        return volume.Data?.Standby?.Files is null ? VolumeOperations.WhyKeepsNoDatabases(node) : VolumeOperations.WhyMirrorsNoFiles(node);
     }
 
     /// <param name="refuse">A further reason against a node, or null.</param>

@@ -58,6 +58,8 @@ public sealed record AlertKind(string Name, string Several)
 
     public static AlertKind MachinesStopped { get; } = new("machines-stopped", "pools no longer add or remove machines");
 
+    public static AlertKind EntranceFailed { get; } = new("entrance-failed", "host names do not lead to working nodes");
+
     public static AlertKind Certificate { get; } = new("certificate-expires", "certificates expire");
 
     public static AlertKind Resolved { get; } = new("resolved", "problems are resolved");

@@ -4,13 +4,16 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Queries;
 using Actors.Contracts.Text;
 using Actors.Operations.Capacity;
+using Actors.Operations.Entrance;
 using Actors.Operations.Health;
 using Actors.Operations.Releases;
 using Actors.Server.Changes;
+using Actors.Server.Entrance;
 using Actors.Server.Following;
 using Actors.Server.Releases;
 using Actors.Server.Usage;
 using Actors.State;
+using Actors.State.Volumes;
 using Actors.Tls;
 
 namespace Actors.Server.Alerts;
@@ -33,6 +36,10 @@ public sealed record AlertFacts(RegionState State, DateTimeOffset Now, IExplaine
     public IReadOnlyList<GroupProblem> ScalingProblems { get; init; } = [];
 
     public IReadOnlyList<GroupProblem> ScheduleProblems { get; init; } = [];
+
+    public IReadOnlyList<HostEntrance> Hosts { get; init; } = [];
+
+    public ManagedDns? Dns { get; init; }
 
     public bool HasBackupTarget { get; init; }
 
@@ -100,7 +107,8 @@ public static class AlertRules
 
     public static IEnumerable<Finding> Find(AlertFacts facts, AlertSettings settings) =>
     [
-        .. OutageAlerts.Combine(facts, [.. LostNodes(facts), .. LostServers(facts), .. FullDisks(facts), .. BackupAlerts.Find(facts)]),
+        .. OutageAlerts.Combine(
+            facts, [.. LostNodes(facts), .. LostServers(facts), .. FullDisks(facts), .. EntranceAlerts.Find(facts), .. BackupAlerts.Find(facts)]),
         .. FailedDeployments(facts, settings),
         .. ReleaseAlerts.Find(facts),
         .. ChangeAlerts.Find(facts),
@@ -142,10 +150,21 @@ public static class AlertRules
     private static IEnumerable<Finding> LostNodes(AlertFacts facts) =>
         from node in facts.State.Nodes
         where node is { Status: NodeStatus.Down or NodeStatus.Disconnected } and not { Eligibility: NodeEligibility.Ineligible, LastDrain.Status: DrainStatus.Complete }
-        select new Finding($"{NodePrefix}{node.Id}", () => new Alert(
-            AlertKind.NodeLost, node.Name, "", $"Node {node.Name} is lost",
-            $"Its heartbeats stopped, and it is {node.Status.ToString().ToLowerInvariant()} since {PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt))}. Details: pbm node status {node.Id.Short}\n{facts.Warning}".TrimEnd()))
-        { Incident = $"{NodePrefix}{node.Id}", Machine = node.Name };
+        let incident = $"{NodePrefix}{node.Id}"
+        let isPlanned = VolumeTexts.IsRebooting(node, facts.Now)
+        select new Finding(isPlanned ? $"{incident} planned" : incident, () => isPlanned ? DescribeReboot(node) : DescribeLoss(node, facts.Warning))
+        { Incident = incident, Machine = node.Name };
+
+    private static Alert DescribeReboot(Node node) => new(
+        AlertKind.NodeLost, node.Name, "", $"Node {node.Name} {VolumeTexts.Absence(node)}",
+        $"Nothing needs to be done. Another alert follows if it is not back within {VolumeTexts.LongestReboot.TotalMinutes} minutes.");
+
+    private static Alert DescribeLoss(Node node, string? warning)
+    {
+        var since = PeerCheck.Show(DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt));
+        var reason = $"Its heartbeats stopped, and it is {node.Status.ToString().ToLowerInvariant()} since {since}. Details: pbm node status {node.Id.Short}";
+        return new Alert(AlertKind.NodeLost, node.Name, "", $"Node {node.Name} is lost", $"{reason}\n{warning}".TrimEnd());
+    }
 
     private static IEnumerable<Finding> FailedDeployments(AlertFacts facts, AlertSettings settings) =>
         from deployment in facts.State.Deployments

@@ -1,5 +1,6 @@
 using Actors.Server.Backups;
 using Actors.Server.Certificates;
+using Actors.Server.Entrance;
 using Actors.Server.Following;
 using Actors.Server.Hosting;
 using Actors.Server.Machines;
@@ -13,7 +14,7 @@ namespace Actors.Server.Alerts;
 /// <param name="options">Null in a host with only the HTTP API, like <paramref name="ingress"/>.</param>
 /// <param name="explainer">Null in a host without the HTTP API, where alerts cannot be set up.</param>
 public sealed class AlertSurvey(
-    IRegion region, RegionRecords records, MachineAdvisor machines, TimeProvider time,
+    IRegion region, RegionRecords records, MachineAdvisor machines, PublicHosts hosts, TimeProvider time,
     ServerOptions? options = null, IRegionCertificates? ingress = null, IExplainer? explainer = null)
 {
     /// <summary>A finding with a longer delay is expected during ordinary work.</summary>
@@ -53,6 +54,8 @@ public sealed class AlertSurvey(
         Pools = [.. machines.LedgersIn(state)],
         ScalingProblems = region.Usage?.ScalingProblems ?? [],
         ScheduleProblems = region.Usage?.ScheduleProblems ?? [],
+        Hosts = hosts.Find(state),
+        Dns = hosts.FindSettings(state),
         HasBackupTarget = region.HasBackupTarget,
         RegionBackupProblem = records.Find(state, RegionBackupStatus.Key)?.Problem,
     };

@@ -20,7 +20,7 @@ internal static class BackupAlerts
         foreach (var volume in facts.State.Operator.HostVolumes.Values)
         {
             if (StandbyTexts.Problem(facts.State, volume, facts.Now) is not { } problem) continue;
-            var title = $"The database in volume {volume.Name}{AlertRules.In(volume.Namespace)} has only one copy";
+            var title = $"The {(volume.Data!.Standby!.Files is null ? "database" : "data")} in volume {volume.Name}{AlertRules.In(volume.Namespace)} has only one copy";
             yield return Of($"standby {volume.Id}", new Alert(AlertKind.BackupFailed, volume.Name, volume.Namespace, title, $"{problem}."));
         }
 

@@ -1,4 +1,5 @@
 using Actors.Operations.Health;
+using Actors.State.Volumes;
 
 namespace Actors.Server.Alerts;
 
@@ -16,7 +17,9 @@ internal static class OutageAlerts
         var jobs = ServiceAlerts.Find(facts).ToList();
         var byMachine = ofMachines.ToLookup(finding => finding.Machine);
         var origins = jobs.Where(job => job.Origin is not null).GroupBy(job => job.Origin!.Node ?? $"job {job.Id}").ToList();
-        var outages = origins.Count > MaxOutages ? [] : origins.ConvertAll(origin => OutageOf(origin.Key, [.. origin], [.. byMachine[origin.Key]]));
+        var outages = origins.Count > MaxOutages
+            ? []
+            : origins.ConvertAll(origin => OutageOf(facts, origin.Key, [.. origin], [.. byMachine[origin.Key]]));
         var lost = byMachine.Where(machine => machine.Key is not null && IsLostNode(machine.First()) && machine.Count() > 1)
             .Where(machine => !outages.Exists(outage => outage.Machine == machine.Key)).ToList();
         if (lost.Count <= MaxOutages) outages.AddRange(lost.Select(machine => LossOf([.. machine])));
@@ -29,7 +32,7 @@ internal static class OutageAlerts
 
     private static Finding LossOf(List<Finding> findings) => findings[0] with { Parts = findings[1..], Settle = ServiceAlerts.Settle };
 
-    private static Finding OutageOf(string place, List<UnhealthyJob> jobs, List<Finding> ofMachine)
+    private static Finding OutageOf(AlertFacts facts, string place, List<UnhealthyJob> jobs, List<Finding> ofMachine)
     {
         jobs = [.. jobs.OrderByDescending(IsDown)];
         List<Finding> parts = [.. ofMachine, .. jobs.SelectMany(job => job.Findings)];
@@ -37,7 +40,8 @@ internal static class OutageAlerts
         // Instances that are replaced elsewhere are no outage.
         if (!IsDown(jobs[0]) && IsLostNode(parts[0])) return LossOf(parts);
         var incident = $"outage {jobs[0].Groups[0].Causes[0].Kind} {place}";
-        return new Finding(incident, () => Describe(jobs))
+        var isPlanned = facts.State.Nodes.Any(node => node.Name == place && VolumeTexts.IsRebooting(node, facts.Now));
+        return new Finding(isPlanned ? $"{incident} planned" : incident, () => Describe(jobs))
         {
             Incident = incident,
             Machine = jobs[0].Origin!.Node,

@@ -5,6 +5,7 @@ public sealed record AcmeOptions
 {
     public const string Http = "http-01";
     public const string TlsAlpn = "tls-alpn-01";
+    public const string Dns = "dns-01";
 
     /// <summary>The directory of the certificate authority; null: no certificates are ordered.</summary>
     public Uri? Directory { get; init; }

@@ -24,6 +24,9 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
     /// <summary>The ID of the certificate that this one renews (RFC 9773), or null. Let's Encrypt exempts such orders from its limits.</summary>
     public string? Replaces { get; init; }
 
+    /// <summary>Null if the region has no provider of DNS for the host.</summary>
+    public DnsChallenge? Dns { get; init; }
+
     /// <returns>The new private key with its chain, and the end of its validity.</returns>
     /// <exception cref="AcmeException">There is no certificate.</exception>
     public async Task<(string Pem, DateTimeOffset Expires)> RunAsync(ECDsa accountKey, CancellationToken cancellationToken)
@@ -91,16 +94,17 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
             ?? throw new AcmeException($"The ACME server does not offer {string.Join(" or ", challenges)} for this host. Check server.acme.challenges.");
         var (type, answer) = (AcmeSession.Text(challenge, "type"), session.KeyAuthorization(AcmeSession.Text(challenge, "token")));
         if (!AcmeFiles.IsKeyAuthorization(answer)) throw new JsonException("the token of the challenge is not valid");
-        await publish(answer, cancellationToken).ConfigureAwait(false);
+        await (type == AcmeOptions.Dns ? Dns!.PublishAsync(host, answer, cancellationToken) : publish(answer, cancellationToken)).ConfigureAwait(false);
         var begun = await session.PostAsync(AcmeSession.Text(challenge, "url"), [], cancellationToken).ConfigureAwait(false);
 
         authorization = await WhileAsync(session, url, new AcmeAnswer("""{"status":"pending"}""", "", begun.RetryAfter), "pending", cancellationToken).ConfigureAwait(false);
         if (AcmeSession.Text(authorization, "status") == "valid") return;
         var error = authorization["challenges"]?.AsArray().Select(one => one?["error"]).FirstOrDefault(found => found is not null);
-        throw new AcmeException($"Validation with {type} failed: {AcmeSession.Describe(error)}. Port {(type == AcmeOptions.Http ? PublicAddress.HttpPort : PublicAddress.HttpsPort)} of {host} must lead to nodes of this region.")
-        {
-            IsValidation = true,
-        };
+        var port = type == AcmeOptions.Http ? PublicAddress.HttpPort : PublicAddress.HttpsPort;
+        var advice = type == AcmeOptions.Dns
+            ? $"The public name servers of {host} must be those of the provider in \"pbm ingress dns\""
+            : $"Port {port} of {host} must lead to nodes of this region";
+        throw new AcmeException($"Validation with {type} failed: {AcmeSession.Describe(error)}. {advice}.") { IsValidation = true };
     }
 
     /// <summary>Reads an order or an authorization until it has another status.</summary>
@@ -129,7 +133,7 @@ internal sealed class AcmeOrder(AcmeOptions options, string host, IReadOnlyList<
         var pem = $"{key.ExportPkcs8PrivateKeyPem()}\n{chain.ExportCertificatePems()}\n";
         using var certificate = X509Certificate2.CreateFromPem(pem, pem);
         var expires = new DateTimeOffset(certificate.NotAfter.ToUniversalTime());
-        return !certificate.MatchesHostname(host) ? throw new AcmeException("The ACME server sent a certificate for another host.")
+        return !certificate.MatchesHostname(host.Replace('*', 'a')) ? throw new AcmeException("The ACME server sent a certificate for another host.")
             : expires <= time.GetUtcNow() ? throw new AcmeException("The ACME server sent a certificate that has expired. Check the clocks of the servers.")
             : (pem, expires);
     }

@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
-using System.Text.Json;
 using Actors.Contracts;
-using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Ingress;
+using Actors.Server.Entrance;
 using Actors.Server.Hosting;
+using Actors.Server.Ingress;
 using Actors.Server.Leader;
 using Actors.Server.Variables;
 using Actors.State;
@@ -18,7 +18,11 @@ namespace Actors.Server.Certificates;
 /// <param name="Attempts">Attempts since the last success.</param>
 /// <param name="Problem">Why the last attempt failed, or none is made; "": all is well.</param>
 /// <param name="Variable">Where it is stored in the default namespace.</param>
-public sealed record CertificateStatus(string Host, DateTimeOffset? Expires, DateTimeOffset? NextAttempt, int Attempts, string Problem, string Variable);
+public sealed record CertificateStatus(string Host, DateTimeOffset? Expires, DateTimeOffset? NextAttempt, int Attempts, string Problem, string Variable)
+{
+    /// <summary>A file in <c>client.ingress.certificates</c> covers the host instead.</summary>
+    public bool IsFile { get; init; }
+}
 
 /// <summary>The automatic certificates of the ingress. Every server can answer.</summary>
 public interface IRegionCertificates
@@ -28,11 +32,12 @@ public interface IRegionCertificates
 }
 
 /// <summary>Orders and renews certificates, one after the other, while this server leads.</summary>
-internal sealed partial class CertificateKeeper(ServerOptions server, IRegion region, CertificateStore store, TimeProvider time, ILogger<CertificateKeeper> log) : ILeaderDuty, IRegionCertificates
+internal sealed partial class CertificateKeeper(
+    ServerOptions server, IRegion region, CertificateStore store, PublicHosts hosts, DnsKeeper dnsKeeper, TimeProvider time, ILogger<CertificateKeeper> log)
+    : ILeaderDuty, IRegionCertificates
 {
     // All nodes get a challenge at about the same time, so a few tell when it has arrived.
     private const int AskedNodes = 16;
-    private const int MaxStatusBytes = 16 * 1024 * 1024;
 
     // Nodes without a proxy never confirm, and one that starts its proxy needs a few seconds.
     private static readonly TimeSpan SpreadWithin = TimeSpan.FromSeconds(20);
@@ -43,7 +48,8 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
     // Failures that could not be stored.
     private readonly ConcurrentDictionary<string, (string Problem, DateTimeOffset Until)> _unstored = new(StringComparer.Ordinal);
     private readonly RenewalWatch _renewals = new(server.Acme, store, time, log);
-    private (ulong? Index, IReadOnlySet<string> Hosts) _wanted = (null, new HashSet<string>());
+    private (ulong? Index, IReadOnlySet<string> Hosts) _asked = (null, new HashSet<string>());
+    private HashSet<string> _wanted = [];
 
     public string Purpose => "order certificates";
 
@@ -56,15 +62,23 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
         var stored = store.Read(state);
         if (_options.Directory is null && stored.Records.Count == 0) return [];
         var pausedUntil = CertificateRules.PausedUntil(stored.Records.Values, _options);
-        return [.. RoutesOf(state).Routes
-            .Where(route => route is { Conflict.Length: 0, Address: { Protocol: IngressProtocol.Https, Host.Length: > 0 } })
-            .Select(route => route.Address.Host).Distinct().Order(StringComparer.Ordinal).Select(StatusOf)];
+        var dns = hosts.FindSettings(state);
+        var asked = CertificateRules.HostsOf(RoutesOf(state));
+        return
+        [
+            .. from host in asked.Order(StringComparer.Ordinal)
+               let status = StatusOf(CertificateRules.OrderedFor(host, asked, stored.Records, _options, dns)) with { Host = host }
+               let fileEnd = status.Expires is null ? FindFileEnd(state, host) : null
+               select fileEnd is null ? status : status with { Expires = fileEnd, Problem = "", IsFile = true },
+        ];
 
         CertificateStatus StatusOf(string host)
         {
             var record = stored.Records.GetValueOrDefault(host) ?? new HostRecord(host);
             var due = CertificateRules.DueAt(record, _options, pausedUntil);
-            var never = _options.Directory is null ? $"Server {region.ServerName} orders no certificates. Set server.acme.directory on all servers." : CertificateRules.WhyNot(host, _options);
+            var never = _options.Directory is null
+                ? $"Server {region.ServerName} orders no certificates. Set server.acme.directory on all servers."
+                : CertificateRules.WhyNot(host, _options, dns);
             var paused = due == pausedUntil && due > time.GetUtcNow() ? "The ACME server has asked for a pause of all orders." : "";
             var unstored = _unstored.TryGetValue(host, out var failure) && failure.Until > time.GetUtcNow() ? failure.Problem : "";
             var problem = never ?? ((string[])[unstored, stored.Problem, record.Problem]).FirstOrDefault(text => text.Length > 0) ?? paused;
@@ -90,7 +104,7 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
                 return await OrderAsync(host, cancellationToken).ConfigureAwait(false);
             }
 
-            if (_renewals.FindDue(store.Read(region.State).Records, _wanted.Hosts) is not { } record) return false;
+            if (_renewals.FindDue(store.Read(region.State).Records, _wanted) is not { } record) return false;
             host = record.Host;
             await _renewals.AskAsync(record, cancellationToken).ConfigureAwait(false);
             return true;
@@ -104,21 +118,25 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
         }
     }
 
-    /// <summary>The host that has waited longest. Also deletes what no host needs any more.</summary>
+    /// <summary>The host that has waited longest, renewals first. Also deletes what no host needs any more.</summary>
     private async Task<string?> FindDueAsync(CancellationToken cancellationToken)
     {
         var (state, now) = (region.State, time.GetUtcNow());
         var index = Math.Max(state.TableIndex(StateTable.Services), state.TableIndex(StateTable.Jobs));
-        if (_wanted.Index != index) _wanted = (index, CertificateRules.Wanted(RoutesOf(state), _options));
+        if (_asked.Index != index) _asked = (index, CertificateRules.HostsOf(RoutesOf(state)));
         var records = store.Read(state).Records;
-        foreach (var unused in records.Values.Where(record => !_wanted.Hosts.Contains(record.Host) && CertificateRules.IsGarbage(record, now)))
+        var dns = hosts.FindSettings(state);
+        var ordered = _asked.Hosts.Select(host => CertificateRules.OrderedFor(host, _asked.Hosts, records, _options, dns));
+        _wanted = [.. ordered.Where(host => CertificateRules.WhyNot(host, _options, dns) is null)];
+        foreach (var unused in records.Values.Where(record => !_wanted.Contains(record.Host) && CertificateRules.IsGarbage(record, now)))
             await store.DeleteAsync(state, unused.Host, cancellationToken).ConfigureAwait(false);
 
         var pausedUntil = CertificateRules.PausedUntil(records.Values, _options);
-        return _wanted.Hosts.Where(host => _unstored.GetValueOrDefault(host).Until <= now)
+        return _wanted.Where(host => _unstored.GetValueOrDefault(host).Until <= now)
             .Select(host => records.GetValueOrDefault(host) ?? new HostRecord(host))
             .Where(record => CertificateRules.DueAt(record, _options, pausedUntil) <= now)
-            .MinBy(record => record.NextAttempt)?.Host;
+            .Where(record => dns is null || dnsKeeper.MayWrite(dns) || CertificateRules.Challenges(record, _options, dns) is not [AcmeOptions.Dns])
+            .MinBy(record => (record.Expires is null, record.NextAttempt))?.Host;
     }
 
     /// <returns>False: another server has begun the order.</returns>
@@ -130,8 +148,12 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
         try
         {
             using var account = await store.GetAccountKeyAsync(cancellationToken).ConfigureAwait(false);
-            var order = new AcmeOrder(_options, host, CertificateRules.Challenges(begun, _options), (answer, token) => PublishAsync(host, answer, token), time)
+            var dns = hosts.FindSettings(region.State) is { } settings && dnsKeeper.MayWrite(settings) ? settings : null;
+            await using var challenge = dns is null ? null : new DnsChallenge(IDnsProvider.For(dns, server.Dns, time), dns.Ttl, time);
+            var kinds = CertificateRules.Challenges(begun, _options, dns);
+            var order = new AcmeOrder(_options, host, kinds, (answer, token) => PublishAsync(host, answer, token), time)
             {
+                Dns = challenge,
                 Replaces = begun.Window is null ? null : RenewalInfo.IdOf(begun.Pem),
             };
             var (pem, expires) = await order.RunAsync(account, cancellationToken).ConfigureAwait(false);
@@ -161,30 +183,19 @@ internal sealed partial class CertificateKeeper(ServerOptions server, IRegion re
 
     private async Task UntilServedAsync(NodeId node, string token, CancellationToken cancellationToken)
     {
-        while (await FindStatusAsync(node, cancellationToken).ConfigureAwait(false) is not { } status || !status.Challenges.Contains(token))
+        while (await region.FindProxyStatusAsync(node, cancellationToken).ConfigureAwait(false) is not { } status || !status.Challenges.Contains(token))
             await Task.Delay(AskAgain, time, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<ProxyStatus?> FindStatusAsync(NodeId node, CancellationToken cancellationToken)
+    /// <summary>When the first file for a host expires, or null if a node that is ready has none.</summary>
+    private static DateTimeOffset? FindFileEnd(RegionState state, string host)
     {
-        try
-        {
-            await using var call = await region.CallClientAsync(node, StreamMethods.IngressStats, "{}"u8.ToArray(), cancellationToken).ConfigureAwait(false);
-            await call.CompleteAsync(cancellationToken).ConfigureAwait(false);
-            using var answer = new MemoryStream();
-            await foreach (var piece in call.ReadAllAsync(cancellationToken).ConfigureAwait(false))
-            {
-                answer.Write(piece.Span);
-                if (answer.Length > MaxStatusBytes) return null;
-            }
+        string[] hashes = [HostNames.Hash(host), HostNames.Hash(HostNames.WildcardOf(host))];
+        var ends = state.Nodes.Where(node => node.Status == NodeStatus.Ready)
+            .Select(node => NodeKeys.IngressCertificateFiles.Read(node.Attributes).Select(EndOf).DefaultIfEmpty().Max());
+        return ends.DefaultIfEmpty().Min() is > 0 and var first ? DateTimeOffset.FromUnixTimeSeconds(first) : null;
 
-            return JsonSerializer.Deserialize(answer.ToArray(), ProxyJson.Default.ProxyStatus);
-        }
-        catch (Exception e) when (e is ClientUnreachableException or ClientCallException or JsonException)
-        {
-            // It may be connecting to another server.
-            return null;
-        }
+        uint EndOf(string file) => file.Split('=') is [var hash, var end] && hashes.Contains(hash) && uint.TryParse(end, out var seconds) ? seconds : 0;
     }
 
     private RouteTable RoutesOf(RegionState state) => IngressRules.Routes(state.Services, _options.WithTags, state.Jobs.Select(job => JobClaim.Of(job.Job)).OfType<JobClaim>());

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Ingress;
+using Actors.Server.Entrance;
 
 namespace Actors.Server.Certificates;
 
@@ -65,18 +66,30 @@ internal static class CertificateRules
     // Stopping and starting a job does not reset its pauses.
     private static readonly TimeSpan KeptUnused = TimeSpan.FromDays(1);
 
-    /// <summary>The hosts of all <c>https</c> addresses that can get a certificate.</summary>
-    public static IReadOnlySet<string> Wanted(RouteTable routes, AcmeOptions options) => routes.Routes
-        .Where(route => route is { Conflict.Length: 0, Address.Protocol: IngressProtocol.Https } && WhyNot(route.Address.Host, options) is null)
+    /// <summary>The hosts of all <c>https</c> addresses.</summary>
+    public static IReadOnlySet<string> HostsOf(RouteTable routes) => routes.Routes
+        .Where(route => route is { Conflict.Length: 0, Address: { Protocol: IngressProtocol.Https, Host.Length: > 0 } })
         .Select(route => route.Address.Host)
         .ToHashSet(StringComparer.Ordinal);
 
+    /// <summary>The name whose certificate a host uses: its wildcard if an address asks for that, unless its order fails.</summary>
+    public static string OrderedFor(
+        string host, IReadOnlySet<string> hosts, IReadOnlyDictionary<string, HostRecord> records, AcmeOptions options, ManagedDns? dns)
+    {
+        var wildcard = HostNames.WildcardOf(host);
+        var isCovered = hosts.Contains(wildcard) && WhyNot(wildcard, options, dns) is null && records.GetValueOrDefault(wildcard) is null or { Problem: "" };
+        return isCovered ? wildcard : host;
+    }
+
     /// <summary>Why no certificate is ordered for a host; null: one is.</summary>
-    public static string? WhyNot(string host, AcmeOptions options) =>
-        host.StartsWith('*') ? "Certificates for patterns of hosts are not ordered. List each host, or put a certificate into client.ingress.certificates."
-        : !AcmeFiles.IsHost(host) ? "Certificates are only ordered for host names with a dot."
-        : options.Hosts.Count > 0 && !options.Hosts.Select(HostNames.Normalize).Any(allowed => Covers(allowed, host)) ? "The host is not in server.acme.hosts."
-        : null;
+    public static string? WhyNot(string host, AcmeOptions options, ManagedDns? dns = null)
+    {
+        if (host.StartsWith('*') && dns?.Covers(host) != true)
+            return "Certificates for patterns of hosts need \"pbm ingress dns\" for their domain, or a file in client.ingress.certificates.";
+        if (!AcmeFiles.IsHostOrWildcard(host)) return "Certificates are only ordered for host names with a dot.";
+        var isAllowed = options.Hosts.Count == 0 || options.Hosts.Select(HostNames.Normalize).Any(allowed => Covers(allowed, host));
+        return isAllowed ? null : "The host is not in server.acme.hosts.";
+    }
 
     /// <summary>Until when the authority's limits stop the orders of all hosts.</summary>
     public static DateTimeOffset PausedUntil(IEnumerable<HostRecord> records, AcmeOptions options) => records
@@ -149,8 +162,12 @@ internal static class CertificateRules
     }
 
     /// <summary>The kinds of challenge in the order in which this attempt prefers them.</summary>
-    public static IReadOnlyList<string> Challenges(HostRecord record, AcmeOptions options) =>
-        [.. options.Challenges.Select((_, i) => options.Challenges[(record.FailedValidations + i) % options.Challenges.Count])];
+    public static IReadOnlyList<string> Challenges(HostRecord record, AcmeOptions options, ManagedDns? dns = null)
+    {
+        var kinds = options.Challenges;
+        if (dns?.Covers(record.Host) == true) kinds = record.Host.StartsWith('*') || dns.CertificatesOnly ? [AcmeOptions.Dns] : [.. kinds, AcmeOptions.Dns];
+        return [.. kinds.Select((_, i) => kinds[(record.FailedValidations + i) % kinds.Count])];
+    }
 
     /// <summary>Whether the record of a host that no service has can go. A valid certificate is kept, because the host may come back.</summary>
     public static bool IsGarbage(HostRecord record, DateTimeOffset now) => Later(record.Expires ?? default, record.NextAttempt) + KeptUnused < now;

@@ -4,6 +4,7 @@ using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
 using Actors.Server.Certificates;
 using Actors.Server.Changes;
+using Actors.Server.Entrance;
 using Actors.Server.Hosting;
 using Actors.Server.Identity;
 using Actors.Server.Images;
@@ -99,6 +100,10 @@ public static class ServerHosting
             .AddSingleton<EarlierChanges>()
             .AddDuty<ChangeRunner>()
             .AddSingleton<Ingress.ClaimFeed>()
+            .AddSingleton(options.Dns)
+            .AddSingleton<HostResolver>(System.Net.Dns.GetHostEntryAsync)
+            .AddSingleton<PublicHosts>()
+            .AddDuty<DnsKeeper>()
             .AddSingleton<CertificateStore>()
             .AddDuty<CertificateKeeper>()
             .AddSingleton<IRegionCertificates>(provider => provider.GetRequiredService<CertificateKeeper>())

@@ -4,6 +4,7 @@ using Actors.Server.Access;
 using Actors.Server.Admission;
 using Actors.Server.Backups;
 using Actors.Server.Certificates;
+using Actors.Server.Entrance;
 using Actors.Server.Images;
 using Actors.Server.Regions;
 using Actors.Server.Scaling;
@@ -101,6 +102,8 @@ public sealed record ServerOptions
 
     /// <summary>From where the ingress gets certificates.</summary>
     public AcmeOptions Acme { get; init; } = new();
+
+    public DnsProviderOptions Dns { get; init; } = new();
 
     /// <summary>When new submissions are slowed down or rejected.</summary>
     public AdmissionOptions Admission { get; init; } = new();

@@ -1,6 +1,9 @@
 using Actors.AkkaSupport;
+using Actors.Contracts;
 using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
 using Actors.Ingress;
+using Actors.Operations.Volumes;
 using Actors.Server.Hosting;
 using Actors.Server.Link;
 using Actors.Server.Scaling;
@@ -29,6 +32,9 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
     private volatile Version _latest = new(null);
     private ulong _variablesIndex;
     private volatile bool _hasOnDemand;
+    private volatile bool _hasSwitches;
+    private object? _volumes;
+    private volatile HashSet<NodeId> _leaving = [];
 
     /// <param name="Frame">Null: none was made yet.</param>
     private sealed record Version(ServerFrame? Frame)
@@ -71,6 +77,9 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
         var variables = update.State.Operator.Variables.ModifyIndex;
         var mayLackRoom = _hasOnDemand && update.Changes is { Evaluations.Count: > 0 };
         var matters = update.Changes is null or { Jobs.Count: > 0 } || variables != _variablesIndex || mayLackRoom;
+        matters |= _hasSwitches || !ReferenceEquals(_volumes, update.State.Operator.HostVolumes);
+        matters |= update.Changes?.Nodes.Any(id => IsLeaving(update.State.FindNode(id)) != _leaving.Contains(id)) == true;
+        _volumes = update.State.Operator.HostVolumes;
         _variablesIndex = variables;
         if (matters && _stale.CurrentCount == 0) _stale.Release();
     }
@@ -79,12 +88,17 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
     {
         while (true)
         {
+            // The proxies must know the new instance of a database before its pause ends.
+            var state = region.State;
+            if (_hasSwitches) await Task.Delay(RetryAfter, time, stop).ConfigureAwait(false);
             var start = time.GetTimestamp();
-            Refresh(region.State);
+            Refresh(state);
             await Task.Delay(RestAfter(time.GetElapsedTime(start)), time, stop).ConfigureAwait(false);
             await _stale.WaitAsync(stop).ConfigureAwait(false);
         }
     }
+
+    private static bool IsLeaving(Node? node) => node is { Eligibility: NodeEligibility.Ineligible };
 
     // The first look also compiles the code, and a busy machine may pause any.
     private static TimeSpan RestAfter(TimeSpan look) => TimeSpan.FromSeconds(Math.Clamp(look.TotalSeconds * RestPerLook, 0, 1));
@@ -93,9 +107,12 @@ internal sealed partial class ClaimFeed(IRegion region, RegionRecords records, S
     {
         var claims = ScaledGroup.AddOnDemand(JobMaintenance.ClaimsOf(state, records), state, options.Scaling);
         _hasOnDemand = claims.Exists(claim => claim.OnDemand is not null);
+        _hasSwitches = SwitchPauses.Find(state).Any(pauses => pauses.Max() > time.GetUtcNow());
         var packed = JobClaim.Pack(claims);
         var isTooLarge = packed.Length > MaxBytes;
         var frame = new ServerFrame { Claims = new IngressClaims { ClaimsDeflated = UnsafeByteOperations.UnsafeWrap(isTooLarge ? JobClaim.Pack([]) : packed) } };
+        _leaving = [.. state.Nodes.Where(IsLeaving).Select(node => node.Id)];
+        frame.Claims.LeavingNodes.AddRange(_leaving.Select(id => id.ToString()).Order(StringComparer.Ordinal));
         var before = _latest;
         if (frame.Equals(before.Frame)) return;
 

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Ingress;
+using Actors.Operations.Volumes;
 using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Jobs;
@@ -22,6 +23,7 @@ public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
         var hasAny = RegionRecords.NamesIn(state, Prefix).Any();
         var hasPauses = RegionRecords.NamesIn(state, JobPause.Prefix).Any();
         var restarts = JobRestarts.Find(state, records);
+        var switches = SwitchPauses.Find(state);
         return [.. state.Jobs.Select(ClaimOf).OfType<JobClaim>()];
 
         JobClaim? ClaimOf(JobState job)
@@ -30,6 +32,7 @@ public sealed record JobMaintenance(ulong JobCreateIndex, MaintenancePage Page)
             var page = hasAny ? FindPage(state, records, job) : null;
             if (change is { ShowsMaintenance: true }) page ??= new MaintenancePage("", []);
             var pausedUntil = change?.PausedUntil ?? (hasPauses ? JobPause.FindEnd(state, records, job.Id) : null);
+            if (switches.Contains(job.Id)) pausedUntil = switches[job.Id].Append(pausedUntil ?? default).Max();
             var claim = JobClaim.Of(job.Job, page);
             if (claim is not null && restarts?.FindEnd(job.Id) is { } end) claim = claim with { HeldUntil = end };
             return claim is not null && pausedUntil is not null ? claim with { PausedUntil = pausedUntil } : claim;

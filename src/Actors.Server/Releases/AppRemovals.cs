@@ -58,7 +58,7 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRe
         var variables = releases.SecretsOf(state, job.Id).Where(values => !IsOfOther(values.Path));
         var images = state.Operator.Images.Images.Values.Select(image => $"{image.Namespace}/{image.Name}").Distinct()
             .Where(name => Needs(job, name) && !others.Exists(other => Needs(other, name)));
-        var hosts = HostsOf(job).Except(others.SelectMany(HostsOf))
+        var hosts = HostsOf(job).Except(others.SelectMany(HostsOf).SelectMany(host => new[] { host, HostNames.WildcardOf(host) }))
             .Where(host => state.Operator.Variables.Find(JobId.DefaultNamespace, CertificateStore.PathOf(host)) is not null);
         return new AppParts([.. volumes], [.. variables], [.. images], [.. hosts]);
     }

@@ -1,5 +1,6 @@
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
+using Actors.State;
 using Actors.State.Volumes;
 
 namespace Actors.Server.Volumes;
@@ -7,6 +8,9 @@ namespace Actors.Server.Volumes;
 /// <summary>A move: by a transfer of the files, or by a switch to the standby.</summary>
 internal sealed partial class OperationRun
 {
+    /// <summary>The time in which the ingress learns of the pause, and answers the requests that it has passed on.</summary>
+    private static readonly TimeSpan LastRequests = TimeSpan.FromSeconds(3);
+
     private async Task MoveAsync()
     {
         await PullImagesAsync().ConfigureAwait(false);
@@ -17,20 +21,35 @@ internal sealed partial class OperationRun
     /// <returns>Null: the destination has no standby with all the data of the volumes.</returns>
     private async Task<StandbyPlace?> FindStandbyAsync()
     {
-        if (_volumes is not [var volume] || volume.SyncedStandby() is not { } place || place.NodeId != Operation.NodeId) return null;
-        return await TryAskSourceAsync(VolumeMethods.CheckStandby).ConfigureAwait(false) ? place : null;
+        var first = _volumes[0];
+        if (first.SyncedStandby() is not { } place || place.NodeId != Operation.NodeId) return null;
+        if (!_region.State.SharingStandby(first).Select(volume => volume.Id).ToHashSet().SetEquals(_volumes.Select(volume => volume.Id))) return null;
+        return first.Data!.Standby!.Files is not null || await TryAskSourceAsync(VolumeMethods.CheckStandby).ConfigureAwait(false) ? place : null;
     }
 
     // The phase of a standby does not change while the operation is exclusive.
     private async Task SwitchOverAsync(StandbyPlace place)
     {
+        await MirrorAsync().ConfigureAwait(false);
+        await ChangeAsync(TakeFiles).ConfigureAwait(false);
+        await Task.Delay(LastRequests, services.Time, cancellationToken).ConfigureAwait(false);
         await StopWritersAsync().ConfigureAwait(false);
-        await ChangeAsync((_, volume, operation) => volume.SyncedStandby()?.Generation == place.Generation
-            ? volume.With(operation.From(place))
-            : throw new VolumeException("The standby has fallen behind meanwhile")).ConfigureAwait(false);
-        await _region.DetachStandbyAsync(_volumes[0], place, cancellationToken).ConfigureAwait(false);
+        await ChangeAsync(TakeFiles).ConfigureAwait(false);
+        await MirrorAsync().WaitAsync(StopWithin, services.Time, cancellationToken).ConfigureAwait(false);
+        foreach (var volume in _volumes) await _region.DetachStandbyAsync(volume, place, cancellationToken).ConfigureAwait(false);
         await SwitchAsync().ConfigureAwait(false);
+
+        // Files get a last round, so they need not be in sync.
+        HostVolume TakeFiles(RegionState state, HostVolume volume, VolumeOperation operation)
+        {
+            var usable = volume.Data!.Standby is { Files: not null } mirror ? mirror.Place : volume.SyncedStandby();
+            if (usable?.Generation != place.Generation) throw new VolumeException("The standby has fallen behind meanwhile");
+            return volume.With(operation.From(place));
+        }
     }
+
+    private Task MirrorAsync() =>
+        _volumes[0].Data!.Standby!.Files is null ? Task.CompletedTask : MirrorRounds.RunAsync(_region, _volumes, term, cancellationToken);
 
     private async Task TransferAsync()
     {

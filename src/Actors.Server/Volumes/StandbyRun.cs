@@ -1,176 +1,154 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Actors.Contracts;
-using Actors.Contracts.Allocations;
-using Actors.Contracts.Databases;
-using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Volumes;
 using Actors.State;
-using Actors.State.Jobs;
 using Actors.State.Volumes;
 using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Volumes;
 
-/// <summary>Keeps the standby of one volume: gives both nodes the stored orders, lets <see cref="StandbyRules"/> decide, and stores the result.</summary>
+/// <summary>Keeps the standby of one volume and its companions: asks both nodes, lets <see cref="StandbyRules"/> decide, and stores the result.</summary>
 internal sealed class StandbyRun(VolumeServices services, string volumeId, long term, CancellationToken cancellationToken)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan DetachWithin = TimeSpan.FromSeconds(20);
+    private static readonly TimeSpan PullWithin = TimeSpan.FromMinutes(30);
 
     /// <summary>The choice of a node builds a table of all nodes.</summary>
     private static readonly TimeSpan ChooseEvery = TimeSpan.FromSeconds(10);
 
     private readonly IRegion _region = services.Region;
-    private readonly TimeProvider _time = services.Time;
-    private long _primaryHeard = services.Time.GetTimestamp();
-    private long _followerHeard = services.Time.GetTimestamp();
+    private readonly StandbyPoll _poll = new(services, cancellationToken);
+    private readonly HashSet<(string Node, string Name, ulong Version)> _pulled = [];
     private DateTimeOffset _chooseAt;
-    private DatabaseLayout? _layout;
-    private string? _output;
 
-    private DateTimeOffset Now => _time.GetUtcNow();
+    private DateTimeOffset Now => services.Time.GetUtcNow();
 
     /// <summary>Ends when the volume needs no standby any more, or has other data.</summary>
     public async Task RunAsync()
     {
         await services.Keyring.CheckMasterAsync(_region, cancellationToken).ConfigureAwait(false);
-        for (var generation = Find(_region.State)?.Generation; ; await Task.Delay(Interval, _time, cancellationToken).ConfigureAwait(false))
+        await using var rounds = new MirrorRounds(services, term);
+        for (var generation = Find(_region.State)?.Generation; ; await Task.Delay(Interval, services.Time, cancellationToken).ConfigureAwait(false))
         {
             var state = _region.State;
             if (Find(state) is not { } volume || volume.Generation != generation) return;
-            if (volume.Data?.Standby is { } standby) await StepAsync(state, volume, standby).ConfigureAwait(false);
-            else if (state.WantsStandby(volume)) await StoreAsync(volume, StandbyRules.Begin(Now)).ConfigureAwait(false);
+            if (volume.Data?.Standby is { } standby) await StepAsync(state, state.SharingStandby(volume), standby, rounds).ConfigureAwait(false);
+            else if (state.WantsStandby(volume)) await services.Records.ChangeAsync(Begin, cancellationToken).ConfigureAwait(false);
             else return;
         }
     }
 
-    // An operation that has stopped the database may be about to use the standby as it is.
+    // An operation that has stopped the writers may be about to use the standby as it is.
     private static bool IsHeld(HostVolume volume) =>
         volume.Data is { Operation.IsExclusive: true, Standby.Phase: not StandbyPhase.TakingOver } || volume.IsDisputed();
 
     private HostVolume? Find(RegionState state) => state.Term == term ? state.Operator.HostVolumes.GetValueOrDefault(volumeId) : null;
 
-    private async Task StepAsync(RegionState state, HostVolume volume, Standby standby)
+    private IEnumerable<HostVolume> Begin(RegionState state)
     {
-        if (IsHeld(volume))
+        if (Find(state) is not { } volume) return [];
+        var standby = StandbyRules.Begin(Now) with { Files = state.WantedFiles(volume) };
+        var volumes = standby.Files is null ? [volume] : state.WithCompanions(volume);
+        return volumes.Any(member => member.Data?.Standby is not null || IsHeld(member)) ? [] : volumes.Select(member => member.WithStandby(standby));
+    }
+
+    private async Task StepAsync(RegionState state, IReadOnlyList<HostVolume> volumes, Standby standby, MirrorRounds rounds)
+    {
+        var volume = volumes[0];
+        if (volume.Id != volumeId || volumes.Any(member => member.IsDisputed())) return;
+        if (standby.Phase == StandbyPhase.TakingOver && await TryTakeOverAsync(volume).ConfigureAwait(false)) return;
+
+        // Writers that an operation stops need their lease until they have ended.
+        var facts = await _poll.AskAsync(state, volumes, standby).ConfigureAwait(false);
+        if (volumes.Any(IsHeld)) return;
+        if (standby.Files is not null && volume.Data!.Operation is not { Kind: VolumeOperationKind.Move, CopyGeneration: not null })
         {
-            _primaryHeard = _followerHeard = _time.GetTimestamp();
-            return;
+            await rounds.ContinueAsync(volumes, standby, facts).ConfigureAwait(false);
+            if (facts.Follower is { Problem: null } follower) facts = facts with { Follower = follower with { Problem = rounds.Problem } };
+            PullImages(state, volumes);
         }
 
-        if (standby.Phase == StandbyPhase.TakingOver && await TryTakeOverAsync(volume, standby.Place!).ConfigureAwait(false)) return;
-        var facts = await AskAsync(state, volume, standby).ConfigureAwait(false);
-        var next = StandbyRules.Next(standby, facts, Now);
-        if (next is { Place: { } place }) next = next with { Place = VolumeDestination.WithRoom(state, volume, place) };
-        else if (next == standby && facts is { IsWanted: true, IsIdle: false, Obstacle: null, Primary.Layout: not null }) next = Place(state, volume, standby);
+        foreach (var stranded in Standbys.FindStranded(_region.State, volume, Now))
+            await services.Records.StopAsync(stranded, cancellationToken).ConfigureAwait(false);
+        var next = Decide(state, volume, standby, facts);
         if (next == standby || !await StoreAsync(volume, next).ConfigureAwait(false)) return;
-        if (next is { Phase: StandbyPhase.TakingOver }) await TryTakeOverAsync(volume.WithStandby(next), next.Place!).ConfigureAwait(false);
+        if (next is { Phase: StandbyPhase.TakingOver }) await TryTakeOverAsync(volume.WithStandby(next)).ConfigureAwait(false);
+    }
+
+    private Standby? Decide(RegionState state, HostVolume volume, Standby standby, StandbyFacts facts)
+    {
+        var next = StandbyRules.Next(standby, facts, Now);
+        if (next is { Files: not null } && facts.IsWanted) next = next with { Files = state.WantedFiles(volume) };
+        if (next is { Place: { } place }) return next with { Place = VolumeDestination.WithRoom(state, volume, place) };
+        var hasSource = facts.Primary is { } primary && (standby.Files is not null || primary.Layout is not null);
+        var needsPlace = next == standby && hasSource && facts is { IsWanted: true, IsIdle: false, Obstacle: null };
+        return needsPlace && Now >= _chooseAt ? Place(state, volume, standby) : next;
     }
 
     private Standby Place(RegionState state, HostVolume volume, Standby standby)
     {
-        if (Now < _chooseAt) return standby;
         _chooseAt = Now + ChooseEvery;
         if (!_region.HasServersForStandbys()) return standby with { Problem = $"A standby needs a region with {Standbys.FewestServers} servers" };
         var (place, why) = VolumeDestination.ChooseForStandby(state, volume, Now);
         return place is null ? standby with { Problem = why } : StandbyRules.At(standby, place);
     }
 
-    private async Task<StandbyFacts> AskAsync(RegionState state, HostVolume volume, Standby standby)
+    // A pull that fails is repeated when the task starts there.
+    private void PullImages(RegionState state, IReadOnlyList<HostVolume> volumes)
     {
-        var password = Convert.ToHexStringLower(services.Keyring.Derive($"standby {volume.Id} {standby.Place?.Generation}"));
-        var order = new StandbyOrder(standby, password) { IsIdle = state.IsIdle(volume) };
-        var leading = TryAskAsync(volume.NodeId, VolumeMethods.LeadStandby, volume, order with { Output = _output }, StreamJson.Default.PrimaryReport);
-        var (follower, failure) = standby is { Place: { } place, Phase: not StandbyPhase.TakingOver }
-            ? await TryAskAsync(
-                place.NodeId, VolumeMethods.FollowPrimary, volume, order with { Source = SourceOf(state, volume) }, StreamJson.Default.FollowerReport)
-                .ConfigureAwait(false)
-            : default;
-        var (primary, refusal) = await leading.ConfigureAwait(false);
-
-        // A node of an earlier release has no commits that wait. One that refuses for another reason lacks the files, and counts as lost.
-        if (refusal is { Status: 400 }) primary = new PrimaryReport(standby.Epoch);
-        if (failure is not null) follower = new FollowerReport(standby.Epoch) { Problem = failure.Message.TrimEnd('.') };
-        if (primary is not null) _primaryHeard = _time.GetTimestamp();
-        if (follower is not null || standby.Place is null) _followerHeard = _time.GetTimestamp();
-        _output = follower?.Output;
-        _layout = primary?.Layout ?? _layout;
-        return new StandbyFacts
+        if (volumes[0].SyncedStandby() is not { } place) return;
+        foreach (var claim in volumes.SelectMany(state.ClaimsOf))
         {
-            IsWanted = state.WantsStandby(volume),
-            IsIdle = order.IsIdle,
-            Obstacle = Standbys.Obstacle(state, volume),
-            Primary = primary,
-            PrimarySilence = _time.GetElapsedTime(_primaryHeard),
-            IsPrimaryDown = state.NodeOf(volume) is null or { Status: NodeStatus.Down or NodeStatus.Disconnected },
-            Follower = follower,
-            FollowerSilence = _time.GetElapsedTime(_followerHeard),
-            IsFollowerLeaving = state.StandbyNodeOf(volume) is null or { Status: NodeStatus.Ready, AcceptsAllocations: false },
-        };
-    }
-
-    // The standby runs the image of the allocation, which is not the job's while a deployment waits.
-    private StandbySource? SourceOf(RegionState state, HostVolume volume) => _layout is null ? null : (
-        from claim in state.ClaimsOf(volume)
-        where claim is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Running }
-        let job = state.FindJobVersion(claim.JobId, claim.JobVersion)!
-        from write in PostgresTasks.WritesOf(job.GroupNamed(claim.TaskGroup)!)
-        where write.Request.Source == volume.Name
-        from port in claim.Resources.Ports
-        where PostgresTasks.ListensOn(write.Task, _layout.Port, port.Value, port.To)
-        select new StandbySource(_region.DescribeTask(job, claim.TaskGroup, write.Task), port.HostIp, port.Value, _layout)).FirstOrDefault();
-
-    /// <returns>The report, or why the node refused; neither if it did not answer.</returns>
-    private async Task<(T? Report, ClientCallException? Refusal)> TryAskAsync<T>(
-        string node, string method, HostVolume volume, StandbyOrder order, JsonTypeInfo<T> type)
-    {
-        using var deadline = Limit(AnswerWithin);
-        try
-        {
-            var answer = await _region.AskAsync(NodeId.Parse(node), method, new VolumeWork([volume]) { Order = order }, deadline.Token).ConfigureAwait(false);
-            return (JsonSerializer.Deserialize(answer, type), null);
-        }
-        catch (ClientCallException e) when (e.Status <= 500)
-        {
-            return (default, e);
-        }
-        catch (Exception e) when (IsSilence(e))
-        {
-            return default;
+            if (!_pulled.Add((place.NodeId, claim.Name, claim.JobVersion))) continue;
+            _ = Task.Run(async () =>
+            {
+                using var deadline = Limit(PullWithin);
+                await _region.PullImagesAsync(NodeId.Parse(place.NodeId), claim, next: null, deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            });
         }
     }
 
-    // Once the standby has stopped, the old primary cannot acknowledge anything, wherever it is.
-    private async Task<bool> TryTakeOverAsync(HostVolume volume, StandbyPlace place)
+    // Once the standby has stopped, the old primary can neither acknowledge a commit nor get a lease, wherever it is.
+    private async Task<bool> TryTakeOverAsync(HostVolume volume)
     {
+        var standby = volume.Data!.Standby!;
         using var deadline = Limit(DetachWithin);
-        var (lost, follower) = (NodeId.Parse(volume.NodeId), NodeId.Parse(place.NodeId));
         try
         {
-            await _region.DetachStandbyAsync(volume, place, deadline.Token).ConfigureAwait(false);
+            foreach (var member in _region.State.SharingStandby(volume))
+                await _region.DetachStandbyAsync(member, standby.Place!, deadline.Token).ConfigureAwait(false);
         }
-        catch (Exception e) when (IsSilence(e))
+        catch (Exception e) when (VolumeCalls.IsSilence(e) && !cancellationToken.IsCancellationRequested)
         {
             services.Log.LogWarning("The standby of volume {Volume} cannot take over yet: {Problem}", volume.Name, e.Message);
             return false;
         }
 
-        // A new leader waits minutes for nodes that it has not heard from, and so would the replacements of their allocations.
-        if (_region.State.FindNode(lost) is { Status: NodeStatus.Ready or NodeStatus.Initializing })
-        {
-            var reason = $"neither the servers nor the standby of volume {volume.Name} reach it";
-            await services.Records.SendAsync(context => new UpdateNodeStatus(context, lost, NodeStatus.Down, reason), cancellationToken).ConfigureAwait(false);
-        }
-
-        var moved = await ChangeAsync(volume, (state, known) =>
-            state.FindNode(follower) is { } node ? _region.ContinueArchive(known, Standbys.TakeOver(known, node, Guid.NewGuid(), Now), Now) : null)
-            .ConfigureAwait(false);
+        await GiveUpNodeAsync(volume).ConfigureAwait(false);
+        var moveId = Guid.NewGuid();
+        var moved = await ChangeAsync(volume, TakeOver).ConfigureAwait(false);
         if (moved) services.Log.LogWarning("The standby of volume {Volume} has taken over from node {Node}", volume.Name, _region.State.NodeNameOf(volume));
         return moved;
+
+        // Files lack the end of what a database has archived.
+        HostVolume? TakeOver(RegionState state, HostVolume known)
+        {
+            if (state.StandbyNodeOf(known) is not { } node) return null;
+            var next = Standbys.TakeOver(known, node, moveId, Now);
+            return standby.Files is null ? _region.ContinueArchive(known, next, Now) : next;
+        }
+    }
+
+    // A new leader waits minutes for nodes that it has not heard from, and so would the replacements of their allocations.
+    private Task GiveUpNodeAsync(HostVolume volume)
+    {
+        var state = _region.State;
+        if (state.NodeOf(volume) is not { Status: NodeStatus.Ready or NodeStatus.Initializing } lost || state.LacksEngine(lost, volume))
+            return Task.CompletedTask;
+        var reason = $"neither the servers nor the standby of volume {volume.Name} reach it";
+        return services.Records.SendAsync(context => new UpdateNodeStatus(context, lost.Id, NodeStatus.Down, reason), cancellationToken);
     }
 
     private async Task<bool> StoreAsync(HostVolume volume, Standby? next)
@@ -181,21 +159,18 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
         return isStored;
     }
 
-    /// <summary>Changes the volume, unless what the decision was based on has changed.</summary>
+    /// <summary>Changes the volumes of the standby, unless what the decision was based on has changed.</summary>
     private async Task<bool> ChangeAsync(HostVolume seen, Func<RegionState, HostVolume, HostVolume?> change)
     {
         return (await services.Records.ChangeAsync(Changed, cancellationToken).ConfigureAwait(false)).Count > 0;
 
         IEnumerable<HostVolume> Changed(RegionState state)
         {
-            if (Find(state) is not { } known || IsHeld(known)) return [];
-            if (known.Generation != seen.Generation || known.Data?.Standby != seen.Data?.Standby) return [];
-            return change(state, known) is { } changed ? [changed] : [];
+            if (Find(state) is not { } known || known.Generation != seen.Generation || known.Data?.Standby != seen.Data?.Standby) return [];
+            var volumes = state.SharingStandby(known);
+            return volumes.Any(IsHeld) ? [] : volumes.Select(member => change(state, member)).OfType<HostVolume>();
         }
     }
-
-    private bool IsSilence(Exception e) =>
-        e is ClientCallException or ClientUnreachableException or OperationCanceledException && !cancellationToken.IsCancellationRequested;
 
     private CancellationTokenSource Limit(TimeSpan within)
     {

@@ -50,6 +50,8 @@ public static class VolumeCalls
     internal static HostVolume ContinueArchive(this IRegion region, HostVolume before, HostVolume moved, DateTimeOffset now) =>
         region.Supports(DatabaseSetup.Feature) ? ArchiveRules.Link(before, moved, now) : moved;
 
+    internal static bool IsSilence(Exception e) => e is ClientCallException or ClientUnreachableException or OperationCanceledException;
+
     /// <summary>Ends the input, and waits for the whole answer.</summary>
     public static async Task<byte[]> FinishAsync(this IClientCall call, CancellationToken cancellationToken) =>
         (await call.FinishAsync(new ArrayBufferWriter<byte>(), MaxAnswerBytes, cancellationToken).ConfigureAwait(false)).ToArray();

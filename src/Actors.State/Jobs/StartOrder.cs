@@ -28,7 +28,8 @@ public static class StartOrder
 
         return TookOtherName(state, allocation) ? state.AllocationsOfJob(allocation.JobId).FirstOrDefault(other => IsSameInstance(other, allocation) && IsStopping(other) && Answers(other)) : null;
 
-        bool Answers(Allocation other) => state.FindNode(other.NodeId) is { Status: NodeStatus.Ready or NodeStatus.Initializing };
+        bool Answers(Allocation other) => state.FindNode(other.NodeId) is { Status: NodeStatus.Ready or NodeStatus.Initializing } node
+            && (node.Id == allocation.NodeId || !Standbys.IsGivenUp(state, node, other));
     }
 
     /// <summary>The allocations that may have waited for something that a change has ended, or whose node stopped to answer.</summary>
@@ -37,7 +38,8 @@ public static class StartOrder
         foreach (var waiting in WriterOrder.BesideChanged(state, changes).Where(IsWaiting)) yield return waiting;
 
         var ended = changes.Allocations.Where(a => a.Ended).Select(a => a.Allocation);
-        var silent = changes.Nodes.Where(id => state.FindNode(id) is not { Status: NodeStatus.Ready }).SelectMany(state.AllocationsOfNode).Where(IsStopping);
+        var silent = changes.Nodes.Where(id => state.FindNode(id) is not { Status: NodeStatus.Ready } node || HasFailedDriver(node))
+            .SelectMany(state.AllocationsOfNode).Where(IsStopping);
         HashSet<JobId>? jobs = null;
         foreach (var before in ended.Concat(silent))
         {
@@ -63,6 +65,8 @@ public static class StartOrder
     /// <summary>Whether an allocation is the link between its replacement and a predecessor that is still stopping.</summary>
     internal static bool LinksToStopping(RegionState state, Allocation allocation) =>
         allocation.NextAllocation is not null && Predecessors(state, allocation).Any(before => IsStopping(before) && state.FindNode(before.NodeId) is not null);
+
+    private static bool HasFailedDriver(Node node) => node.Drivers.Values.Any(driver => driver is { Detected: true, Healthy: false });
 
     private static bool IsWaiting(Allocation allocation) => allocation is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Pending };
 

@@ -76,6 +76,7 @@ public static partial class NodeDecisions
 
         // A node that is ready and has become another one may be right (or wrong) for system jobs now.
         var matters = known is { Status: NodeStatus.Ready } && (known.ComputedClass != node.ComputedClass || !NodeComparison.SameResources(known.Resources, node.Resources));
+        matters |= node.AcceptsAllocations && known?.AcceptsAllocations == false;
         var registered = new NodeRegistered(node, matters ? EvaluationsFor(region, node.Id, withSystemJobs: true, EvaluationTriggers.NodeUpdate, context) : [], context.Now);
         return ReplaceUnreachable(region, node, context) is { } replaced ? Made(command, registered, replaced) : Made(command, registered);
     }

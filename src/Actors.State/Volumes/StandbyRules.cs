@@ -22,6 +22,12 @@ public sealed record StandbyFacts
     /// <summary>The region has given up the primary's node, and with it the allocation.</summary>
     public bool IsPrimaryDown { get; init; }
 
+    /// <summary>The primary's machine answers although its agent does not, as during an upgrade.</summary>
+    public bool IsMachineUp { get; init; }
+
+    /// <summary>How long the engine of the primary's node has been gone while that of the standby's node works, or null.</summary>
+    public TimeSpan? EngineLostFor { get; init; }
+
     /// <summary>Null: its node did not answer, or it has none.</summary>
     public FollowerReport? Follower { get; init; }
 
@@ -34,6 +40,7 @@ public sealed record StandbyFacts
 /// <summary>
 /// Decides the phases of a standby. No acknowledged commit is lost, because the primary hears of a phase only after the log has it: it commits alone only
 /// after <see cref="StandbyPhase.Behind"/> is stored, and a standby takes over only from <see cref="StandbyPhase.InSync"/>.
+/// For files, a lease from the standby takes the place of waiting commits.
 /// </summary>
 public static class StandbyRules
 {
@@ -48,6 +55,12 @@ public static class StandbyRules
     /// <summary>A machine that only reboots is back sooner, and saves a whole copy.</summary>
     private static readonly TimeSpan ReplacedAfter = TimeSpan.FromMinutes(2);
 
+    /// <summary>Most restarts of an engine are over sooner.</summary>
+    internal static readonly TimeSpan EngineLostAfter = TimeSpan.FromSeconds(10);
+
+    /// <summary>A takeover of files loses changes, so an agent gets this time to come back.</summary>
+    private static readonly TimeSpan AgentLostAfter = TimeSpan.FromMinutes(1);
+
     public static Standby Begin(DateTimeOffset now) => new(now.ToUnixTimeMilliseconds(), now);
 
     /// <returns>Null: the primary commits alone, and the volume needs no record any more.</returns>
@@ -60,15 +73,16 @@ public static class StandbyRules
         var dropped = behind with { Place = null };
 
         // The takeover has failed so far. Nothing else has started, so a primary that is back can go on.
-        if (standby.Phase == StandbyPhase.TakingOver) return facts.Primary is null ? standby : dropped;
+        if (standby.Phase == StandbyPhase.TakingOver) return facts is { Primary: not null, EngineLostFor: null } ? dropped : standby;
         if (facts.Follower?.Epoch > standby.Epoch || (facts.Primary is not null && facts.Primary.Epoch != standby.Epoch)) return behind;
         if (!facts.IsWanted && standby.Place is not null) return dropped;
         if (facts.Primary is not { } primary)
         {
-            if (isInSync) return MustTakeOver(facts) ? standby with { Phase = StandbyPhase.TakingOver } : standby;
+            if (isInSync) return MustTakeOver(standby, facts) ? standby with { Phase = StandbyPhase.TakingOver } : standby;
 
             // Its files become a copy, with which a person can continue.
-            return facts.IsPrimaryDown && standby.Place is not null ? dropped : standby;
+            var isGone = facts.IsPrimaryDown || facts.PrimarySilence >= 2 * LostAfter;
+            return isGone && standby.Place is not null ? dropped : standby;
         }
 
         if (!facts.IsWanted) return null;
@@ -82,16 +96,38 @@ public static class StandbyRules
                 : standby with { Problem = primary.Problem ?? facts.Follower?.Problem };
         }
 
-        if (primary.Problem is not null || primary.MissingFor >= CommitsWait) return behind;
+        if (isInSync && facts.EngineLostFor is not null && CanTakeOver(facts))
+            return HasYielded(standby, facts) ? standby with { Phase = StandbyPhase.TakingOver } : standby;
+        if (MustGoOnAlone(primary, facts.Follower)) return behind;
         return !isInSync && primary.IsConfirmed ? standby with { Phase = StandbyPhase.InSync, Since = now } : standby;
     }
 
     /// <summary>Gives a node to a standby that has none.</summary>
     public static Standby At(Standby standby, StandbyPlace place) => standby with { Place = place, Epoch = standby.Epoch + 1, Problem = null };
 
-    private static bool MustTakeOver(StandbyFacts facts)
+    /// <summary>Whether the primary must give way, although its node answers.</summary>
+    public static bool MustYield(Standby standby, StandbyFacts facts) =>
+        standby.Phase == StandbyPhase.InSync && facts.EngineLostFor >= EngineLostAfter && CanTakeOver(facts);
+
+    private static bool CanTakeOver(StandbyFacts facts) => facts is { IsIdle: false, Follower.HasFiles: true };
+
+    private static bool HasYielded(Standby standby, StandbyFacts facts) =>
+        MustYield(standby, facts) && (standby.Files is null || facts.Primary!.HasYielded || facts.Follower!.LostFor >= MirroredFiles.LeaseOver);
+
+    // A database that neither its node nor its standby reaches has no commits that wait. Otherwise the node gets time to report a lost engine.
+    private static bool MustGoOnAlone(PrimaryReport primary, FollowerReport? follower)
     {
-        if (facts.IsIdle || facts.Follower is not { HasFiles: true } follower) return false;
+        if (!primary.IsSilent) return primary.Problem is not null || primary.MissingFor >= CommitsWait;
+        var isOff = follower?.LostFor >= CommitsWait;
+        return !isOff && primary.MissingFor >= 2 * CommitsWait;
+    }
+
+    private static bool MustTakeOver(Standby standby, StandbyFacts facts)
+    {
+        if (!CanTakeOver(facts)) return false;
+        var follower = facts.Follower!;
+        if (standby.Files is not null)
+            return follower.LostFor >= MirroredFiles.LeaseOver && facts.PrimarySilence >= (facts.IsMachineUp ? AgentLostAfter : ConfirmedAfter);
         if (facts.IsPrimaryDown) return true;
         return follower.LostFor is { } lost ? lost >= LostAfter && facts.PrimarySilence >= ConfirmedAfter : facts.PrimarySilence >= LostAfter;
     }

@@ -20,19 +20,21 @@ public static class StandbyTexts
         var since = volume.Last(VolumeOperationKind.Move) is { Problem: null, EndedAt: { } at } move && move.CopyGeneration == volume.Generation
             ? $", and took over at {VolumeTexts.Time(at, now)}"
             : "";
+        var subject = standby.Files is null ? "Commits" : "Changes";
+        var promise = standby.Files is { } files ? $"a takeover loses at most the last {GoDuration.Format(files.MaxLoss)}" : "every commit has two copies";
         var copies = standby.Phase == StandbyPhase.InSync
-            ? $"The standby on node {follower?.Name} is in sync, so every commit has two copies"
-            : $"Commits have had only one copy since {VolumeTexts.Time(standby.Since, now)}. {Reason(region, volume, standby, follower)}";
+            ? $"The standby on node {follower?.Name} is in sync, so {promise}"
+            : $"{subject} have had only one copy since {VolumeTexts.Time(standby.Since, now)}. {Reason(region, volume, standby, follower)}";
         return $"Node {region.NodeNameOf(volume)} leads{since}. {copies}";
     }
 
-    /// <summary>A line for each database of a job that has a standby, with its full stop.</summary>
+    /// <summary>A line for each volume of a job that has a standby, with its full stop.</summary>
     public static IEnumerable<string> OfJob(RegionState region, Job job, DateTimeOffset now) =>
         from volume in region.Operator.HostVolumes.Values
-        where volume.Data?.Standby is not null && volume.Namespace == job.Namespace && region.ServerOf(volume)?.Job.Id == job.Id
+        where volume.Data?.Standby is not null && volume.Namespace == job.Namespace && region.UsersOf(volume).Any(user => user.Job.Id == job.Id)
         select $"Volume {volume.Name}: {Describe(region, volume, now)}.";
 
-    /// <summary>Says that a database which should have two copies has had only one for a while; null: all is well.</summary>
+    /// <summary>Says that a volume which should have two copies has had only one for a while; null: all is well.</summary>
     public static string? Problem(RegionState region, HostVolume volume, DateTimeOffset now)
     {
         if (volume.Data?.Standby is not { Phase: not StandbyPhase.InSync } standby || now - standby.Since < Patience) return null;

@@ -1,8 +1,10 @@
 using System.Globalization;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.State.Jobs;
 
 namespace Actors.State.Volumes;
 
@@ -11,18 +13,76 @@ namespace Actors.State.Volumes;
 /// <param name="MayMatter">The volume is unknown or unavailable, so they may be the last of its data.</param>
 public sealed record StrayStandby(Node Node, HostVolume Volume, bool MayMatter);
 
-/// <summary>What follows from the region's state for the standbys of databases.</summary>
+/// <summary>What follows from the region's state for the standbys of databases and files.</summary>
 public static class Standbys
 {
     /// <summary>With fewer, one failure could block both the commits and the takeover.</summary>
     public const int FewestServers = 3;
 
-    public static bool WantsStandby(this RegionState region, HostVolume volume) =>
-        region.ServerOf(volume) is { } server && TaskMeta.Standby.Read(server.Task.Meta);
+    public static bool IsAskedFor(JobTask task) => TaskMeta.Standby.Read(task.Meta) || TaskMeta.VolumeStandby.Read(task.Meta) is not null;
 
-    /// <summary>Whether no database is meant to run on a volume now.</summary>
-    public static bool IsIdle(this RegionState region, HostVolume volume) =>
-        region.ServerOf(volume) is not { Job.Stop: not true } server || server.Job.TaskGroups.First(group => group.Name == server.Group).Count == 0;
+    public static bool IsAskedFor(Job job) => job.TaskGroups.Any(group => group.Tasks.Any(IsAskedFor));
+
+    public static bool WantsStandby(this RegionState region, HostVolume volume) => region.WantsCommits(volume) || region.LossesOf(volume).Any();
+
+    /// <summary>The files that the standby of a volume should copy, or null if it has none or follows a PostgreSQL.</summary>
+    public static MirroredFiles? WantedFiles(this RegionState region, HostVolume volume)
+    {
+        var volumes = region.WithCompanions(volume);
+        var losses = volumes.SelectMany(region.LossesOf).ToList();
+        if (losses.Count == 0 || volumes.Any(region.WantsCommits)) return null;
+        return new MirroredFiles(losses.Min(), [.. volumes.Select(member => member.Id).Order(StringComparer.Ordinal)]);
+    }
+
+    /// <summary>The volumes that share the record of a standby, in order.</summary>
+    public static IReadOnlyList<HostVolume> SharingStandby(this RegionState region, HostVolume volume) => volume.Data?.Standby is { Files: { } files } standby
+        ? [.. files.VolumeIds.Select(region.Operator.HostVolumes.GetValueOrDefault).OfType<HostVolume>().Where(other => other.Data?.Standby == standby)]
+        : [volume];
+
+    /// <summary>Whether the jobs ask for the standby that a volume has. One of another kind, or for other volumes, must end first.</summary>
+    public static bool FitsJobs(this RegionState region, HostVolume volume) => volume.Data!.Standby!.Files is { } files
+        ? files.VolumeIds == region.WantedFiles(volume)?.VolumeIds && region.SharingStandby(volume).Count == files.VolumeIds.Count
+        : region.WantsStandby(volume) && region.WantedFiles(volume) is null;
+
+    /// <summary>Whether nothing that has a standby, or could have one, is meant to run on a volume now.</summary>
+    public static bool IsIdle(this RegionState region, HostVolume volume)
+    {
+        // A service that has scaled to zero needs its files at the next request.
+        if (volume.Data?.Standby?.Files is not null) return region.UsersOf(volume).All(user => user.Job.Stop == true);
+        return region.ServerOf(volume) is not { Job.Stop: not true } server || server.Job.TaskGroups.First(group => group.Name == server.Group).Count == 0;
+    }
+
+    /// <summary>Whether a node reports that a driver of a volume's writers has failed.</summary>
+    public static bool LacksEngine(this RegionState region, Node? node, HostVolume volume) =>
+        node is not null && region.UsersOf(volume).Any(user => user.Job.Stop != true && FindFailedDriver(node, user.Group) is not null);
+
+    /// <summary>Whether the volume moves to its standby when its node takes no more work.</summary>
+    public static bool CanSwitch(this RegionState region, HostVolume volume, DateTimeOffset now) =>
+        volume.SyncedStandby() is not null && region.StandbyNodeOf(volume) is { AcceptsAllocations: true } && !region.IsIdle(volume)
+        && !region.LacksEngine(region.NodeOf(volume), volume)
+        && (volume.Last(VolumeOperationKind.Move) is not { Problem: not null } failed || BackupRules.RetryAt(failed) <= now);
+
+    /// <summary>
+    /// The instances without data that the jobs of a standby lack, because their engine is gone or a new leader has not heard from their node. The region
+    /// would otherwise wait minutes for the node, and for ever for the engine.
+    /// </summary>
+    public static IEnumerable<Allocation> FindStranded(RegionState region, HostVolume volume, DateTimeOffset now) =>
+        from job in region.UsersOf(volume).Select(user => user.Job).DistinctBy(job => job.Id)
+        where job.Type == JobTypes.Service
+        from allocation in region.AllocationsOfJob(new JobId(job.Namespace, job.Id))
+        where allocation is { Terminal: false, StopRequested: false }
+        let taskGroup = job.GroupNamed(allocation.TaskGroup)
+        where taskGroup is { Volumes.Count: 0, Disconnect: null, MaxClientDisconnect: null, EphemeralDisk: null or { Sticky: not true, Migrate: not true } }
+        let node = region.FindNode(allocation.NodeId)
+        where node is not null
+        let lacksEngine = now - FindFailedDriver(node, taskGroup)?.UpdateTime >= StandbyRules.EngineLostAfter
+        where node.Status == NodeStatus.Initializing || (lacksEngine && !PassesChecks(allocation, taskGroup))
+        select allocation;
+
+    /// <summary>Whether a job with a standby goes on without waiting for an allocation, because its node cannot end it.</summary>
+    internal static bool IsGivenUp(RegionState region, Node node, Allocation allocation) =>
+        region.FindJob(allocation.JobId)?.Job is { } job && IsAskedFor(job) && job.GroupNamed(allocation.TaskGroup) is { } group
+        && (node.Status == NodeStatus.Initializing || FindFailedDriver(node, group) is not null);
 
     public static Node? StandbyNodeOf(this RegionState region, HostVolume volume) =>
         NodeId.TryParse(volume.Data?.Standby?.Place?.NodeId, out var id) ? region.FindNode(id) : null;
@@ -37,7 +97,8 @@ public static class Standbys
     /// <param name="setup">Null if the database has not answered yet. Then any port may be its own.</param>
     public static string? Obstacle(TaskGroup group, JobTask task, DatabaseSetup? setup = null)
     {
-        if (PostgresTasks.WritesOf(group).All(write => write.Task.Name != task.Name)) return "Only a PostgreSQL with a volume can have a standby";
+        if (PostgresTasks.WritesOf(group).All(write => write.Task.Name != task.Name))
+            return "Only a PostgreSQL with a volume can have a standby that loses nothing. For other data, write the allowed loss instead, such as \"1m\"";
         if (group.Volumes.Values.DistinctBy(request => request.Source).Count() > 1) return "A standby follows only one volume, and this database has more";
         var ports = group.Networks.SelectMany(network => network.DynamicPorts.Concat(network.ReservedPorts));
         if (!ports.Any(port => setup is null || PostgresTasks.ListensOn(task, setup.Port, port.Value, port.To)))
@@ -46,10 +107,21 @@ public static class Standbys
         return version?.Major < 13 ? "A standby needs PostgreSQL 13 or later" : null;
     }
 
-    /// <summary>Why the database in a volume cannot have a standby; null: it can.</summary>
+    /// <summary>Why files cannot have a standby that loses no more than a time; null: they can.</summary>
+    public static string? Obstacle(TimeSpan maxLoss) =>
+        maxLoss < MirroredFiles.LeastLoss ? $"The allowed loss must be at least {GoDuration.Format(MirroredFiles.LeastLoss)}" : null;
+
+    /// <summary>Why a volume cannot have its standby; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume)
     {
-        if (region.ServerOf(volume) is not { } server) return null;
+        if (volume.Data?.Standby?.Files is { } files)
+        {
+            var registered = region.SharingStandby(volume).FirstOrDefault(member => member.HostPath.Length > 0);
+            if (registered is not null) return $"A registered directory such as {registered.HostPath} cannot have a standby";
+            return Obstacle(files.MaxLoss) ?? (region.NodeOf(volume) is { } home ? VolumeOperations.WhyMirrorsNoFiles(home) : null);
+        }
+
+        if (region.ServerOf(volume) is not { } server) return "It is used together with a PostgreSQL whose standby follows only one volume";
         if (volume.HostPath.Length > 0) return $"A registered directory such as {volume.HostPath} cannot have a standby";
         if (region.NodeOf(volume) is { } node && VolumeOperations.WhyKeepsNoDatabases(node) is { } tooOld) return tooOld;
         if (region.WithCompanions(volume) is [_, var other, ..]) return $"A standby follows only one volume, and {other.Name} is used together with it";
@@ -75,8 +147,9 @@ public static class Standbys
     {
         if (!node.Attributes.ContainsKey(NodeKeys.Standbys.Name)) return node;
         var id = node.Id.ToString();
-        var places = region.Operator.HostVolumes.Values.Where(volume => volume.Id != except)
-            .Select(volume => volume.Data?.Standby?.Place).OfType<StandbyPlace>().Where(place => place.NodeId == id).ToList();
+        var used = region.Operator.HostVolumes.GetValueOrDefault(except ?? "")?.Data?.Standby;
+        var places = region.Operator.HostVolumes.Values.Where(volume => volume.Data?.Standby?.Place?.NodeId == id && volume.Data.Standby != used)
+            .DistinctBy(volume => volume.Data!.Standby!.Files?.VolumeIds[0] ?? volume.Id).Select(volume => volume.Data!.Standby!.Place!).ToList();
         var cpu = node.Reserved.CpuMhz + places.Sum(place => place.CpuMhz);
         var memory = node.Reserved.MemoryMb + places.Sum(place => place.MemoryMb);
         return node with { Reserved = node.Reserved with { CpuMhz = cpu, MemoryMb = memory } };
@@ -96,4 +169,17 @@ public static class Standbys
             }
         }
     }
+
+    private static bool WantsCommits(this RegionState region, HostVolume volume) =>
+        region.ServerOf(volume) is { } server && TaskMeta.Standby.Read(server.Task.Meta);
+
+    private static IEnumerable<TimeSpan> LossesOf(this RegionState region, HostVolume volume) =>
+        region.UsersOf(volume).SelectMany(user => user.Group.Tasks).Select(task => TaskMeta.VolumeStandby.Read(task.Meta)).OfType<TimeSpan>();
+
+    // Containers can outlive their engine.
+    private static bool PassesChecks(Allocation allocation, TaskGroup group) => group.Services.Any(service => service.Checks.Count > 0)
+        && allocation.Services is { Count: > 0 } services && services.All(service => service.Ready);
+
+    private static DriverInfo? FindFailedDriver(Node node, TaskGroup group) =>
+        group.Tasks.Select(task => node.Drivers.GetValueOrDefault(task.Driver)).FirstOrDefault(driver => driver is { Healthy: false });
 }

@@ -67,7 +67,7 @@ public static class VolumeDuties
         if (node is null) return IsRecoveryDue(region, volume, now) ? VolumeOperationKind.Restore : null;
         if (node.Status != NodeStatus.Ready || volume.IsDisputed() || region.StatusOf(volume) != HostVolumes.Ready) return null;
         if (MustLeave(region, node, volume, now)) return VolumeOperationKind.Move;
-        if (!hasTarget) return null;
+        if (!hasTarget || NodeKeys.IsShuttingDown.Read(node.Attributes)) return null;
         return BackupRules.IsBackupDue(volume, now) ? VolumeOperationKind.Backup
             : BackupRules.IsVerificationDue(volume, now) ? VolumeOperationKind.Verify
             : null;
@@ -87,8 +87,7 @@ public static class VolumeDuties
         var failed = volume.Last(VolumeOperationKind.Move) is { Problem: not null } last ? last : null;
 
         // A node is closed before it reboots. With a standby, that costs only a restart.
-        if (volume.SyncedStandby() is not null && region.StandbyNodeOf(volume) is { AcceptsAllocations: true } && !region.IsIdle(volume))
-            return failed is null || BackupRules.RetryAt(failed) <= now;
+        if (region.CanSwitch(volume, now)) return true;
 
         // A move that fails after it has stopped the group leaves an empty node, and so ends the drain.
         var isDue = node.Drain is { } drain

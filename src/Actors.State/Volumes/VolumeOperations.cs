@@ -48,6 +48,7 @@ public static class VolumeOperations
             StartedAt = now,
             Generation = Math.Max(now.ToUnixTimeMilliseconds(), operation.Generation + 1),
             ExpectedPause = null,
+            CopyGeneration = operation.Kind == VolumeOperationKind.Move ? null : operation.CopyGeneration,
             IsStaged = false,
             Failures = operation.Failures + 1,
         },
@@ -60,6 +61,10 @@ public static class VolumeOperations
     public static string? WhyKeepsNoDatabases(Node node) => NodeKeys.KeepsDatabases.Read(node.Attributes)
         ? null
         : $"Node {node.Name} runs a release that has no standbys and no upgrades of databases. Upgrade it";
+
+    public static string? WhyMirrorsNoFiles(Node node) => NodeKeys.MirrorsFiles.Read(node.Attributes)
+        ? null
+        : $"Node {node.Name} runs a release or a system that has no standbys of files. Upgrade it";
 
     /// <summary>Why an operation cannot be carried out; null: it can.</summary>
     public static string? Obstacle(RegionState region, HostVolume volume, VolumeOperation operation)

@@ -8,6 +8,9 @@ namespace Actors.State.Volumes;
 /// <summary>What status, explanations and alerts say about a volume: sentences without a final full stop.</summary>
 public static class VolumeTexts
 {
+    /// <summary>A rented server may take many minutes to boot.</summary>
+    public static readonly TimeSpan LongestReboot = TimeSpan.FromMinutes(15);
+
     /// <summary>The volume in a command.</summary>
     public static string Argument(HostVolume volume) => ShellWord.InNamespace(volume.Namespace, volume.Name);
 
@@ -106,9 +109,13 @@ public static class VolumeTexts
         if (volume.Data?.Operation is { IsExclusive: true } or { Kind: VolumeOperationKind.Move } or { IsMachineOff: true }) return Progress(region, volume);
         if (volume.IsDisputed()) return VolumeCopies.DescribeDispute(region, volume);
         if (volume.Data?.Standby is { Phase: StandbyPhase.TakingOver }) return StandbyTexts.Describe(region, volume, now);
+        if (node is not null && IsRebooting(node, now))
+            return $"Node {name} was told to shut down or reboot, and has the data of volume {volume.Name}. That is planned, so wait for the node";
         if (node is not { Status: NodeStatus.Ready })
         {
             var status = node is null ? "was removed" : Absence(node);
+            if (region.StandbyNodeOf(volume) is { } follower)
+                return $"Node {name} {status}, and node {follower.Name} has the standby of volume {volume.Name}. {DescribeWait(region, volume, follower)}";
             return $"Node {name} {status}, and the data of volume {volume.Name} is on that node. A volume on another node would be empty. "
                 + Recovery(region, volume, node?.Status == NodeStatus.Initializing ? "Wait for the node" : "Start the node again", now);
         }
@@ -129,12 +136,24 @@ public static class VolumeTexts
         return $"Volume {volume.Name} is on node {name}, which {state}.{failure} {move} the node take work (pbm node {reopen} {node.Id.Short})";
     }
 
+    /// <summary>Whether a machine was shut down on purpose, so recently that it is expected back.</summary>
+    public static bool IsRebooting(Node node, DateTimeOffset? now) => NodeKeys.IsShuttingDown.Read(node.Attributes)
+        && (node.Status == NodeStatus.Ready || now is null || now - DateTimeOffset.FromUnixTimeSeconds(node.StatusUpdatedAt) < LongestReboot);
+
     public static string Absence(Node node) => node.Status switch
     {
+        _ when NodeKeys.IsShuttingDown.Read(node.Attributes) => "is off for a planned shutdown or reboot",
         NodeStatus.Down => "is down",
         NodeStatus.Disconnected => "is disconnected",
         _ => "has not been heard from",
     };
+
+    private static string DescribeWait(RegionState region, HostVolume volume, Node follower)
+    {
+        if (follower.Status != NodeStatus.Ready) return "Start one of the two nodes. A restore of the backup would lose later changes";
+        if (volume.SyncedStandby() is null) return "It is not in sync, so nothing takes over. Its files are offered here in a moment";
+        return region.IsIdle(volume) ? "It takes over when the job runs again" : "It takes over within a minute";
+    }
 
     private static string Recovery(RegionState region, HostVolume volume, string repair, DateTimeOffset? now)
     {

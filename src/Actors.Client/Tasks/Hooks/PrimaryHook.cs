@@ -1,3 +1,4 @@
+using Actors.Client.Volumes;
 using Actors.Client.Volumes.Databases;
 using Actors.Drivers;
 
@@ -12,6 +13,7 @@ internal sealed class PrimaryHook : DatabaseHook, ITaskHook
     private const string Reason = "The database has lost its standby and the servers, so another node may have taken over";
 
     private static readonly TimeSpan StopAfter = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan QuitTimeout = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
     public override string Name => "standby";
@@ -46,11 +48,14 @@ internal sealed class PrimaryHook : DatabaseHook, ITaskHook
 
     private static async Task GuardAsync(TaskStart start, IDriverTask task, Primary primary, CancellationToken stop)
     {
+        var fence = await TaskFence.FindAsync(task, start.Origin.Allocation.Id, stop).ConfigureAwait(false);
         while (primary.MissingFor < StopAfter) await Task.Delay(Interval, start.Client.Time, stop).ConfigureAwait(false);
         primary.Fence();
         start.Control.Restart(Reason);
 
-        // This is the immediate mode. If it fails, the restart still sends the task's own signal.
-        await task.SignalAsync("SIGQUIT", stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        // This is the immediate mode. Without its engine, the container may run on.
+        await task.SignalAsync("SIGQUIT", stop).WaitAsync(QuitTimeout, start.Client.Time, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await Task.Delay(QuitTimeout, start.Client.Time, stop).ConfigureAwait(false);
+        fence?.Kill();
     }
 }

@@ -69,7 +69,8 @@ internal sealed class SetupHook : DatabaseHook, ITaskHook
         }
 
         var wasPending = start.Origin.Allocation.TaskStates.TryGetValue(start.Origin.Task.Name, out var state) && PostgresTasks.IsSetupPending(state);
-        if (mayRestart || wasPending) start.Control.Tell(PostgresTasks.SetupRead, "The database accepts connections");
+        var isAwaited = mayRestart || wasPending || (start == _started && start.FindPrimary() is not null);
+        if (isAwaited) start.Control.Tell(PostgresTasks.SetupRead, "The database accepts connections");
 
         // The first segment lets the region make the backup which the archive continues. If this fails, it only comes later.
         if (start.FindSpool() is { Exists: true })

@@ -19,10 +19,10 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     /// <summary>From this size on, a second thread reads the second half of a file. That shortens the freeze, in which the tasks need no core.</summary>
     public const int LargeFileSize = 8 << 20;
 
-    private const int MaxDepth = 256;
+    public const int MaxDepth = 256;
 
     /// <summary>A file that changed so recently may change again without a new time stamp.</summary>
-    private static readonly TimeSpan ClockTick = TimeSpan.FromSeconds(2);
+    public static readonly TimeSpan ClockTick = TimeSpan.FromSeconds(2);
 
     /// <summary>There, a write through a memory map never changes a time stamp.</summary>
     private readonly bool _isInMemory = Directory.Exists(root) && new DriveInfo(root).DriveFormat is "tmpfs" or "udev" or "ramfs";
@@ -30,17 +30,24 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private readonly byte[] _block = new byte[BlockSize];
     private readonly byte[] _secondBlock = new byte[BlockSize];
     private readonly Lock _writing = new();
-    private readonly Entry _top = new();
 
     /// <summary>Where this pass has first met each file that has several names.</summary>
-    private readonly Dictionary<(long, long), (string Path, Entry Entry)> _firstNames = [];
+    private readonly Dictionary<(long, long), (string Path, CopiedEntry Entry)> _firstNames = [];
 
     private bool _isLast;
     private TimeSpan _flushing;
-    private long _pagedBytes;
 
     /// <summary>Files are compared in pages until they add up to this size, which takes 8 MiB of hashes. The rest is compared in blocks.</summary>
     public long MostPagedBytes { get; init; } = 8L << 30;
+
+    /// <summary>What the sink has. It is of no use after a pass that has failed.</summary>
+    public CopiedTree Known { get; init; } = new();
+
+    /// <summary>Each pass finishes the directories that it has changed, and further passes may follow the last one.</summary>
+    public bool IsContinuous { get; init; }
+
+    /// <summary>Counts the differences that the passes have found. If a pass finds none, the sink has the state of its beginning.</summary>
+    public long Changes { get; private set; }
 
     public static bool IsTooDeep(string directory) => directory.AsSpan().Count('/') > MaxDepth;
 
@@ -52,7 +59,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         _flushing = TimeSpan.Zero;
         _firstNames.Clear();
         using var top = Open(root, root) ?? throw new IOException($"The directory {root} does not exist");
-        CopyDirectory(top, "", _top);
+        CopyDirectory(top, "", Known.Top);
         return Stopwatch.GetElapsedTime(began) - _flushing;
     }
 
@@ -63,16 +70,17 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         _isLast = true;
         Pass();
         using var top = Open(root, root) ?? throw Changed(root);
-        Compare(top, "", _top);
+        Compare(top, "", Known.Top);
     }
 
-    private void CopyDirectory(HeldDirectory directory, string path, Entry known)
+    private void CopyDirectory(HeldDirectory directory, string path, CopiedEntry known)
     {
         if (IsTooDeep(path)) throw new IOException($"The volume has directories that are nested more than {MaxDepth} deep");
-        known.Inode = Inodes.Read(directory.At(".")) ?? throw Changed(path);
+        var changesBefore = Changes;
+        Remember(known, Inodes.Read(directory.At(".")) ?? throw Changed(path));
         if (known.Children is null) sink.Create(path, known.Inode, "");
         var before = known.Children ?? [];
-        known.Children = [];
+        known.Children = new(before.Count);
         foreach (var name in FileTrees.List(directory))
         {
             cancellationToken.ThrowIfCancellationRequested();
@@ -81,19 +89,19 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
             before.Remove(name, out var child);
             if (inode.Type == Inode.File && _firstNames.TryGetValue(inode.Identity, out var first))
             {
-                if (child?.LinkedTo != first.Entry) sink.Link(childPath, first.Path);
-                known.Children[name] = new Entry { Inode = inode, LinkedTo = first.Entry };
+                if (child?.LinkedTo != first.Entry) Link(childPath, first.Path);
+                known.Children[name] = new CopiedEntry { Inode = inode, LinkedTo = first.Entry };
                 continue;
             }
 
             // A write to a name that was a link would change the other names too.
             if (child is not null && (child.Inode.Type != inode.Type || child.LinkedTo is not null))
             {
-                sink.Remove(childPath);
+                Remove(childPath);
                 child = null;
             }
 
-            child ??= new Entry();
+            child ??= new CopiedEntry();
             if (TryCopy(directory, name, childPath, inode, child))
             {
                 known.Children[name] = child;
@@ -102,14 +110,32 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
             }
 
             if (_isLast) throw new IOException($"Cannot read {FileNames.Display(childPath)}");
-            sink.Remove(childPath);
+            Remove(childPath);
         }
 
-        foreach (var name in before.Keys) sink.Remove(Path.Join(path, name));
-        if (_isLast) sink.Finish(path, known.Inode, Inodes.ReadAttributes(directory.At(".")));
+        foreach (var name in before.Keys) Remove(Path.Join(path, name));
+        if (IsContinuous ? Changes > changesBefore : _isLast) sink.Finish(path, known.Inode, Inodes.ReadAttributes(directory.At(".")));
     }
 
-    private bool TryCopy(HeldDirectory parent, string name, string path, Inode inode, Entry known)
+    private void Remember(CopiedEntry known, Inode inode)
+    {
+        if (known.Inode != inode) Changes++;
+        known.Inode = inode;
+    }
+
+    private void Link(string path, string existing)
+    {
+        Changes++;
+        sink.Link(path, existing);
+    }
+
+    private void Remove(string path)
+    {
+        Changes++;
+        sink.Remove(path);
+    }
+
+    private bool TryCopy(HeldDirectory parent, string name, string path, Inode inode, CopiedEntry known)
     {
         var source = parent.At(name);
         if (inode.Type == Inode.Directory)
@@ -120,8 +146,8 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         }
 
         if (known.IsSettled && known.Inode == inode) return true;
-        known.IsSettled = !_isInMemory && DateTimeOffset.UnixEpoch.AddTicks(inode.Changed / 100) < time.GetUtcNow() - ClockTick;
-        known.Inode = inode;
+        known.IsSettled = !_isLast && !_isInMemory && DateTimeOffset.UnixEpoch.AddTicks(inode.Changed / 100) < time.GetUtcNow() - ClockTick;
+        Remember(known, inode);
         if (inode.Type == Inode.Link)
         {
             if (FileTrees.ReadLink(source) is not { } target) return false;
@@ -138,21 +164,21 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         return true;
     }
 
-    private void CopyFile(SafeFileHandle file, string path, Entry known)
+    private void CopyFile(SafeFileHandle file, string path, CopiedEntry known)
     {
         // Otherwise a write through a memory map to a page that is already dirty would change no time stamp.
         var began = Stopwatch.GetTimestamp();
-        if (!_isLast && known.IsSettled) Inodes.Flush(file, path);
+        if (known.IsSettled) Inodes.Flush(file, path);
         _flushing += Stopwatch.GetElapsedTime(began);
 
         var size = known.Inode.Size;
         sink.Create(path, known.Inode, "");
         if (known.Hashes is null && sink.TryClone(file)) return;
 
-        if (known.Hashes is null && _pagedBytes + size <= MostPagedBytes)
+        if (known.Hashes is null && Known.PagedBytes + size <= MostPagedBytes)
         {
             known.BytesPerHash = PageSize;
-            _pagedBytes += size;
+            Known.PagedBytes += size;
         }
 
         var hashes = known.Hashes ?? [];
@@ -170,7 +196,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         }
     }
 
-    private void CopyRange(SafeFileHandle file, Entry known, long start, long end, byte[] buffer)
+    private void CopyRange(SafeFileHandle file, CopiedEntry known, long start, long end, byte[] buffer)
     {
         var nextData = start;
         for (var offset = start; offset < end; offset += BlockSize)
@@ -187,7 +213,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     }
 
     /// <summary>Writes each run of changed pages at once.</summary>
-    private void WriteChanges(long offset, ReadOnlySpan<byte> block, Entry known)
+    private void WriteChanges(long offset, ReadOnlySpan<byte> block, CopiedEntry known)
     {
         var runStart = 0;
         for (var at = 0; at < block.Length; at += known.BytesPerHash)
@@ -210,10 +236,14 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     private void Write(long offset, ReadOnlySpan<byte> pages)
     {
-        lock (_writing) sink.Write(offset, pages);
+        lock (_writing)
+        {
+            Changes++;
+            sink.Write(offset, pages);
+        }
     }
 
-    private static void Compare(HeldDirectory directory, string path, Entry known)
+    private static void Compare(HeldDirectory directory, string path, CopiedEntry known)
     {
         if (Inodes.Read(directory.At(".")) != known.Inode) throw Changed(path + "/");
         foreach (var (name, child) in known.Children!)
@@ -234,26 +264,4 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     private static IOException Changed(string path) =>
         new($"The file {FileNames.Display(path)} changed during the last pass. A task has just started, or a program of the machine writes to the volume");
-
-    /// <summary>What the sink has of a file, link or directory.</summary>
-    private sealed class Entry
-    {
-        public Inode Inode { get; set; }
-
-        /// <summary>Every later change shows in its inode.</summary>
-        public bool IsSettled { get; set; }
-
-        public int BytesPerHash { get; set; } = BlockSize;
-
-        public UInt128[]? Hashes { get; set; }
-
-        /// <summary>The file of which this is a further name, or null.</summary>
-        public Entry? LinkedTo { get; init; }
-
-        public Dictionary<string, Entry>? Children { get; set; }
-
-        /// <summary>Whether the sink has other bytes than zeros in a block.</summary>
-        public bool HasData(long offset, int length) =>
-            Hashes.AsSpan((int)(offset / BytesPerHash), (length + BytesPerHash - 1) / BytesPerHash).ContainsAnyExcept(UInt128.Zero);
-    }
 }

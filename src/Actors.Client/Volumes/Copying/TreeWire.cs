@@ -4,9 +4,13 @@ using Microsoft.Win32.SafeHandles;
 namespace Actors.Client.Volumes.Copying;
 
 /// <summary>The changes of a tree as bytes, on their way to another node.</summary>
-internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
+/// <param name="disk">The directory in which the bytes are stored, or null. They do not take the reserve of its disk.</param>
+internal sealed class TreeWire(BinaryWriter writer, string? disk = null) : ITreeSink
 {
     private const int MaxAttributes = 256;
+    private const long CheckSpaceEvery = 8 << 20;
+
+    private long _unchecked;
 
     private enum Step : byte
     {
@@ -83,6 +87,13 @@ internal sealed class TreeWire(BinaryWriter writer) : ITreeSink
 
     public void Write(long offset, ReadOnlySpan<byte> block)
     {
+        _unchecked += block.Length;
+        if (disk is not null && _unchecked >= CheckSpaceEvery)
+        {
+            DiskReserve.Demand(disk, CheckSpaceEvery);
+            _unchecked = 0;
+        }
+
         writer.Write((byte)Step.Write);
         writer.Write(offset);
         WriteBytes(block);

@@ -14,6 +14,9 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
     private long _unchecked = CheckSpaceEvery;
     private bool _hasClones;
 
+    /// <summary>The caller has checked the room, and cannot stop halfway.</summary>
+    public bool MayUseReserve { get; init; }
+
     private SafeFileHandle Current => _file ?? throw new InvalidDataException("A block belongs to no file");
 
     public void Create(string path, Inode inode, string target)
@@ -116,7 +119,7 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
     private void Count(int bytes)
     {
         _unchecked += bytes;
-        if (_unchecked < CheckSpaceEvery) return;
+        if (MayUseReserve || _unchecked < CheckSpaceEvery) return;
         DiskReserve.Demand(Path.GetDirectoryName(root)!, CheckSpaceEvery);
         _unchecked = 0;
     }

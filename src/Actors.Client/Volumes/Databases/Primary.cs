@@ -98,6 +98,7 @@ internal sealed class Primary(PrimarySettings settings, TimeProvider time)
                 IsCaughtUp = sight?.IsCaughtUp == true,
                 IsConfirmed = sight?.IsConfirmed == true,
                 MissingFor = MissingFor,
+                IsSilent = !isFresh,
                 Problem = isFresh ? _sight?.Problem : _failure,
             };
         }

@@ -60,7 +60,7 @@ internal sealed partial class PrimarySettings(string folder)
     // The user of the image is not known. Other users of the machine do not get through the parent.
     private void Write(string file, string text)
     {
-        if (!Directory.Exists(folder))
+        if (!File.Exists(Path.Combine(folder, ModeFile)))
         {
             var parent = Path.GetDirectoryName(folder)!;
             PrivateFiles.CreateDirectory(parent);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using Actors.Client.Images;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
+using Actors.Client.Volumes.Mirrors;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
@@ -12,7 +13,7 @@ using Actors.Machine;
 namespace Actors.Client.Volumes.Databases;
 
 /// <summary>Answers the <see cref="VolumeMethods"/> for standbys and their primaries.</summary>
-internal sealed class StandbyService(ClientContext context, TaskImages images)
+internal sealed class StandbyService(ClientContext context, TaskImages images, MirrorService mirrors)
 {
     private static readonly TimeSpan RestartAfter = TimeSpan.FromSeconds(2);
 
@@ -22,10 +23,10 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
     private readonly ConcurrentDictionary<string, Follower> _followers = new();
 
-    public async Task LeadAsync(HostVolume volume, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
+    public async Task LeadAsync(IReadOnlyList<HostVolume> volumes, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
     {
         if (!order.Password.All(char.IsAsciiHexDigit)) throw new StreamException(400, "Password: expected hexadecimal digits");
-        var report = await Task.Run(() => Lead(volume, order), cancellationToken).ConfigureAwait(false);
+        var report = await Task.Run(() => Lead(volumes, order), cancellationToken).ConfigureAwait(false);
         await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.PrimaryReport), cancellationToken).ConfigureAwait(false);
     }
 
@@ -37,9 +38,9 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
             throw new StreamException(409, $"Volume {volume.Name} has files or unlogged tables that its standby lacks");
     });
 
-    public async Task FollowAsync(HostVolume volume, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
+    public async Task FollowAsync(IReadOnlyList<HostVolume> volumes, StandbyOrder order, AnswerWriter write, CancellationToken cancellationToken)
     {
-        var report = await InTurnAsync(volume, follower => FollowAsync(follower, volume, order), cancellationToken).ConfigureAwait(false);
+        var report = await InTurnAsync(volumes[0], follower => FollowAsync(follower, volumes, order), cancellationToken).ConfigureAwait(false);
         await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.FollowerReport), cancellationToken).ConfigureAwait(false);
     }
 
@@ -52,10 +53,15 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         if (keepsFiles && !isCopy) throw new StreamException(404, $"This node has no whole standby of volume {volume.Name}");
     }
 
-    private PrimaryReport Lead(HostVolume volume, StandbyOrder order)
+    private PrimaryReport Lead(IReadOnlyList<HostVolume> volumes, StandbyOrder order)
     {
+        if (volumes.FirstOrDefault(member => !Directory.Exists(context.Volumes.CurrentPathOf(member))) is { } missing)
+            throw new StreamException(409, $"The directory of volume {missing.Name} is missing");
+        if (order.CanSwitch) context.Volumes.SwitchOfferedAt = context.Time.GetTimestamp();
+        if (order.Standby.Files is not null) return mirrors.Lead(volumes, order);
+
+        var volume = volumes[0];
         var path = context.Volumes.CurrentPathOf(volume);
-        if (!Directory.Exists(path)) throw new StreamException(409, $"The directory of volume {volume.Name} is missing");
         var report = _directories.PrimaryOf(volume.Id, volume.Generation).Obey(order);
         if (order.Output is { } output) new VolumeTasks(context).KeepStandbyOutput(volume, output);
         if (report.Layout is not { } layout || ServerSetup.Read(path) is not { } setup) return report;
@@ -77,8 +83,9 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         }
     }
 
-    private async Task<FollowerReport> FollowAsync(Follower follower, HostVolume volume, StandbyOrder order)
+    private async Task<FollowerReport> FollowAsync(Follower follower, IReadOnlyList<HostVolume> volumes, StandbyOrder order)
     {
+        var volume = volumes[0];
         var standby = order.Standby;
         var generation = standby.Place?.Generation ?? throw new StreamException(400, "Order: expected the place of the standby");
 
@@ -88,7 +95,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
 
         var files = _directories.StandbyOf(volume.Id, generation);
         var known = files.Epoch;
-        if (standby.Epoch > known) files.Epoch = standby.Epoch;
+        foreach (var member in standby.Epoch > known ? volumes.Reverse() : []) _directories.StandbyOf(member.Id, generation).Epoch = standby.Epoch;
         if (known == 0)
         {
             follower.FailedCopies = 0;
@@ -96,6 +103,7 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
             context.Volumes.Survey();
         }
 
+        if (standby.Files is not null) return mirrors.Follow(volumes, order, files.Epoch);
         if (standby.Epoch >= known) await ObeyAsync(follower, volume, order, files).ConfigureAwait(false);
         var server = follower.Server?.Generation == generation ? follower.Server : null;
         return new FollowerReport(files.Epoch)
@@ -160,8 +168,12 @@ internal sealed class StandbyService(ClientContext context, TaskImages images)
         }
 
         var files = _directories.StandbyOf(volume.Id, volume.Generation);
-        if (keepsFiles && files.IsWhole && Directory.Exists(files.Content)) _directories.AddCopy(volume, files.Content, files.Promote(archived));
-        VolumeDirectories.Remove(files.Folder);
+        await mirrors.EndAsync(volume.Generation, keepsFiles, () =>
+        {
+            if (keepsFiles && files.IsWhole && Directory.Exists(files.Content))
+                _directories.AddCopy(volume, files.Content, MirrorReceiver.FindTime(files) ?? files.Promote(archived));
+            VolumeDirectories.Remove(files.Folder);
+        }).ConfigureAwait(false);
         context.Volumes.Survey();
         return context.Volumes.Copies.Any(copy => copy.VolumeId == volume.Id && copy.Generation == volume.Generation);
     }

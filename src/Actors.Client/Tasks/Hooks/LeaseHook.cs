@@ -1,0 +1,77 @@
+using Actors.Client.Volumes;
+using Actors.Client.Volumes.Mirrors;
+using Actors.Contracts.Jobs;
+using Actors.Drivers;
+
+namespace Actors.Client.Tasks.Hooks;
+
+/// <summary>Lets a task run on volumes with a standby of files only while their <see cref="WriterLease"/> lasts.</summary>
+internal sealed class LeaseHook : ITaskHook
+{
+    private const string Reason = "The standby of its volume may take over, so the task waits until the servers confirm that this node has the volume";
+
+    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
+
+    private CancellationTokenSource? _running;
+
+    public string Name => "lease";
+
+    public async Task PrestartAsync(TaskStart start, CancellationToken cancellationToken)
+    {
+        var leases = LeasesOf(start);
+        if (leases.Exists(lease => lease.HasLapsed)) start.Control.Tell("Waiting for Volume", Reason);
+        while (leases.Exists(lease => lease.HasLapsed)) await Task.Delay(Interval, start.Client.Time, cancellationToken).ConfigureAwait(false);
+    }
+
+    public Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
+    {
+        foreach (var lease in LeasesOf(start))
+        {
+            var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
+            start.StartLoop(() => GuardAsync(start, task, lease, stop), "guard the lease", stop);
+        }
+
+        return Task.CompletedTask;
+    }
+
+    public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken) => DisposeAsync().AsTask();
+
+    public ValueTask DisposeAsync()
+    {
+        using var running = Interlocked.Exchange(ref _running, null);
+        running?.Cancel();
+        return ValueTask.CompletedTask;
+    }
+
+    private static List<WriterLease> LeasesOf(TaskStart start) =>
+    [
+        .. from name in start.Origin.Group.VolumesWrittenBy(start.Origin.Allocation.NameIndex)
+           let volume = start.Client.Volumes.Shown.GetValueOrDefault(name)
+           where volume is { Id: not null }
+           select start.Client.Volumes.Directories.LeaseOf(volume.Id!, volume.Generation),
+    ];
+
+    private static async Task GuardAsync(TaskStart start, IDriverTask task, WriterLease lease, CancellationToken stop)
+    {
+        await lease.Bound.WaitAsync(stop).ConfigureAwait(false);
+        TaskFence? fence = null;
+        try
+        {
+            for (; !lease.HasLapsed; await Task.Delay(Interval, start.Client.Time, stop).ConfigureAwait(false))
+                fence ??= await StartGuardAsync().ConfigureAwait(false);
+            start.Control.Restart(Reason);
+            (fence ?? await StartGuardAsync().ConfigureAwait(false))?.Kill();
+        }
+        finally
+        {
+            lease.Guarded.TryRemove(task, out _);
+        }
+
+        async Task<TaskFence?> StartGuardAsync()
+        {
+            if (await TaskFence.FindAsync(task, start.Origin.Allocation.Id, stop).ConfigureAwait(false) is not { } found) return null;
+            found.Guard(lease.FilePath);
+            return lease.Guarded[task] = found;
+        }
+    }
+}

@@ -1,0 +1,45 @@
+using System.Diagnostics;
+using Actors.Contracts;
+using Actors.Drivers;
+
+namespace Actors.Client.Volumes;
+
+/// <summary>Ends the processes of a task through its cgroup, so that neither its engine nor the agent need to work.</summary>
+internal sealed class TaskFence(string group)
+{
+    private const string KillScript = """kill -9 $(find "$1" -name cgroup.procs -exec cat {} +)""";
+
+    // It ends with the task. The lock keeps a restarted agent from adding a second one.
+    private const string GuardScript = $"""
+        exec 3<"$1"
+        flock -n 3 || [ $? != 1 ] || exit
+        while [ "$1" -ef /proc/$$/fd/3 ]; do
+          IFS=. read -r now _ </proc/uptime
+          if read -r until _ <"$2" && [ "$until" != {Mirrors.WriterLease.Unbound} ] && [ "$now" -gt "$until" ]; then {KillScript}; fi
+          sleep 1
+        done
+        """;
+
+    /// <returns>Null: the task has no cgroup of its own, or its driver does not answer.</returns>
+    public static async Task<TaskFence?> FindAsync(IDriverTask task, AllocationId allocation, CancellationToken cancellationToken)
+    {
+        try
+        {
+            var found = await task.InspectAsync(cancellationToken).ConfigureAwait(false);
+            var control = Freezer.ControlOf(found.Pid, allocation.ToString(), found.Attributes.GetValueOrDefault("container_id"));
+            return control is null ? null : new TaskFence(Path.GetDirectoryName(control)!);
+        }
+        catch (Exception e) when (e is DriverException or IOException)
+        {
+            return null;
+        }
+    }
+
+    public void Kill() => Start(KillScript, "");
+
+    /// <summary>Starts a process that outlives the agent, and kills the task when the machine's uptime passes the first word of a file.</summary>
+    public void Guard(string lease) => Start(GuardScript, lease);
+
+    private void Start(string script, string argument) =>
+        Process.Start("setsid", ["-f", "sh", "-c", $"cd /; exec </dev/null >/dev/null 2>&1\n{script}", "actors-fence", group, argument]).Dispose();
+}

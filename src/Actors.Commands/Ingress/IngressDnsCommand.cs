@@ -1,0 +1,66 @@
+using Actors.Commands.Access;
+using Actors.Commands.CommandLine;
+using Actors.Commands.Http;
+using Actors.Commands.Terminal;
+
+namespace Actors.Commands.Ingress;
+
+/// <summary><c>pbm ingress dns</c>.</summary>
+internal static class IngressDnsCommand
+{
+    private static readonly Flag[] Settings =
+    [
+        Flag.Text("provider", "cloudflare|hetzner|command", "Provider of the zone. For command, set server.dns.command."),
+        Flag.Text("token-file", "path", "File with the provider's API token; - for standard input."),
+        Flag.Duration("ttl", "Time for which resolvers keep a record. Default: 60s."),
+        Flag.Switch("certificates-only", "Only validate certificates, and leave the addresses as they are."),
+        Flag.Switch("confirm", "Let a recovered region change the records."),
+    ];
+
+    public static Command Make() => new(
+        "ingress dns",
+        "[host...]",
+        "Keep the DNS records of hosts on working nodes, and order wildcard certificates. The hosts replace those that were named before. "
+            + "Without arguments, show the records.\n\n  pbm ingress dns -provider cloudflare -token-file token.txt example.com '*.example.com'",
+        [.. Settings, Flag.Switch("remove", "Forget the provider. The records stay."), Confirmation.Yes, Output.Json, Output.Template],
+        0,
+        int.MaxValue,
+        RunAsync);
+
+    private static async Task<int> RunAsync(Invocation invocation)
+    {
+        var isChange = invocation.Arguments.Count > 0 || Settings.Any(flag => invocation.Flags.Has(flag.Name));
+        var removes = invocation.Flags.IsOn("remove");
+        if (isChange && removes) throw new UsageException("-remove forgets all hosts. To remove one, name the others without -remove");
+        using var api = new ApiClient(invocation);
+        if (isChange) return await ChangeAsync(invocation, api);
+        if (!removes) return await ShowAsync(invocation, api);
+        await api.Ingress.RemoveDnsAsync(invocation.Cancellation);
+        Output.Say(invocation.Cli, "The records stay as they are now, and wildcard certificates are no longer renewed.");
+        return 0;
+    }
+
+    private static async Task<int> ShowAsync(Invocation invocation, ApiClient api)
+    {
+        var dns = await api.Ingress.GetDnsAsync(invocation.Cancellation);
+        if (!Output.TryRaw(invocation, dns)) Output.Say(invocation.Cli, string.Join('\n', dns.Text.Append(dns.Problem)).TrimEnd());
+        return dns.Problem.Length > 0 ? 1 : 0;
+    }
+
+    private static async Task<int> ChangeAsync(Invocation invocation, ApiClient api)
+    {
+        var flags = invocation.Flags;
+        var change = new DnsChange(
+            flags.Text("provider"),
+            flags.Text("token-file") is { } file ? await AclFiles.ReadAsync(invocation, file) : null,
+            invocation.Arguments.Count > 0 ? invocation.Arguments : null,
+            flags.Text("ttl"),
+            flags.Has("certificates-only") ? flags.IsOn("certificates-only") : null);
+        var plan = await api.Ingress.SetDnsAsync(change, isDryRun: true, invocation.Cancellation);
+        if (!flags.IsOn(Output.Json.Name)) Output.Say(invocation.Cli, "Plan     " + string.Join("\n         ", plan.Text));
+        if (!Confirmation.Ask(invocation)) return 0;
+        var stored = await api.Ingress.SetDnsAsync(change, isDryRun: false, invocation.Cancellation);
+        if (!Output.TryRaw(invocation, stored)) Output.Say(invocation.Cli, "The region keeps these records now. To see them: pbm ingress dns");
+        return 0;
+    }
+}

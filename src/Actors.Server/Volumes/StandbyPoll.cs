@@ -1,0 +1,118 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using Actors.Contracts;
+using Actors.Contracts.Allocations;
+using Actors.Contracts.Databases;
+using Actors.Contracts.Link;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
+using Actors.Server.Link;
+using Actors.State;
+using Actors.State.Jobs;
+using Actors.State.Volumes;
+
+namespace Actors.Server.Volumes;
+
+/// <summary>Gives the nodes of a primary and of its standby the stored orders, and makes <see cref="StandbyFacts"/> of their answers.</summary>
+internal sealed class StandbyPoll(VolumeServices services, CancellationToken cancellationToken)
+{
+    private static readonly TimeSpan AnswerWithin = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan LongestEngineRestart = TimeSpan.FromMinutes(1);
+
+    private readonly IRegion _region = services.Region;
+    private readonly TimeProvider _time = services.Time;
+    private long _primaryHeard = services.Time.GetTimestamp();
+    private long _followerHeard = services.Time.GetTimestamp();
+    private long _engineSeen = services.Time.GetTimestamp();
+    private long _followerEngineSeen = services.Time.GetTimestamp();
+    private DatabaseLayout? _layout;
+    private StandbyFacts _last = new();
+
+    public async Task<StandbyFacts> AskAsync(RegionState state, IReadOnlyList<HostVolume> volumes, Standby standby)
+    {
+        var volume = volumes[0];
+        var (primary, follower) = await AskBothAsync(state, volumes, standby).ConfigureAwait(false);
+        var home = state.NodeOf(volume);
+        var other = state.StandbyNodeOf(volume);
+        var followerLacksEngine = state.LacksEngine(other, volume);
+        var isEngineLost = state.LacksEngine(home, volume) && !followerLacksEngine;
+        if (primary is not null) _primaryHeard = _time.GetTimestamp();
+        if (follower is not null || standby.Place is null) _followerHeard = _time.GetTimestamp();
+        if (!isEngineLost) _engineSeen = _time.GetTimestamp();
+        if (!followerLacksEngine) _followerEngineSeen = _time.GetTimestamp();
+        _layout = primary?.Layout ?? _layout;
+        var needsProbe = primary is null && standby.Files is not null && home is not null;
+        return _last = new StandbyFacts
+        {
+            IsWanted = state.FitsJobs(volume),
+            IsIdle = state.IsIdle(volume),
+            Obstacle = Standbys.Obstacle(state, volume),
+            Primary = primary,
+            IsMachineUp = needsProbe && await MachineProbe.IsUpAsync(home!, cancellationToken).ConfigureAwait(false),
+            PrimarySilence = _time.GetElapsedTime(_primaryHeard),
+            IsPrimaryDown = home is null or { Status: NodeStatus.Down or NodeStatus.Disconnected },
+            EngineLostFor = isEngineLost ? _time.GetElapsedTime(_engineSeen) : null,
+            Follower = follower,
+            FollowerSilence = _time.GetElapsedTime(_followerHeard),
+            IsFollowerLeaving = other is null or { Status: NodeStatus.Ready, Eligibility: NodeEligibility.Ineligible }
+                || _time.GetElapsedTime(_followerEngineSeen) > LongestEngineRestart,
+        };
+    }
+
+    private async Task<(PrimaryReport?, FollowerReport?)> AskBothAsync(RegionState state, IReadOnlyList<HostVolume> volumes, Standby standby)
+    {
+        var volume = volumes[0];
+        var password = Convert.ToHexStringLower(services.Keyring.Derive($"standby {volume.Id} {standby.Place?.Generation}"));
+        var order = new StandbyOrder(standby, password) { IsIdle = state.IsIdle(volume) };
+        var forPrimary = order with
+        {
+            Output = _last.Follower?.Output,
+            Stamp = _last.Follower?.GrantedStamp,
+            CanSwitch = state.CanSwitch(volume, _time.GetUtcNow()),
+            MustYield = StandbyRules.MustYield(standby, _last),
+        };
+        var forFollower = order with { Source = SourceOf(state, volume), Stamp = _last.Primary?.Stamp };
+        var leading = TryAskAsync(volume.NodeId, VolumeMethods.LeadStandby, volumes, forPrimary, StreamJson.Default.PrimaryReport);
+        var (follower, failure) = standby is { Place: { } place, Phase: not StandbyPhase.TakingOver }
+            ? await TryAskAsync(place.NodeId, VolumeMethods.FollowPrimary, volumes, forFollower, StreamJson.Default.FollowerReport).ConfigureAwait(false)
+            : default;
+        var (primary, refusal) = await leading.ConfigureAwait(false);
+
+        // A node of an earlier release has no commits that wait. One that refuses for another reason lacks the files, and counts as lost.
+        if (refusal is { Status: 400 }) primary = new PrimaryReport(standby.Epoch);
+        if (failure is not null) follower = new FollowerReport(standby.Epoch) { Problem = failure.Message.TrimEnd('.') };
+        return (primary, follower);
+    }
+
+    // The standby runs the image of the allocation, which is not the job's while a deployment waits.
+    private StandbySource? SourceOf(RegionState state, HostVolume volume) => _layout is null ? null : (
+        from claim in state.ClaimsOf(volume)
+        where claim is { ServerTerminal: false, ClientStatus: AllocationClientStatus.Running }
+        let job = state.FindJobVersion(claim.JobId, claim.JobVersion)!
+        from write in PostgresTasks.WritesOf(job.GroupNamed(claim.TaskGroup)!)
+        where write.Request.Source == volume.Name
+        from port in claim.Resources.Ports
+        where PostgresTasks.ListensOn(write.Task, _layout.Port, port.Value, port.To)
+        select new StandbySource(_region.DescribeTask(job, claim.TaskGroup, write.Task), port.HostIp, port.Value, _layout)).FirstOrDefault();
+
+    /// <returns>The report, or why the node refused; neither if it did not answer.</returns>
+    private async Task<(T? Report, ClientCallException? Refusal)> TryAskAsync<T>(
+        string node, string method, IReadOnlyList<HostVolume> volumes, StandbyOrder order, JsonTypeInfo<T> type)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
+        deadline.CancelAfter(AnswerWithin);
+        try
+        {
+            var answer = await _region.AskAsync(NodeId.Parse(node), method, new VolumeWork(volumes) { Order = order }, deadline.Token).ConfigureAwait(false);
+            return (JsonSerializer.Deserialize(answer, type), null);
+        }
+        catch (ClientCallException e) when (e.Status <= 500)
+        {
+            return (default, e);
+        }
+        catch (Exception e) when (VolumeCalls.IsSilence(e) && !cancellationToken.IsCancellationRequested)
+        {
+            return default;
+        }
+    }
+}
