@@ -131,27 +131,6 @@ public sealed class TreeCopyTests : TestTrees
         Assert.Throws<InvalidDataException>(() => writer.Link(path, existing));
     }
 
-    private void Change(Random random)
-    {
-        var path = $"{Source}/.{random.Next(4)}";
-        if (Inodes.Read(path)?.Type == Inode.Directory && random.Next(4) > 0) path += $"/{random.Next(3)}";
-        var (type, kind) = (Inodes.Read(path)?.Type, random.Next(15));
-        if (type == Inode.Directory) Directory.Delete(path, recursive: true);
-        else if (type == Inode.Link || kind is < 3 or > 11) File.Delete(path);
-        if (kind == 1) Directory.CreateDirectory(path);
-        if (kind == 2) File.CreateSymbolicLink(path, Folder);
-        var other = $"{Source}/.{random.Next(4)}";
-        if (kind > 11 && Inodes.Read(other)?.Type == Inode.File) FileTrees.CreateHardLink(path, other);
-        if (kind is < 3 or > 11) return;
-
-        using var file = File.OpenHandle(path, FileMode.OpenOrCreate, FileAccess.Write);
-        var data = new byte[random.Next(2 * TreeCopy.BlockSize)];
-        if (kind > 7) random.NextBytes(data);
-        if (kind < 6) RandomAccess.SetLength(file, random.Next(4 * TreeCopy.BlockSize));
-        else RandomAccess.Write(file, data, random.Next(3 * TreeCopy.BlockSize));
-        File.SetUnixFileMode(file, (UnixFileMode)(0x180 + random.Next(64)));
-    }
-
     private sealed class MeddlingWriter(Action meddle) : BinaryWriter(Stream.Null)
     {
         public override void Write(byte value) => meddle();

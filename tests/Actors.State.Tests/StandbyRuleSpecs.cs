@@ -40,6 +40,31 @@ public sealed class StandbyRuleSpecs
         Assert.Null(Next(Behind, Lost with { IsPrimaryDown = true })!.Place);
     }
 
+    [Theory]
+    [InlineData(null, StandbyPhase.InSync)]
+    [InlineData(9, StandbyPhase.InSync)]
+    [InlineData(10, StandbyPhase.TakingOver)]
+    public void A_database_that_has_stopped_with_its_engine_leaves_a_standby_that_takes_over(int? engineLost, StandbyPhase expected)
+    {
+        var silent = new PrimaryReport(Epoch) { IsSilent = true, Problem = "The node cannot ask the database", MissingFor = TimeSpan.MaxValue };
+
+        Assert.Equal(expected, Next(InSync, Lost with { Primary = silent, EngineLostFor = engineLost * Seconds(1) })!.Phase);
+    }
+
+    [Theory]
+    [InlineData(60, 28, false, StandbyPhase.InSync)]
+    [InlineData(5, 29, false, StandbyPhase.TakingOver)]
+    [InlineData(59, 59, true, StandbyPhase.InSync)]
+    [InlineData(60, 60, true, StandbyPhase.TakingOver)]
+    public void Files_take_over_after_their_lease_and_wait_longer_for_an_agent_that_restarts(int silence, int lost, bool isMachineUp, StandbyPhase expected)
+    {
+        var facts = Lost with { IsPrimaryDown = true, IsMachineUp = isMachineUp, PrimarySilence = Seconds(silence) };
+
+        var next = Next(InSync with { Files = new(Seconds(60), ["a"]) }, facts with { Follower = Follower with { LostFor = Seconds(lost) } });
+
+        Assert.Equal(expected, next!.Phase);
+    }
+
     [Fact]
     public void Nothing_takes_over_for_a_stopped_job_or_without_its_files()
     {

@@ -55,6 +55,7 @@ find_missing_programs() {
         need podman podman; need javac default-jdk-headless; need qemu-system-x86_64 qemu-system-x86
         need vde_switch vde-switch; need wirefilter vde-wirefilter; need_compiler; need_postgres; need tcpdump tcpdump; need_engine
         need prometheus prometheus; need_conda pg_combinebackup postgresql=18; need docker-registry docker-registry; need igzip isal
+        need knotd knot; need knsupdate knot-dnsutils; need keepalived keepalived
         ls /usr/lib/postgresql/*/lib/pg_cron.so >/dev/null 2>&1 || missing+=('^postgresql-[0-9]+-cron$') ;;
       Actors.Releases.Tests) need_processes; need python3 python3; need restic restic ;;
       Actors.Windows.Tests) need_processes; need_wine; need zip zip ;;

@@ -33,14 +33,13 @@ internal sealed class CloudflareDns(DnsApi api) : IDnsProvider
                 await api.SendAsync(HttpMethod.Patch, own, Describe(ValueOf(record)), cancellationToken).ConfigureAwait(false);
         }
 
-        JsonObject Describe(string value) => new()
+        JsonObject Describe(string value)
         {
-            ["type"] = type,
-            ["name"] = name,
-            ["content"] = DnsApi.Quote(type, value),
-            ["ttl"] = isProxied ? Automatic : (int)ttl.TotalSeconds,
-            ["proxied"] = isProxied,
-        };
+            var record = new JsonObject { ["type"] = type, ["name"] = name, ["content"] = DnsApi.Quote(type, value) };
+            record["ttl"] = isProxied ? Automatic : (int)ttl.TotalSeconds;
+            if (isProxied) record["proxied"] = true;
+            return record;
+        }
     }
 
     private static string ValueOf(JsonNode? record) => DnsApi.Unquote(DnsApi.Text(record, "content"));
@@ -52,7 +51,7 @@ internal sealed class CloudflareDns(DnsApi api) : IDnsProvider
     {
         var zone = await api.FindZoneAsync(name, "result", cancellationToken).ConfigureAwait(false);
         var path = $"/zones/{Uri.EscapeDataString(DnsApi.Text(zone, "id"))}/dns_records";
-        var found = await api.SendAsync(HttpMethod.Get, $"{path}?type={type}&name={Uri.EscapeDataString(name)}", null, cancellationToken)
+        var found = await api.SendAsync(HttpMethod.Get, $"{path}?type={type}&name.exact={Uri.EscapeDataString(name)}", null, cancellationToken)
             .ConfigureAwait(false);
         return (path, [.. api.List(found, "result").Where(IsWanted)]);
 

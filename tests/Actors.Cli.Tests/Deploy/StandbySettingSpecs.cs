@@ -2,6 +2,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy;
 using Actors.Deploy.Databases;
 using Actors.JobSpec;
+using Actors.State.Volumes;
 
 namespace Actors.Cli.Tests.Deploy;
 
@@ -14,8 +15,8 @@ public sealed class StandbySettingSpecs : TestCompose
     {
         var off = DeployFile.Parse("service \"db\" { standby = false }", DeployFile.Name).Settings!;
 
-        Assert.True(StandbyCheck.IsWanted(JobOf("postgres:17", Rows)));
-        Assert.False(StandbyCheck.IsWanted(Valid(With("postgres:17", Rows), Target with { Settings = off }).Job));
+        Assert.True(Standbys.IsAskedFor(JobOf("postgres:17", Rows)));
+        Assert.False(Standbys.IsAskedFor(Valid(With("postgres:17", Rows), Target with { Settings = off }).Job!));
         StandbyCheck.Run(JobOf("postgres:17", Rows), hasServers: true);
     }
 
@@ -28,6 +29,31 @@ public sealed class StandbySettingSpecs : TestCompose
     {
         var refusal = Assert.Throws<DeployException>(() => StandbyCheck.Run(JobOf(image, volumes), hasServers));
         Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("90s", "1m30s")]
+    [InlineData("10s", null)]
+    [InlineData("soon", null)]
+    public void Any_volume_has_a_standby_with_an_allowed_loss(string text, string? expected)
+    {
+        var settings = DeployFile.Parse($"service \"db\" {{ standby = \"{text}\" }}", DeployFile.Name).Settings;
+        var job = settings is null ? null : Valid(With("redis:7", "rows:/data"), Target with { Settings = settings }).Job;
+
+        Assert.Equal(expected, job?.TaskGroups[0].Tasks.Single(Standbys.IsAskedFor).Meta[TaskMeta.VolumeStandby]);
+    }
+
+    [Theory]
+    [InlineData("confined = true", false)]
+    [InlineData("confined = false", true)]
+    [InlineData("confined = true\nservice \"db\" { standby = \"1m\" }", true)]
+    public void A_confined_environment_has_only_the_standbys_that_it_asks_for(string environment, bool hasStandby)
+    {
+        var file = DeployFile.Parse($"environment \"staging\" {{\nnamespace = \"staging\"\n{environment}\n}}", DeployFile.Name).Settings!;
+
+        var job = StandbyCheck.WithoutInherited(JobOf("postgres:17", Rows), file.In(file.Environments["staging"]));
+
+        Assert.Equal(hasStandby, Standbys.IsAskedFor(job));
     }
 
     private static string With(string image, string volumes) =>

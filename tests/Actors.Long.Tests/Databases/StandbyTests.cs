@@ -140,6 +140,50 @@ public sealed class StandbyTests(BaseImage dotnet, ITestOutputHelper log) : Stan
             Patience);
     }
 
+    [Fact]
+    public async Task Two_volumes_switch_together_and_their_writer_ends_without_its_agent_before_they_take_over()
+    {
+        await Region.ImportPostgresAsync();
+        for (var machine = 0; machine < ContainerRegion.Machines; machine++)
+            await BaseImage.RunAsync("docker", "-H", Region.Socket(machine), "tag", $"postgres:{ReleaseRegion.PostgresVersion}", "shell:1");
+        await File.WriteAllTextAsync(App.PathOf("compose.yaml"), """
+            name: files
+            services:
+              writer:
+                image: shell:1
+                entrypoint: [sh, -c, 'touch /a/log /b/log; wc -l /a/log /b/log >/a/found; while sleep 0.02; do echo >>/a/log; echo >>/b/log; done']
+                stop_grace_period: 1s
+                volumes: ['a:/a', 'b:/b']
+                x-standby: 1m
+            volumes: { a: {}, b: {} }
+            """);
+        await App.PbmAsync("up -yes");
+        await WaitAsync("the files are in sync", found => PhaseOf(found) == "InSync" && found["Data"]!["Operation"] is null, "files--a");
+        await App.PbmAsync("volume move files--a");
+        await CheckLinesAsync();
+        var lost = MachineOf(await WaitAsync("they are in sync again", found => PhaseOf(found) == "InSync", "files--b"));
+
+        Region.Entrance = ContainerRegion.Others(lost).First();
+        await Region.CutOffAsync(lost);
+        await Region.Agent(lost).KillHardAsync();
+        await WaitAsync("the standby takes over", found => MachineOf(found) != lost, "files--a");
+
+        var running = await BaseImage.RunAsync("docker", "-H", Region.Socket(lost), "ps", "--format", "{{.Names}}");
+        Assert.DoesNotContain("writer-", running, StringComparison.Ordinal);
+        await CheckLinesAsync();
+        await PowerOnAsync(lost);
+        await WaitAsync("the later lines are reported", found => (string?)found["DataProblem"] != "", "files--a");
+
+        // Each of the two stops may fall between the two writes.
+        async Task CheckLinesAsync()
+        {
+            string[] read = ["exec", "-address", $"https://{Region.Address(Region.Entrance)}:4646", "-i=false", "files/writer", "cat", "/a/found"];
+            var found = await Eventually.BecomesAsync(() => PbmProcess.RunAsync(read, Region.User), run => run.ExitCode == 0, "the writer runs", Patience);
+            var counts = found.Output.Split().Where(word => int.TryParse(word, out _)).Select(int.Parse).ToList();
+            Assert.InRange(counts[1], Math.Max(counts[0] - 2, 1), counts[0]);
+        }
+    }
+
     private bool HasNoStandby(int machine)
     {
         var folder = Path.Combine(Region.Data(machine), "host_volumes", "standbys");

@@ -2,6 +2,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
+using Actors.Operations.Capacity;
 using Actors.Operations.Volumes;
 using Actors.Scheduling.Tests.Support;
 using Actors.State.Volumes;
@@ -50,6 +51,38 @@ public class StandbyPlaceSpecs
 
         Assert.True(Standby.Place!.MemoryMb > 0);
         Assert.Equal(node.Reserved.MemoryMb + Standby.Place.MemoryMb, _region.State.WithUsableVolumes(node).Reserved.MemoryMb);
+    }
+
+    [Fact]
+    public void The_node_of_a_standby_is_not_spare()
+    {
+        var advice = Assert.Single(CapacityRules.Advise(_region.State, [], new HashSet<string>(), _region.Now));
+
+        Assert.Equal("n2", Assert.Single(advice.Spare).Node.Name);
+    }
+
+    [Fact]
+    public void A_machine_that_shuts_down_switches_first_while_requests_wait()
+    {
+        _region.Add(NodeOf(1, (NodeKeys.IsShuttingDown, "1")) with { HostVolumes = _region.State.NodeOf(Volume)!.HostVolumes });
+        var moving = Assert.Single(VolumeDuties.Begin(_region.State, Volume, hasTarget: false, _region.Now, Guid.NewGuid));
+        Assert.Empty(SwitchPauses.Find(_region.State));
+
+        Change(moving.With(moving.Data!.Operation!.From(Standby.Place!)));
+
+        Assert.Equal("db", Assert.Single(SwitchPauses.Find(_region.State)).Key.Id);
+    }
+
+    [Theory]
+    [InlineData(true, 20, "node n3 has the standby of volume data. It takes over")]
+    [InlineData(false, 5, "That is planned, so wait for the node")]
+    [InlineData(false, 20, "It has no backup. Start the node again")]
+    public void No_restore_is_advised_beside_a_standby_or_during_a_reboot(bool hasStandby, int minutes, string expected)
+    {
+        _region.Add(NodeOf(1, (NodeKeys.IsShuttingDown, "1")));
+        _region.Set(Any.Node(1), NodeStatus.Down);
+
+        Assert.Contains(expected, VolumeTexts.WhyUnusable(_region.State, hasStandby ? Volume : Volume.WithStandby(null), _region.Now.AddMinutes(minutes)));
     }
 
     [Fact]

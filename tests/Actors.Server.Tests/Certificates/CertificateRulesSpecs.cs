@@ -1,4 +1,5 @@
 using Actors.Server.Certificates;
+using Actors.Server.Entrance;
 using Xunit;
 
 namespace Actors.Server.Tests.Certificates;
@@ -8,6 +9,20 @@ public sealed class CertificateRulesSpecs
     private static readonly DateTimeOffset Now = new(2026, 1, 1, 0, 0, 0, TimeSpan.Zero);
     private static readonly AcmeOptions Options = new() { Directory = new Uri("https://acme.test/directory") };
     private static readonly HostRecord Begun = CertificateRules.Begin(new HostRecord("shop.test"), Options, Now);
+
+    [Theory]
+    [InlineData("shop.example.com", "", "*.example.com", "dns-01")]
+    [InlineData("shop.example.com", "refused", "shop.example.com", "http-01 tls-alpn-01 dns-01")]
+    [InlineData("a.b.example.com", "", "a.b.example.com", "http-01 tls-alpn-01 dns-01")]
+    [InlineData("shop.myexample.com", "", "shop.myexample.com", "http-01 tls-alpn-01")]
+    public void A_host_uses_the_wildcard_of_a_managed_domain_while_that_can_be_ordered(string host, string problem, string ordered, string challenges)
+    {
+        var dns = new ManagedDns("command", "", ["example.com"], TimeSpan.FromMinutes(1), CertificatesOnly: false);
+        var records = new Dictionary<string, HostRecord> { ["*.example.com"] = new("*.example.com") { Problem = problem } };
+
+        Assert.Equal(ordered, CertificateRules.OrderedFor(host, new HashSet<string> { host, "*.example.com", "*.myexample.com" }, records, Options, dns));
+        Assert.Equal(challenges.Split(' '), CertificateRules.Challenges(new HostRecord(ordered), Options, dns));
+    }
 
     [Fact]
     public void Pauses_double_and_validations_take_turns_while_the_old_certificate_stays()

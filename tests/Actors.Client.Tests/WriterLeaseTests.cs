@@ -1,0 +1,76 @@
+using Actors.Client.Volumes.Mirrors;
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+using Actors.Testing;
+using Xunit;
+
+namespace Actors.Client.Tests;
+
+/// <summary>Each test begins at second 100, with a lease and a copy of that moment.</summary>
+public sealed class WriterLeaseTests : IDisposable
+{
+    private static readonly Standby Joining = new(5, default)
+    {
+        Phase = StandbyPhase.Joining,
+        Place = new StandbyPlace("node", 7, 0, 0),
+        Files = new MirroredFiles(TimeSpan.FromMinutes(1), ["volume"]),
+    };
+
+    private readonly TemporaryFolder _folder = new("lease-");
+    private readonly WriterLease _lease;
+    private long _now = 100;
+
+    public WriterLeaseTests()
+    {
+        _lease = new WriterLease(_folder.At("volume"), () => _now);
+        _lease.NoteCopy(7, TimeSpan.Zero);
+        _lease.Obey(new StandbyOrder(Joining, ""));
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    [Fact]
+    public void It_is_confirmed_only_by_a_grant_from_after_its_beginning()
+    {
+        Assert.False(Grant(stamp: 99, at: 101).IsConfirmed);
+        Assert.False(Grant(stamp: 5000, at: 101).IsConfirmed);
+        Assert.True(Grant(stamp: 101, at: 102).IsConfirmed);
+    }
+
+    [Fact]
+    public void A_late_grant_and_a_restart_of_the_agent_do_not_prolong_it()
+    {
+        Grant(stamp: 101, at: 124);
+        Assert.False(_lease.HasLapsed);
+
+        Assert.Null(Grant(stamp: 125, at: 126).Stamp);
+        Assert.True(new WriterLease(_folder.At("volume"), () => _now).HasLapsed);
+
+        _lease.Obey(new StandbyOrder(Joining with { Epoch = 6, Phase = StandbyPhase.Behind }, ""));
+        Assert.False(new WriterLease(_folder.At("volume"), () => _now).HasLapsed);
+    }
+
+    [Fact]
+    public void It_ends_before_the_copy_is_older_than_allowed()
+    {
+        while (!_lease.HasLapsed && _now < 200) Grant(stamp: _now, at: _now + 1);
+
+        Assert.InRange(_now, 150, 157);
+    }
+
+    [Fact]
+    public void A_primary_has_yielded_when_the_standby_has_a_state_from_after_its_writers()
+    {
+        Assert.False(_lease.Obey(new StandbyOrder(Joining, "") { MustYield = true }).HasYielded);
+        _now = 104;
+        _lease.NoteCopy(7, TimeSpan.FromSeconds(1));
+
+        Assert.True(Grant(stamp: 100, at: 104).HasYielded);
+    }
+
+    private PrimaryReport Grant(long stamp, long at)
+    {
+        _now = at;
+        return _lease.Obey(new StandbyOrder(Joining, "") { Stamp = stamp });
+    }
+}
