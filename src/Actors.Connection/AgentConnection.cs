@@ -22,6 +22,7 @@ public sealed class AgentConnection : IDisposable
 
     private readonly Uri[] _servers;
     private readonly AgentTrust _trust;
+    private Uri? _left;
 
     /// <param name="variable">Reads a <c>NOMAD_*</c> variable. These win over the context.</param>
     /// <param name="context">The result of <see cref="ContextStore.Choose"/>.</param>
@@ -115,11 +116,20 @@ public sealed class AgentConnection : IDisposable
 
     public void Dispose() => Http.Dispose();
 
+    /// <summary>Lets new connections begin with another server. That happens once: if two servers have no leader, the region has none.</summary>
+    /// <returns>False: there is no other server to try.</returns>
+    internal bool TryLeaveServer()
+    {
+        if (_servers.Length == 1 || _left is not null) return false;
+        _left = Address;
+        return true;
+    }
+
     private async ValueTask<Stream> ConnectToAnyAsync(CancellationToken cancellation)
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var (latest, winner) = (Address, (Stream?)null);
-        var attempts = Task.WhenAll(_servers.OrderBy(server => server != latest).Select(AttemptAsync));
+        var attempts = Task.WhenAll(_servers.OrderBy(server => server == _left).ThenBy(server => server != latest).Select(AttemptAsync));
         await attempts.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (winner is null)
             await attempts.ConfigureAwait(false);

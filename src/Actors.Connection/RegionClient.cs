@@ -219,6 +219,10 @@ public abstract class RegionClient : IDisposable
                 // All callers that were rejected together would come back together.
                 await Task.Delay(retryAfter * (1 + Random.Shared.NextDouble()), cancellation).ConfigureAwait(false);
             }
+            catch (ApiException e) when (e.LacksLeader && method == HttpMethod.Get)
+            {
+                if (!Connection.TryLeaveServer()) throw;
+            }
         }
     }
 

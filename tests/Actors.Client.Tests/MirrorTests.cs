@@ -1,4 +1,3 @@
-using Actors.Client.Fixtures;
 using Actors.Client.Volumes.Copying;
 using Actors.Client.Volumes.Mirrors;
 using Xunit;

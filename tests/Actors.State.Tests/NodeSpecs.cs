@@ -26,6 +26,18 @@ public sealed class NodeSpecs
     }
 
     [Fact]
+    public void A_machine_that_registers_after_a_planned_reboot_is_not_down_for_a_moment()
+    {
+        var node = region.NewNode();
+        region.Send(new RegisterNode(region.Context(), node with { Attributes = new Dictionary<string, string> { [NodeKeys.IsShuttingDown] = "1" } }));
+        region.Send(new UpdateNodeStatus(region.Context(), node.Id, NodeStatus.Down, "silent"));
+
+        region.Send(new RegisterNode(region.Context(), node));
+
+        Assert.Equal(NodeStatus.Initializing, region.State.FindNode(node.Id)!.Status);
+    }
+
+    [Fact]
     public void Registering_again_with_the_same_facts_writes_nothing()
     {
         var node = region.NewNode();

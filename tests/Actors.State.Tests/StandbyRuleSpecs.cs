@@ -52,6 +52,18 @@ public sealed class StandbyRuleSpecs
     }
 
     [Theory]
+    [InlineData(StandbyPhase.InSync)]
+    [InlineData(StandbyPhase.Behind)]
+    public void With_two_servers_files_are_copied_and_their_writers_need_no_lease(StandbyPhase phase)
+    {
+        var facts = Lost with { Primary = new PrimaryReport(Epoch) { IsCaughtUp = true }, Follower = Follower, LacksServers = true };
+
+        var next = Next(InSync with { Phase = phase, Files = new(Seconds(60), ["a"]) }, facts)!;
+
+        Assert.Equal((StandbyPhase.Behind, InSync.Place, Standbys.TooFewServers), (next.Phase, next.Place, next.Problem));
+    }
+
+    [Theory]
     [InlineData(60, 28, false, StandbyPhase.InSync)]
     [InlineData(5, 29, false, StandbyPhase.TakingOver)]
     [InlineData(59, 59, true, StandbyPhase.InSync)]

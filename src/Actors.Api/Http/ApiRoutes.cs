@@ -280,6 +280,13 @@ internal sealed partial class ApiRoutes(IEndpointRouteBuilder endpoints, ApiOpti
             headers[header.Key] = header.Value;
         if (error is ClientUnreachableException)
             headers["X-Actors-Error"] = "node-unreachable";
+        if (error is RegionUnavailableException)
+        {
+            // This server may be the only one that is cut off, so the caller's next connection can lead to another.
+            headers["X-Actors-Error"] = "no-leader";
+            if (HttpProtocol.IsHttp11(request.Http.Request.Protocol)) headers.Connection = "close";
+        }
+
         if (status == 429)
             request.Http.Response.Headers.RetryAfter = Math.Ceiling(_region.Admission.RetryAfter.TotalSeconds).ToString(CultureInfo.InvariantCulture);
         await request.WriteTextAsync(message, status);

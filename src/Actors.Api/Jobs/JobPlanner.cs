@@ -58,12 +58,15 @@ internal static class JobPlanner
 
         var keptCounts = ScalingReport.OfKeptCounts(job, after.FindJob(id)?.Job ?? job);
         var stripped = UnusedData.OfJob(after, id).Where(finding => finding.IsProblem).Select(finding => $"{finding.Text} {finding.Advice}");
-        var hosts = Standbys.IsAskedFor(job) ? await Endpoints.IngressEndpoints.HostsOf(request).ResolveAsync(state, job, request.Aborted) : null;
+
+        // A version that drops the last standby is told what that costs, too.
+        var hasStandby = Standbys.IsAskedFor(job) || (registered is not null && Standbys.IsAskedFor(registered));
+        var hosts = hasStandby ? await Endpoints.IngressEndpoints.HostsOf(request).ResolveAsync(state, job, request.Aborted) : null;
         return new JobPlanResponse
         {
             Annotations = ToModel(annotations, after, request),
             Sizing = Sizing.SizingLines.OfTasks(request, state, job) is { Count: > 0 } sizing ? sizing : null,
-            SinglePoints = hosts is null ? null : [.. SinglePoints.Of(job, hosts)],
+            SinglePoints = hosts is null ? null : [.. SinglePoints.Of(state, job, hosts)],
             FailedTgAllocs = failed is { Count: > 0 } ? failed.ToDictionary(f => f.Key, f => EvaluationMapping.ToModel(f.Value)) : null,
             Failed = failed is { Count: > 0 } ? failed.ToDictionary(f => f.Key, f => Placements.Failed(f.Value)) : null,
             JobModifyIndex = registered?.JobModifyIndex ?? 0,

@@ -7,6 +7,7 @@ using Actors.Contracts.Volumes;
 using Actors.Operations.Entrance;
 using Actors.Operations.Volumes;
 using Actors.Server;
+using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Volumes;
 
@@ -25,6 +26,7 @@ internal static class NodeLossEndpoints
     {
         var (state, now) = (await request.ReadOnceAsync(), request.Time.GetUtcNow());
         var node = state.FindNode(request.IdAs<NodeId>()) ?? throw ApiException.NotFound("node not found");
+        var (hasMajority, servers) = JudgeServers(request.Region, node);
         var allocations = NodeLoss.Of(state, node, now).Where(lost => request.Sees(lost.Allocation.JobId.Namespace)).ToList();
         var visible = state.Operator.HostVolumes.Values.Where(volume => request.Sees(volume.Namespace)).ToList();
         List<string> data =
@@ -35,14 +37,13 @@ internal static class NodeLossEndpoints
             .. node.HostVolumes.Where(volume => volume.Value is { Id: null, ReadOnly: false })
                 .Select(volume => $"Volume {volume.Key} is in the node's configuration, so the region has no backup of it."),
         ];
-        var (hasMajority, servers) = JudgeServers(request.Region.Members, node);
         var all = IngressEndpoints.HostsOf(request);
         var dns = all.FindSettings(state);
         var hosts = (await all.ResolveAsync(state, job: null, request.Aborted)).Where(host => request.Sees(host.Namespace) && host.LeadsTo(node)).ToList();
         List<string> lines =
         [
-            .. allocations.Select(Describe).DefaultIfEmpty("No service or batch job would stop."),
-            .. visible.Select(volume => DescribeStandby(state, volume, node)).OfType<string>(),
+            .. allocations.Select(lost => Describe(lost, hasMajority)).DefaultIfEmpty("No service or batch job would stop."),
+            .. visible.Select(volume => hasMajority ? DescribeStandby(state, volume, node) : DescribeStandbyWithoutServers(volume, node)).OfType<string>(),
             .. data.DefaultIfEmpty("No volume would be lost."),
             .. hosts.Select(host => host.DescribeLoss(dns?.Ttl ?? default)),
             servers,
@@ -70,10 +71,11 @@ internal static class NodeLossEndpoints
         lost.Allocation.Id.ToString(), lost.Allocation.JobId.Namespace, lost.Allocation.JobId.Id, lost.Allocation.TaskGroup,
         lost.Others, IsReplaced: lost.Obstacle is null, lost.IsBatch, lost.HasData, lost.HasStandby);
 
-    private static string Describe(LostAllocation lost)
+    private static string Describe(LostAllocation lost, bool hasMajority)
     {
         var others = lost.Others == 0 ? "It has no instance on another node" : $"Instances on other nodes: {lost.Others}";
-        var fate = lost.Obstacle is null ? "start on another node" : $"not be replaced. {lost.Obstacle}";
+        var obstacle = lost.Obstacle ?? (hasMajority ? null : "That needs a majority of the servers");
+        var fate = obstacle is null ? "start on another node" : $"not be replaced. {obstacle}";
         return $"{lost.Allocation.Name}{Server.Alerts.AlertRules.In(lost.Allocation.JobId.Namespace)} would stop, and {fate}. {others}.";
     }
 
@@ -95,11 +97,20 @@ internal static class NodeLossEndpoints
         return takesOver ? $"The standby of volume {volume.Name} on node {follower.Name} would take over{result}." : null;
     }
 
-    private static (bool HasMajority, string Text) JudgeServers(IReadOnlyList<ServerMember> members, Node node)
+    private static string? DescribeStandbyWithoutServers(HostVolume volume, Node lost)
     {
+        if (volume.SyncedStandby() is not { } place) return null;
+        if (volume.NodeId == lost.Id.ToString()) return $"The standby of volume {volume.Name} could not take over until the servers are back.";
+        var stops = volume.Data!.Standby!.Files is not null || place.NodeId == lost.Id.ToString();
+        return stops ? $"The service of volume {volume.Name} would be stopped until the servers are back, because it has a standby." : null;
+    }
+
+    private static (bool HasMajority, string Text) JudgeServers(IRegion region, Node node)
+    {
+        var members = region.Members;
         var lost = members.Where(server => server.Name == node.Name || HostOf(server.HttpAddress) == HostOf(node.HttpAddress)).ToList();
         if (lost.Count == 0) return (true, "Its machine has no server.");
-        var size = members.FirstOrDefault(server => server.IsLeader)?.Log?.Voters.Count ?? members.Count(server => server.Status != "left");
+        var size = region.CountVoters();
         var left = members.Except(lost).Count(server => server is { Status: "alive", Log: null or { IsVoter: true } });
         return left > size / 2
             ? (true, $"The servers would keep their majority: {left} of {size} would be left.")

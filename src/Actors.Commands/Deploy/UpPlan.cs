@@ -4,6 +4,7 @@ using Actors.Commands.Terminal;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Deploying;
+using Actors.State.Volumes;
 
 namespace Actors.Commands.Deploy;
 
@@ -19,7 +20,9 @@ internal static class UpPlan
         foreach (var set in plan.Volumes)
         {
             var node = set.Node is null ? "" : $", {set.Node.NodeName}";
-            cli.Out.WriteLine($"Volume   + {string.Join(", ", set.Missing.Select(volume => volume.Name))}: the data will be on one node{node}");
+            var hasStandby = job.TaskGroups.Any(group => group.Tasks.Any(Standbys.IsAskedFor) && group.VolumesWrittenBy(0).Any(set.Creates));
+            var place = hasStandby ? $"one node{node}, with a standby on another" : $"one node{node}";
+            cli.Out.WriteLine($"Volume   + {string.Join(", ", set.Missing.Select(volume => volume.Name))}: the data will be on {place}");
         }
 
         foreach (var (index, group) in diff.TaskGroups.Index())

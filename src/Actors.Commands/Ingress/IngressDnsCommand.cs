@@ -1,7 +1,6 @@
 using Actors.Commands.Access;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
-using Actors.Commands.Terminal;
 
 namespace Actors.Commands.Ingress;
 
@@ -43,7 +42,7 @@ internal static class IngressDnsCommand
     private static async Task<int> ShowAsync(Invocation invocation, ApiClient api)
     {
         var dns = await api.Ingress.GetDnsAsync(invocation.Cancellation);
-        if (!Output.TryRaw(invocation, dns)) Output.Say(invocation.Cli, string.Join('\n', dns.Text.Append(dns.Problem)).TrimEnd());
+        if (!Output.TryRaw(invocation, dns)) invocation.Cli.Out.WriteLine(string.Join('\n', dns.Text.Append(dns.Problem)).TrimEnd());
         return dns.Problem.Length > 0 ? 1 : 0;
     }
 
@@ -57,7 +56,7 @@ internal static class IngressDnsCommand
             flags.Text("ttl"),
             flags.Has("certificates-only") ? flags.IsOn("certificates-only") : null);
         var plan = await api.Ingress.SetDnsAsync(change, isDryRun: true, invocation.Cancellation);
-        if (!flags.IsOn(Output.Json.Name)) Output.Say(invocation.Cli, "Plan     " + string.Join("\n         ", plan.Text));
+        if (!flags.IsOn(Output.Json.Name)) invocation.Cli.Out.WriteLine("Plan     " + string.Join("\n         ", plan.Text));
         if (!Confirmation.Ask(invocation)) return 0;
         var stored = await api.Ingress.SetDnsAsync(change, isDryRun: false, invocation.Cancellation);
         if (!Output.TryRaw(invocation, stored)) Output.Say(invocation.Cli, "The region keeps these records now. To see them: pbm ingress dns");

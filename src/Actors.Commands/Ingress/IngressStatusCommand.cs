@@ -29,7 +29,7 @@ internal static class IngressStatusCommand
             .ToList();
         var output = invocation.Cli.Out;
         await output.WriteLineAsync(rows.Count == 0 ? "No service has a public address. To add one, set \"ingress\" in the meta block of a service." : Columns.Table([Output.Row("Address", "Service", "Ready", "Problem"), .. rows])).ConfigureAwait(false);
-        foreach (var entrance in wanted.Select(route => route.Entrance).Where(text => text.Length > 0).Distinct()) Output.Say(invocation.Cli, entrance);
+        foreach (var entrance in wanted.Select(route => route.Entrance).Where(text => text.Length > 0).Distinct()) Output.Note(invocation.Cli, entrance);
         await OtherNamespaces.MentionAsync(invocation, api, api.Ingress.ListRoutesAsync, "public addresses").ConfigureAwait(false);
         await ShowCertificatesAsync(invocation, wanted).ConfigureAwait(false);
         if (rows.Count > 0) await ShowProxyAsync(invocation, api).ConfigureAwait(false);

@@ -23,7 +23,8 @@ internal static class NodeEligibilityCommand
         using var api = new ApiClient(invocation);
         var id = await NodeArgument.ResolveAsync(invocation, api).ConfigureAwait(false);
         await api.Nodes.SetEligibilityAsync(id, enable, invocation.Cancellation).ConfigureAwait(false);
-        await invocation.Cli.Out.WriteLineAsync($"Node \"{Output.Id(id, false)}\" {(enable ? "accepts new allocations" : "gets no new allocations; those that run stay")}").ConfigureAwait(false);
+        var effect = enable ? "accepts new allocations" : "gets no new allocations; those that run stay, unless they have a standby";
+        await invocation.Cli.Out.WriteLineAsync($"Node \"{Output.Id(id, false)}\" {effect}").ConfigureAwait(false);
         return 0;
     }
 }

@@ -12,6 +12,10 @@ namespace Actors.Deploy.Compose;
 /// </summary>
 internal sealed partial class ComposeReader(ComposeFile file)
 {
+    private const int MostTypos = 2;
+
+    private static readonly (string Key, string Place)[] Extensions = [("x-standby", "service"), ("x-schedule", "service"), ("x-backup", "volume")];
+
     private readonly HashSet<Diagnostic> _problems = [.. file.Notes];
 
     public ComposeFile File => file;
@@ -120,6 +124,17 @@ internal sealed partial class ComposeReader(ComposeFile file)
         }
 
         return value;
+    }
+
+    /// <summary>Notes the extensions that look like ours, but are misspelled or in the wrong place. Compose allows any, so they are no error.</summary>
+    /// <param name="place">What the map describes: <c>service</c> or <c>volume</c>.</param>
+    public void CheckExtensions(YamlValue value, string place)
+    {
+        foreach (var entry in Entries(value).Where(entry => entry.Key.StartsWith("x-", StringComparison.Ordinal)))
+        {
+            var (key, owner) = Array.Find(Extensions, own => EditDistance.Between(entry.Key, own.Key) <= MostTypos);
+            if (key is not null && (key != entry.Key || owner != place)) Note(entry, $"{entry.Key} has no effect here; write {key} in a {owner}");
+        }
     }
 
     /// <summary>Reads a map, or a list of <c>NAME=value</c>. A name without a value has null.</summary>

@@ -59,6 +59,7 @@ internal static partial class ServiceKeys
     private static void Check(ComposeReader reader, ComposeService service, IEnumerable<string> links)
     {
         reader.Map(service.Value, [.. Supported, .. Refused.Keys], Ignored);
+        reader.CheckExtensions(service.Value, "service");
         if (!ServiceName().IsMatch(service.Name) || service.Name == "alloc")
             reader.Error(service.Value, $"\"{service.Name}\" cannot be the name of a service", "use up to 63 letters, digits, dots, dashes and underscores, and not \"alloc\"", DiagnosticCodes.InvalidName);
         foreach (var (key, help) in Refused.Where(refused => service[refused.Key] is not null))

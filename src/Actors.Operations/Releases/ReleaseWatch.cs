@@ -75,7 +75,8 @@ public static class ReleaseWatch
             return (record, null);
         if (job.Job.Stop == true)
             return (record.With(release with { Verdict = ReleaseVerdict.None }), null);
-        var isRecovering = OperationsOf(state, job.Id).Any(operation => operation.IsExclusive && now - (operation.EndedAt ?? now) < RecoveryTime);
+        var isRecovering = OperationsOf(state, job.Id).Where(operation => operation.IsExclusive || UsesStandby(operation))
+            .Any(operation => now - (operation.EndedAt ?? now) < RecoveryTime);
         var isInterrupted = isRecovering || job.RunningChange is { Kind: not AppChangeKind.Backup };
         if (isInterrupted && release.WatchedFrom is not null)
             return (record.With(release with { WatchedFrom = null, FailingSince = null }), null);
@@ -118,11 +119,18 @@ public static class ReleaseWatch
         return job.Versions.Where(version => version.Stable == true && JobDecisions.IsSameRelease(version, job.Job));
     }
 
-    /// <summary>Whether a person has replaced data after the verdict on the present code. Then the data may have been the cause.</summary>
-    public static bool HasOtherDataSinceFailure(ReleaseRecord record, RegionState state) =>
-        record.Current is { Verdict: ReleaseVerdict.Failing } release && OperationsOf(state, record.Job).Any(operation =>
-            operation is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import, Problem: null, ChangeId: null }
-            && operation.EndedAt > release.WatchedFrom);
+    /// <summary>
+    /// Whether a person has replaced data after the verdict on the present code, or a standby has replaced a lost machine. Then that may have been the cause.
+    /// </summary>
+    public static bool HasOtherDataSinceFailure(ReleaseRecord record, RegionState state)
+    {
+        if (record.Current is not { Verdict: ReleaseVerdict.Failing } release) return false;
+        return OperationsOf(state, record.Job).Where(operation => operation.Problem is null && operation.EndedAt > release.WatchedFrom).Any(operation =>
+            operation is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import, ChangeId: null }
+            || (release.Disturbance is not null && UsesStandby(operation)));
+    }
+
+    private static bool UsesStandby(VolumeOperation operation) => operation is { Kind: VolumeOperationKind.Move, CopyGeneration: not null };
 
     private static IEnumerable<VolumeOperation> OperationsOf(RegionState state, JobId job) =>
         from volume in state.Operator.HostVolumes.Values

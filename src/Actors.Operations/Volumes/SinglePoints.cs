@@ -1,6 +1,10 @@
 using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Nodes;
+using Actors.Contracts.Operators;
 using Actors.Operations.Entrance;
+using Actors.Scheduling.Feasibility;
+using Actors.State;
 using Actors.State.Jobs;
 using Actors.State.Volumes;
 
@@ -9,12 +13,17 @@ namespace Actors.Operations.Volumes;
 /// <summary>Names what still depends on one machine in a job, what that costs, and the line that mends it.</summary>
 public static class SinglePoints
 {
-    public static IEnumerable<string> Of(Job job, IEnumerable<HostEntrance> hosts)
+    public static IEnumerable<string> Of(RegionState state, Job job, IEnumerable<HostEntrance> hosts)
     {
         var covered = job.TaskGroups.Where(group => group.Tasks.Any(Standbys.IsAskedFor)).SelectMany(group => group.VolumesWrittenBy(0)).ToList();
         foreach (var group in job.TaskGroups.Where(group => group.Count != 0))
         {
-            if (group.VolumesWrittenBy(0).Except(covered).ToList() is { Count: > 0 } volumes)
+            if (FindOnlyNode(state, job, group) is { } only)
+            {
+                yield return $"{group.Name} can run only on node {only.Name}, so it stops with that machine and can have no standby. "
+                    + "Let its constraints and its node pool allow a second node.";
+            }
+            else if (group.VolumesWrittenBy(0).Except(covered).ToList() is { Count: > 0 } volumes)
             {
                 yield return $"{group.Name} stops with the machine of volume {string.Join(", ", volumes)} until you restore a backup, "
                     + $"which loses the later changes. {HowToAddStandby(job, group)}.";
@@ -44,5 +53,15 @@ public static class SinglePoints
             (_, false) => $"meta {{ {TaskMeta.VolumeStandby} = \"1m\" }}",
         };
         return $"For a standby, add {line} to {(AppJobs.IsGenerated(job) ? group.Name : "its task")}";
+    }
+
+    private static Node? FindOnlyNode(RegionState state, Job job, TaskGroup group)
+    {
+        var constraints = job.Constraints.Concat(group.Constraints).Concat(group.Tasks.SelectMany(task => task.Constraints))
+            .Where(constraint => constraint.Operand is not (Operands.DistinctProperty or Operands.DistinctHosts))
+            .Select(constraint => new Comparison(constraint.LeftTarget, constraint.Operand, constraint.RightTarget)).ToList();
+        var allowed = state.Nodes.Where(node => (job.NodePool == NodePool.All || node.NodePool == job.NodePool)
+            && constraints.TrueForAll(constraint => constraint.Holds(constraint.Left.Resolve(node), constraint.Right.Resolve(node))));
+        return allowed.Take(2).ToList() is [var only] ? only : null;
     }
 }

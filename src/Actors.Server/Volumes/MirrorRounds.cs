@@ -10,6 +10,7 @@ internal sealed class MirrorRounds(VolumeServices services, long term) : IAsyncD
 {
     private const int RoundsPerLoss = 6;
 
+    private static readonly TimeSpan ShortestRest = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan SilenceLimit = TimeSpan.FromSeconds(10);
 
     /// <summary>After a failure, both nodes read all their files.</summary>
@@ -77,11 +78,16 @@ internal sealed class MirrorRounds(VolumeServices services, long term) : IAsyncD
         _stop.Dispose();
     }
 
-    private async Task AttemptAsync(IReadOnlyList<HostVolume> volumes, TimeSpan rest, CancellationToken cancellationToken)
+    private async Task AttemptAsync(IReadOnlyList<HostVolume> volumes, TimeSpan interval, CancellationToken cancellationToken)
     {
+        var began = services.Time.GetTimestamp();
+        TimeSpan rest;
         try
         {
             await RunAsync(services.Region, volumes, term, cancellationToken).ConfigureAwait(false);
+
+            // The copy ages during a slow round too, so the next one follows sooner.
+            rest = new[] { interval - services.Time.GetElapsedTime(began), ShortestRest }.Max();
             Problem = null;
             _failures = 0;
         }

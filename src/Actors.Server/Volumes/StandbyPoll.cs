@@ -47,6 +47,7 @@ internal sealed class StandbyPoll(VolumeServices services, CancellationToken can
             IsWanted = state.FitsJobs(volume),
             IsIdle = state.IsIdle(volume),
             Obstacle = Standbys.Obstacle(state, volume),
+            LacksServers = _region.CountVoters() < Standbys.FewestServers,
             Primary = primary,
             IsMachineUp = needsProbe && await MachineProbe.IsUpAsync(home!, cancellationToken).ConfigureAwait(false),
             PrimarySilence = _time.GetElapsedTime(_primaryHeard),

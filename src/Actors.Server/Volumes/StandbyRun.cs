@@ -90,7 +90,7 @@ internal sealed class StandbyRun(VolumeServices services, string volumeId, long 
     private Standby Place(RegionState state, HostVolume volume, Standby standby)
     {
         _chooseAt = Now + ChooseEvery;
-        if (!_region.HasServersForStandbys()) return standby with { Problem = $"A standby needs a region with {Standbys.FewestServers} servers" };
+        if (!_region.HasServersForStandbys()) return standby with { Problem = Standbys.TooFewServers };
         var (place, why) = VolumeDestination.ChooseForStandby(state, volume, Now);
         return place is null ? standby with { Problem = why } : StandbyRules.At(standby, place);
     }

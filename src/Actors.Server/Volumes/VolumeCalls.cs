@@ -39,6 +39,10 @@ public static class VolumeCalls
     public static bool HasServersForStandbys(this IRegion region) =>
         region.Supports(Standby.Feature) && region.Members.Count(server => server.Status != "left") >= Standbys.FewestServers;
 
+    /// <summary>The number of servers that count for the majority, whether they run or not.</summary>
+    public static int CountVoters(this IRegion region) =>
+        region.Members.FirstOrDefault(server => server.IsLeader)?.Log?.Voters.Count ?? region.Members.Count(server => server.Status != "left");
+
     /// <inheritdoc cref="VolumeMethods.DetachStandby"/>
     internal static Task DetachStandbyAsync(this IRegion region, HostVolume volume, StandbyPlace place, CancellationToken cancellationToken)
     {

@@ -60,9 +60,11 @@ public static partial class NodeDecisions
             return Decision.Refuse(RefusalKind.Forbidden, $"node {said.Id} ({known.Name}) is registered with another secret: another agent has its id, or this one lost its data folder");
         if (known is not null && NodeComparison.SameRegistration(known, said)) return Unchanged(command);
 
+        // Until its first heartbeat, a machine that has rebooted would be down without the excuse of its shutdown.
+        var hasRebooted = known is { Status: NodeStatus.Down } && NodeKeys.IsShuttingDown.Read(known.Attributes);
         var node = said with
         {
-            Status = known?.Status ?? NodeStatus.Initializing,
+            Status = known is null || hasRebooted ? NodeStatus.Initializing : known.Status,
             StatusDescription = known?.StatusDescription ?? "",
             StatusUpdatedAt = known?.StatusUpdatedAt ?? context.Now.ToUnixTimeSeconds(),
             Eligibility = known?.Eligibility ?? NodeEligibility.Eligible,

@@ -35,6 +35,9 @@ public sealed record StandbyFacts
 
     /// <summary>The standby's node is drained or not eligible, so the database could not start there.</summary>
     public bool IsFollowerLeaving { get; init; }
+
+    /// <summary>The region has so few servers that the loss of one would end their majority.</summary>
+    public bool LacksServers { get; init; }
 }
 
 /// <summary>
@@ -88,6 +91,10 @@ public static class StandbyRules
         if (!facts.IsWanted) return null;
         if (standby.Place is null) return facts.Obstacle is null ? standby : standby with { Problem = facts.Obstacle };
         if (MustReplace(standby, facts)) return dropped;
+
+        // Leases pass through the servers, so the loss of the other machine would end the writers. The copy goes on.
+        if (standby.Files is not null && facts.LacksServers)
+            return (standby.Phase == StandbyPhase.Behind ? standby : behind) with { Problem = Standbys.TooFewServers };
         if (standby.Phase == StandbyPhase.Behind)
         {
             var isReady = primary is { IsCaughtUp: true, Problem: null } && facts.Follower is { HasFiles: true };

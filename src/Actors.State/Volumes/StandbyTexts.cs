@@ -37,13 +37,14 @@ public static class StandbyTexts
     /// <summary>Says that a volume which should have two copies has had only one for a while; null: all is well.</summary>
     public static string? Problem(RegionState region, HostVolume volume, DateTimeOffset now)
     {
-        if (volume.Data?.Standby is not { Phase: not StandbyPhase.InSync } standby || now - standby.Since < Patience) return null;
+        if (volume.Data?.Standby is not { Phase: StandbyPhase.Behind or StandbyPhase.Joining } standby || now - standby.Since < Patience) return null;
         return region.WantsStandby(volume) && !region.IsIdle(volume) ? Describe(region, volume, now: null) : null;
     }
 
     private static string Reason(RegionState region, HostVolume volume, Standby standby, Node? follower)
     {
         if (region.NodeOf(volume) is not { Status: NodeStatus.Ready }) return "So no standby takes over";
+        if (follower is null && region.IsIdle(volume)) return "The standby gets a node when the job runs again";
         if (follower is null) return standby.Problem ?? "The standby has no node yet";
         if (follower.Status != NodeStatus.Ready) return $"Node {follower.Name}, which has the standby, {VolumeTexts.Absence(follower)}";
         return standby.Problem is { } problem

@@ -19,6 +19,8 @@ public static class Standbys
     /// <summary>With fewer, one failure could block both the commits and the takeover.</summary>
     public const int FewestServers = 3;
 
+    public static string TooFewServers { get; } = $"A standby needs a region with {FewestServers} servers";
+
     public static bool IsAskedFor(JobTask task) => TaskMeta.Standby.Read(task.Meta) || TaskMeta.VolumeStandby.Read(task.Meta) is not null;
 
     public static bool IsAskedFor(Job job) => job.TaskGroups.Any(group => group.Tasks.Any(IsAskedFor));

@@ -31,7 +31,8 @@ public static class VolumeCopies
 
         var changed = kept.Copy.At is { } at ? $", last changed at {VolumeTexts.Time(at, now: null)}" : "";
         return $"Node {kept.Node.Name} has another copy of volume {volume.Name} in {kept.Copy.Path}{changed}. It may have writes that the volume lacks. "
-            + $"Continue with it ({Command("restore", volume, kept.Copy.Generation)}), or let it go ({Command("discard", volume, kept.Copy.Generation)})";
+            + $"Continue with it instead of the present data ({Command("restore", volume, kept.Copy.Generation)}), "
+            + $"or let it go ({Command("discard", volume, kept.Copy.Generation)})";
     }
 
     public static string Command(string verb, HostVolume volume, long generation) =>

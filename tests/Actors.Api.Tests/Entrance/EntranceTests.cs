@@ -57,6 +57,20 @@ public sealed class EntranceTests : IAsyncLifetime
             Assert.Matches("are sent to node node-1, which is down.*These addresses work: 192.0.2.2, 192.0.2.3", await ReadAsync(route));
     }
 
+    [Fact]
+    public async Task No_replacement_is_promised_if_the_servers_would_lose_their_majority()
+    {
+        var evaluation = new EvaluationId(_api.Region.NewId());
+        var job = Samples.Job("api");
+        _api.Region.Append(Samples.Registered(job, evaluation));
+        _api.Region.Append(Samples.Placed(job, evaluation, Samples.Node(1).Id, new DeploymentId(_api.Region.NewId()), new AllocationId(_api.Region.NewId())));
+        _api.Region.Members = [_api.Region.Members[0] with { Name = "node-1" }];
+
+        var forecast = await ReadAsync($"/v1/node/{Samples.Node(1).Id}/if-lost");
+
+        Assert.Contains("would stop, and not be replaced. That needs a majority", forecast, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("cloudflare")]
     [InlineData("hetzner")]

@@ -56,6 +56,13 @@ public sealed class StandbySettingSpecs : TestCompose
         Assert.Equal(hasStandby, Standbys.IsAskedFor(job));
     }
 
+    [Theory]
+    [InlineData("x-stanby: 1m", "", "x-stanby has no effect here; write x-standby in a service")]
+    [InlineData("x-backup: {}", "", "x-backup has no effect here; write x-backup in a volume")]
+    [InlineData("", "x-standby: 1m", "x-standby has no effect here; write x-standby in a service")]
+    public void A_misspelled_or_misplaced_extension_gets_a_note(string ofService, string ofVolume, string note) =>
+        AssertSays(Valid($"services:\n  db:\n    image: redis:7\n    volumes: [rows:/data]\n    {ofService}\nvolumes:\n  rows: {{ {ofVolume} }}"), note);
+
     private static string With(string image, string volumes) =>
         $"services:\n  db:\n    image: {image}\n    volumes: [{volumes}]\n    x-standby: true\nvolumes:\n  rows:\n  more:";
 

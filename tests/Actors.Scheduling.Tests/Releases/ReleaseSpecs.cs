@@ -108,11 +108,13 @@ public sealed class ReleaseSpecs
         Assert.Equal("Version 1 is confirmed: 0 of 400 requests failed.", _record.Latest!.Finding);
     }
 
-    [Fact]
-    public void The_outage_of_a_restore_does_not_count_against_a_release()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public void The_outage_of_a_restore_or_a_takeover_does_not_count_against_a_release(bool isTakeover)
     {
         Deploy("second");
-        Restore(_region.Now.AddMinutes(11));
+        Restore(_region.Now.AddMinutes(11), isTakeover);
 
         Watch(Calm, Failing);
 
@@ -131,6 +133,25 @@ public sealed class ReleaseSpecs
         Restore(_region.Now);
 
         Watch(Calm, works ? Calm : Failing);
+
+        Assert.Equal(verdict, _record.Latest!.Verdict);
+    }
+
+    [Theory]
+    [InlineData("n2", ReleaseVerdict.Confirmed)]
+    [InlineData(null, ReleaseVerdict.Failing)]
+    public void A_release_that_failed_beside_a_lost_machine_is_watched_again_after_the_takeover(string? silentNode, ReleaseVerdict verdict)
+    {
+        _record = _record with { RollsBack = false };
+        Deploy("second");
+        Watch(Calm, Failing, silentNode);
+        _region.Now += TimeSpan.FromMinutes(15);
+        Restore(_region.Now, isTakeover: true);
+        _region.Now += TimeSpan.FromMinutes(1);
+
+        Watch(Calm, Calm);
+        _region.Now += TimeSpan.FromMinutes(5);
+        Watch(Calm, Calm);
 
         Assert.Equal(verdict, _record.Latest!.Verdict);
     }
@@ -272,10 +293,11 @@ public sealed class ReleaseSpecs
         _region.Register(job with { TaskGroups = [group with { Update = update, Tasks = [task], Volumes = volumes }] });
     }
 
-    private void Restore(DateTimeOffset endedAt)
+    private void Restore(DateTimeOffset endedAt, bool isTakeover = false)
     {
         var id = Any.Id(71).ToString();
         var restore = new VolumeOperation(id, VolumeOperationKind.Restore, _region.Now) { IsExclusive = true, EndedAt = endedAt };
+        if (isTakeover) restore = restore with { Kind = VolumeOperationKind.Move, IsExclusive = false, CopyGeneration = 1 };
         var volume = new HostVolume { Id = id, Name = "data", Namespace = "default", NodeId = $"{Any.Node(1).Id}", Data = new() { Ended = [restore] } };
         _region.Append("operator", new HostVolumeApplied(volume, id, _region.Now));
     }

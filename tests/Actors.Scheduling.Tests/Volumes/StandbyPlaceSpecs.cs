@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
@@ -52,6 +53,25 @@ public class StandbyPlaceSpecs
         Assert.True(Standby.Place!.MemoryMb > 0);
         Assert.Equal(node.Reserved.MemoryMb + Standby.Place.MemoryMb, _region.State.WithUsableVolumes(node).Reserved.MemoryMb);
     }
+
+    [Fact]
+    public void A_plan_names_the_volume_without_a_standby_and_the_group_that_has_only_one_node()
+    {
+        var job = _region.State.FindJob(new JobId("default", "db"))!.Job;
+        var files = EquatableMap.Of(("files", new VolumeRequest { Name = "files", Type = "host", Source = "files" }));
+        var web = Any.Job().TaskGroups[0] with { Name = "web", Volumes = files };
+        var pinned = job.TaskGroups[0] with { Constraints = [new Constraint { LeftTarget = "${node.unique.name}", Operand = "=", RightTarget = "n1" }] };
+
+        Assert.Empty(SinglePoints.Of(_region.State, job, []));
+        Assert.Collection(
+            SinglePoints.Of(_region.State, job with { TaskGroups = [pinned, web] }, []),
+            line => Assert.Contains("can run only on node n1", line, StringComparison.Ordinal),
+            line => Assert.Matches("web stops with the machine of volume files.*volume_standby = \"1m\"", line));
+    }
+
+    [Fact]
+    public void A_takeover_is_no_standby_that_has_fallen_behind() =>
+        Assert.Null(StandbyTexts.Problem(_region.State, Volume.WithStandby(Standby with { Phase = StandbyPhase.TakingOver }), _region.Now.AddHours(1)));
 
     [Fact]
     public void The_node_of_a_standby_is_not_spare()

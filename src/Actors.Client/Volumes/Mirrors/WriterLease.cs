@@ -82,7 +82,7 @@ internal sealed class WriterLease
             if (standby.Epoch > _epoch && standby.Phase is StandbyPhase.Behind or StandbyPhase.Joining) BeginEpoch(standby, now);
             if (standby.Epoch == _epoch && now < _until) Continue(order, now, isFresh);
             var hasLapsed = now >= _until;
-            var late = $"Its copy does not stay young enough for a loss of {GoDuration.Format(standby.Files.MaxLoss)}. Allow more";
+            var late = $"Copying takes too long for an allowed loss of {GoDuration.Format(standby.Files.MaxLoss)}. If this lasts, allow a longer time";
             return new PrimaryReport(_epoch)
             {
                 IsCaughtUp = isFresh,

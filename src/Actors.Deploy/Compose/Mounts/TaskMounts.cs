@@ -100,6 +100,7 @@ internal sealed class TaskMounts(
     {
         var declared = reader.Entries(reader.File.Root["volumes"]).First(volume => volume.Key == mount.Source);
         reader.Map(declared, ["name", "external", "driver", "driver_opts"], "labels");
+        reader.CheckExtensions(declared, "volume");
         var isExternal = declared["external"]?.Entries is not null || reader.Flag(declared["external"]) == true;
         var volume = reader.Text(declared["name"] ?? declared["external"]?["name"]) ?? (isExternal ? mount.Source : VolumeNames.Plain(target, mount.Source));
         var runsCommands = reader.Text(declared["x-backup"]?["task"]) is { } task ? task == service.TaskName : !mount.IsReadOnly;

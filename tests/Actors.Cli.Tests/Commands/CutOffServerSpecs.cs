@@ -1,0 +1,26 @@
+using Actors.Connection;
+using Actors.Testing;
+
+namespace Actors.Cli.Tests.Commands;
+
+/// <summary>The first server of a context answers, but is cut off from the others.</summary>
+public sealed class CutOffServerSpecs
+{
+    [Fact]
+    public async Task A_read_is_repeated_at_another_server()
+    {
+        using var folder = new TemporaryFolder("pbm-contexts-");
+        await using var cutOff = await RecordedAgent.StartAsync();
+        await using var other = await RecordedAgent.StartAsync();
+        cutOff.Answers("/v1/namespaces", "No cluster leader", 500);
+        cutOff.Headers["X-Actors-Error"] = "no-leader";
+        cutOff.Headers["Connection"] = "close";
+        other.Answers("/v1/namespaces", """[{"Name": "production"}]""");
+        var variables = new Dictionary<string, string> { ["ACTORS_CONFIG_DIR"] = folder.Path, [ContextStore.ContextVariable] = "prod" };
+        new ContextStore(variables.GetValueOrDefault).Save(new RegionContext("prod", [cutOff.Address, other.Address]));
+
+        var run = await PbmRun.InProcessAsync(["namespace", "list"], environment: variables);
+
+        Assert.Contains("production", run.Output, StringComparison.Ordinal);
+    }
+}
