@@ -30,7 +30,9 @@ internal sealed class AbandonedRequests
     public int StatusOf(HttpRequest request, ForwarderError error, TimeSpan elapsed, TimeSpan timeout)
     {
         // Other errors mean that the caller was still sending, or that the headers of the answer have arrived.
-        var isUnanswered = error == ForwarderError.RequestCanceled;
+        // Which of two cancellations YARP reports is a race, so the end of a chunked body is checked too.
+        var isSending = request.Headers.TransferEncoding.Count > 0 && !request.CheckTrailersAvailable();
+        var isUnanswered = error == ForwarderError.RequestCanceled && !isSending;
         var uploadSeconds = (request.ContentLength ?? 0) / SlowUploadBytesPerSecond;
         var hasWaitedLong = (elapsed - LongWait).TotalSeconds >= uploadSeconds;
         var mayBeSlow = timeout > UsualTimeout || IsSubscription(request) || _slowPaths?.ContainsKey(request.Path.Value ?? "") == true;

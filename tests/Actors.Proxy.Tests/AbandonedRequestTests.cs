@@ -23,6 +23,7 @@ public sealed class AbandonedRequestTests
         [
             ("GET /hangs", "\r\n"),
             ("POST /posted", "Content-Length: 2\r\n\r\nab"),
+            ("POST /chunks", "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n0\r\n\r\n"),
             ("GET /events", "Accept: text/event-stream\r\n\r\n"),
             ("GET /stream", "\r\n"),
             ("POST /upload", "Transfer-Encoding: chunked\r\n\r\n4000\r\n" + new string('a', 10_000)),
@@ -34,8 +35,8 @@ public sealed class AbandonedRequestTests
 
         var lines = await Eventually.BecomesAsync(ReadLogAsync, found => found.Count == requests.Length, "the requests are logged");
         var failed = lines.Select(line => line.Text.Split(' ')).Where(words => words[3] == "504").Select(words => words[2]);
-        Assert.Equal(["shop.test/hangs", "shop.test/posted"], failed.Order(StringComparer.Ordinal));
-        Assert.Equal(2, (await proxy.AskAsync(new ProxyRequest { Status = true })).Status!.Services.Single().Errors);
+        Assert.Equal(["shop.test/chunks", "shop.test/hangs", "shop.test/posted"], failed.Order(StringComparer.Ordinal));
+        Assert.Equal(3, (await proxy.AskAsync(new ProxyRequest { Status = true })).Status!.Services.Single().Errors);
 
         Task<IReadOnlyList<FoundLine>> ReadLogAsync() =>
             Task.FromResult(new AccessLogFiles(proxy.Folder).Search(new LogSearch("default", web.JobId.Id, 10), default).Lines);
@@ -55,6 +56,14 @@ public sealed class AbandonedRequestTests
             Assert.True(await arrived.WaitAsync(TimeSpan.FromMinutes(1)));
             return caller;
         }
+    }
+
+    [Fact]
+    public void A_caller_that_leaves_within_its_chunks_is_no_failure_whichever_error_comes_first()
+    {
+        var request = new DefaultHttpContext { Request = { Headers = { TransferEncoding = "chunked" } } }.Request;
+
+        Assert.Equal(499, new AbandonedRequests().StatusOf(request, ForwarderError.RequestCanceled, TimeSpan.FromSeconds(30), TimeSpan.FromSeconds(100)));
     }
 
     [Theory]

@@ -6,6 +6,8 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Server;
 using Actors.Server.Entrance;
+using Actors.Server.Variables;
+using Actors.Testing;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Tests.Entrance;
@@ -16,6 +18,7 @@ public sealed class EntranceTests : IAsyncLifetime
     private const string Route = "/v1/ingress/dns";
 
     private readonly FakeDnsApi _provider = new() { Records = { new("shop.test", "A", "192.0.2.1", 3600), new("shop.test", "MX", "mail", 3600) } };
+    private readonly TemporaryFolder _folder = new("entrance-");
     private readonly SteppedTime _time = new();
     private readonly HashSet<NodeId> _silent = [];
     private ApiHost _api = null!;
@@ -26,7 +29,8 @@ public sealed class EntranceTests : IAsyncLifetime
     public async Task InitializeAsync()
     {
         var options = new DnsProviderOptions { Url = await _provider.StartAsync() };
-        _api = await ApiHost.StartAsync(services: services => services.AddSingleton(options).AddSingleton<HostResolver>(ResolveAsync));
+        var keyring = new KeyringOptions { MasterKeyFile = _folder.At("master-key") };
+        _api = await ApiHost.StartAsync(services: services => services.AddSingleton(options).AddSingleton(keyring).AddSingleton<HostResolver>(ResolveAsync));
         _keeper = ActivatorUtilities.CreateInstance<DnsKeeper>(_api.Services, _time);
         _api.Region.Client = (node, _, _) => _silent.Contains(node)
             ? throw new ClientUnreachableException(node)
@@ -42,6 +46,7 @@ public sealed class EntranceTests : IAsyncLifetime
     {
         await _api.DisposeAsync();
         await _provider.DisposeAsync();
+        _folder.Dispose();
     }
 
     [Fact]

@@ -57,8 +57,9 @@ public sealed class CatalogueSpecs : TwoRegions
     public async Task A_list_of_arguments_with_a_wrong_one_changes_nothing()
     {
         // Any word can be the host of a server, a key with an empty value, or an argument of another program.
+        // For "ingress dns", the region checks the hosts in a dry run.
         var lists = Runnable.Where(entry => entry.Command is { MaxArguments: int.MaxValue, FlagsFirst: false }).Select(entry => entry.Name);
-        foreach (var name in lists.Except(["server join", "node meta apply"]))
+        foreach (var name in lists.Except(["server join", "node meta apply", "ingress dns"]))
         {
             var run = await RunAsync($"{name} shop surplus");
             Assert.True(run.ExitCode != 0 && !Changes.Any(), $"{name}: {run}");

@@ -36,6 +36,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     private bool _isLast;
     private TimeSpan _flushing;
+    private long _symbolicLinks;
 
     /// <summary>Files are compared in pages until they add up to this size, which takes 8 MiB of hashes. The rest is compared in blocks.</summary>
     public long MostPagedBytes { get; init; } = 8L << 30;
@@ -48,6 +49,9 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     /// <summary>Counts the differences that the passes have found. If a pass finds none, the sink has the state of its beginning.</summary>
     public long Changes { get; private set; }
+
+    /// <summary>A young symbolic link is created again although it is unchanged, and that gives the sink's directory another time.</summary>
+    private long Touches => Changes + _symbolicLinks;
 
     public static bool IsTooDeep(string directory) => directory.AsSpan().Count('/') > MaxDepth;
 
@@ -76,7 +80,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private void CopyDirectory(HeldDirectory directory, string path, CopiedEntry known)
     {
         if (IsTooDeep(path)) throw new IOException($"The volume has directories that are nested more than {MaxDepth} deep");
-        var changesBefore = Changes;
+        var touchesBefore = Touches;
         Remember(known, Inodes.Read(directory.At(".")) ?? throw Changed(path));
         if (known.Children is null) sink.Create(path, known.Inode, "");
         var before = known.Children ?? [];
@@ -114,7 +118,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         }
 
         foreach (var name in before.Keys) Remove(Path.Join(path, name));
-        if (IsContinuous ? Changes > changesBefore : _isLast) sink.Finish(path, known.Inode, Inodes.ReadAttributes(directory.At(".")));
+        if (IsContinuous ? Touches > touchesBefore : _isLast) sink.Finish(path, known.Inode, Inodes.ReadAttributes(directory.At(".")));
     }
 
     private void Remember(CopiedEntry known, Inode inode)
@@ -152,6 +156,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         {
             if (FileTrees.ReadLink(source) is not { } target) return false;
             sink.Create(path, inode, target);
+            _symbolicLinks++;
         }
         else
         {
