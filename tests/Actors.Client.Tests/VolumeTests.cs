@@ -304,14 +304,16 @@ public sealed class VolumeTests
         await client.DropAsync();
         var found = Volume with { Id = Guid.NewGuid().ToString(), Generation = 7 };
         var path = Directory.CreateDirectory(Path.Combine(client.Data, "host_volumes", $"{found.Id}.7")).FullName;
-        await using var open = File.Create(Path.Combine(path, "rows"));
+        await File.WriteAllTextAsync(Path.Combine(path, "rows"), "");
+        using var user = Process.Start(new ProcessStartInfo("cat") { WorkingDirectory = path, RedirectStandardInput = true })!;
 
         await client.StartAgainAsync();
 
         var copy = await TestClient.Until(() => client.Server.Registered.Last().VolumeCopies?.Single(), "the node reports the directory");
         Assert.Equal(new VolumeCopy(found.Id, 7, path) { IsKept = true }, copy);
-        Assert.StartsWith($"Process {Environment.ProcessId} ", (await AskAsync(client, StreamMethods.ReserveVolumeCopy, found)).Error);
-        open.Close();
+        Assert.StartsWith($"Process {user.Id} ", (await AskAsync(client, StreamMethods.ReserveVolumeCopy, found)).Error);
+        user.StandardInput.Close();
+        await user.WaitForExitAsync();
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.ReserveVolumeCopy, found));
     }
 

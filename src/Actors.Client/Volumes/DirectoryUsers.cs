@@ -9,6 +9,7 @@ internal static class DirectoryUsers
     /// <returns>The ID of one such process, or null.</returns>
     public static int? Find(string name)
     {
+        // The agent itself reads a volume for its standby.
         foreach (var pid in ProcessTable.Ids().Where(pid => pid != Environment.ProcessId))
         {
             if (PathsOf(pid).Exists(path => path.Split('/').Contains(name))) return pid;

@@ -97,7 +97,7 @@ public sealed class CertificatesJourney : IAsyncLifetime
 
         var status = await _region.PbmAsync("ingress", "status");
         Assert.Contains("shop.test: The ACME server refused with status 400", status, StringComparison.Ordinal);
-        Assert.Contains("*.any.test: Certificates for patterns of hosts are not ordered.", status, StringComparison.Ordinal);
+        Assert.Contains("*.any.test: Certificates for patterns of hosts need \"pbm ingress dns\"", status, StringComparison.Ordinal);
         Assert.Matches(@"shop\.test +(expired|valid, not renewed) +20\d\d-\S+ +20\d\d-", status);
 
         var variable = (string)refused["Variable"]!;
