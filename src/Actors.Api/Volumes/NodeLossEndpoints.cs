@@ -42,7 +42,7 @@ internal static class NodeLossEndpoints
         var hosts = (await all.ResolveAsync(state, job: null, request.Aborted)).Where(host => request.Sees(host.Namespace) && host.LeadsTo(node)).ToList();
         List<string> lines =
         [
-            .. allocations.Select(lost => Describe(lost, hasMajority)).DefaultIfEmpty("No service or batch job would stop."),
+            .. allocations.Select(lost => Describe(lost, hasMajority)).DefaultIfEmpty($"No service or batch job {(hasMajority ? "" : "of this node ")}would stop."),
             .. visible.Select(volume => hasMajority ? DescribeStandby(state, volume, node) : DescribeStandbyWithoutServers(volume, node)).OfType<string>(),
             .. data.DefaultIfEmpty("No volume would be lost."),
             .. hosts.Select(host => host.DescribeLoss(dns?.Ttl ?? default)),
