@@ -14,6 +14,8 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
     /// <summary>The extension pg_cron can be created only in its configured database, and in one of this name.</summary>
     private const string NameForCron = "contrib_regression";
 
+    private const int MostStopPolls = 120;
+
     private static readonly TimeSpan CleanUpTimeout = TimeSpan.FromSeconds(20);
 
     private readonly Invocation _invocation = session.Invocation;
@@ -122,7 +124,16 @@ internal sealed partial class DatabaseLoad(DatabaseSession session, DumpFile dum
     private async Task SwitchCronAsync(string kept)
     {
         await session.RunAsync($"remove pg_cron from {kept}", PostgresCommands.RetireCron(kept));
-        await session.Job.Api.Allocations.StopAsync(session.Allocation.Id, noShutdownDelay: false, _invocation.Cancellation);
+        var allocations = session.Job.Api.Allocations;
+        await allocations.StopAsync(session.Allocation.Id, noShutdownDelay: false, _invocation.Cancellation);
+
+        // Until the scheduler has stopped it, the earlier instance counts as healthy.
+        for (var polls = 0; polls < MostStopPolls; polls++)
+        {
+            var earlier = await allocations.GetAsync(session.Allocation.Id, _invocation.Cancellation, session.Job.Namespace);
+            if (earlier.ClientStatus != "running") return;
+            await Task.Delay(TimeSpan.FromSeconds(1), _invocation.Cli.Time, _invocation.Cancellation);
+        }
     }
 
     private async Task CleanUpAsync()
