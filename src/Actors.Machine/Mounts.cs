@@ -6,10 +6,15 @@ namespace Actors.Machine;
 /// <summary>Mounts and unmounts file systems.</summary>
 public static partial class Mounts
 {
+    private const ulong ReadOnly = 1;
     private const ulong NoSetUid = 2;
     private const ulong NoDevices = 4;
     private const ulong NoExecute = 8;
-    private const ulong BindWithAllBeneath = 4096 | 16384;
+    private const ulong Remount = 32;
+    private const ulong NoLinks = 256;
+    private const ulong NoAccessTimes = 1024;
+    private const ulong Bind = 4096;
+    private const ulong BindWithAllBeneath = Bind | 16384;
     private const int Detach = 2;
     private const int NotAllowed = 1;
     private const int NotMounted = 22;
@@ -36,6 +41,17 @@ public static partial class Mounts
         if (Mount(source, target, "", BindWithAllBeneath, "") == 0) return true;
         var error = Marshal.GetLastPInvokeError();
         return error == NotAllowed ? false : throw new IOException($"could not mount {source} on {target}: error {error}");
+    }
+
+    /// <summary>Shows a directory at a second place, where nothing can be changed and no link is followed. Mounts beneath it are left out.</summary>
+    /// <returns>False if this agent or this kernel cannot.</returns>
+    public static bool TryBindWithoutLinks(string source, string target)
+    {
+        // Earlier kernels ignore the flag.
+        if (!ThisMachine.HasNamespaces || Environment.OSVersion.Version < new Version(5, 10) || Mount(source, target, "", Bind, "") != 0) return false;
+        if (Mount("", target, "", Remount | Bind | ReadOnly | NoLinks | NoAccessTimes | NoSetUid | NoDevices | NoExecute, "") == 0) return true;
+        Unmount(target);
+        return false;
     }
 
     /// <summary>Whether something is mounted on the path itself.</summary>

@@ -5,7 +5,7 @@ namespace Actors.Machine;
 
 /// <summary>Runs restic 0.14 or later on one repository. Every failure is an <see cref="IOException"/> with restic's last messages.</summary>
 /// <param name="repository">Its address, which may contain credentials. It is passed in the environment, which other users cannot read.</param>
-public sealed class Restic(string repository, string password)
+public sealed partial class Restic(string repository, string password)
 {
     /// <summary>Restic begins with half a second on one core, to derive its key. More than two would take too much memory from the tasks.</summary>
     public const int MostAtOnce = 2;
@@ -16,10 +16,14 @@ public sealed class Restic(string repository, string password)
     private const int KeptLines = 3;
     private const int MaxLineLength = 300;
 
+    private static readonly string[] Backup = ["backup", "--json", "--host", "actors"];
+
     /// <summary>Further environment variables, such as the credentials of a bucket.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 
     private bool IsOfOwnAgent { get; init; }
+
+    private string CacheOption { get; init; } = "--no-cache";
 
     /// <summary>A repository behind the HTTP API of the agent that calls this. Its certificate need not name the local address.</summary>
     public static Restic OfOwnAgent(Uri agent, string path, string credentials, string password) =>
@@ -41,11 +45,15 @@ public sealed class Restic(string repository, string password)
         }
     }
 
+    /// <summary>The same repository, with a folder in which restic keeps the indexes and directories that it has fetched.</summary>
+    public Restic WithCache(string folder) =>
+        new(repository, password) { Variables = Variables, IsOfOwnAgent = IsOfOwnAgent, CacheOption = $"--cache-dir={folder}" };
+
     /// <summary>Saves files. An incomplete snapshot counts as a failure.</summary>
     /// <param name="directory">To which the paths are relative.</param>
     public async Task<(string Id, long Bytes)> BackUpAsync(string directory, IEnumerable<string> arguments, CancellationToken cancellationToken)
     {
-        var last = await RunAsync(["backup", "--json", "--host", "actors", .. arguments], cancellationToken, directory).ConfigureAwait(false);
+        var last = await RunAsync([.. Backup, .. arguments], cancellationToken, directory).ConfigureAwait(false);
         using var summary = JsonDocument.Parse(last);
         return (summary.RootElement.GetProperty("snapshot_id").GetString()!, summary.RootElement.GetProperty("total_bytes_processed").GetInt64());
     }
@@ -59,7 +67,14 @@ public sealed class Restic(string repository, string password)
     public Task RestoreAsync(string snapshot, string directory, IEnumerable<string> filters, CancellationToken cancellationToken) =>
         RunAsync(["restore", "--no-lock", "--verify", "--target", directory, .. filters, "--", snapshot], cancellationToken);
 
-    /// <summary>The option that leaves out exactly one absolute path.</summary>
+    /// <summary>Checks that a snapshot exists, reads all data of the repository, and compares its hashes. It needs no disk.</summary>
+    public async Task CheckAsync(string snapshot, CancellationToken cancellationToken)
+    {
+        await RunAsync(["cat", "--no-lock", "--", "snapshot", snapshot], cancellationToken).ConfigureAwait(false);
+        await RunAsync(["check", "--no-lock", "--read-data"], cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>The option that leaves out exactly one absolute path, or all paths that end with a relative one.</summary>
     public static string Exclude(string path) =>
         "--exclude=" + string.Concat(path.Select(letter => letter is '\\' or '*' or '?' or '[' ? $"\\{letter}" : $"{letter}"));
 
@@ -77,7 +92,8 @@ public sealed class Restic(string repository, string password)
         async Task ReadAsync(StreamReader output) => last = (await ReadLastLinesAsync(output).ConfigureAwait(false)).LastOrDefault("");
     }
 
-    private async Task RunAsync(IReadOnlyList<string> arguments, string directory, Func<StreamReader, Task> read, CancellationToken cancellationToken)
+    private async Task RunAsync(
+        IReadOnlyList<string> arguments, string directory, Func<StreamReader, Task> read, CancellationToken cancellationToken, int acceptedCode = 0)
     {
         using var process = Start(arguments, directory);
         process.StandardInput.Close();
@@ -94,8 +110,9 @@ public sealed class Restic(string repository, string password)
         cancellationToken.ThrowIfCancellationRequested();
 
         // If restic has named a reason, the reader's failure only follows from it.
-        if (process.ExitCode == 0 || (await errors.ConfigureAwait(false)).Count == 0) await output.ConfigureAwait(false);
-        if (process.ExitCode == 0) return;
+        var hasSucceeded = process.ExitCode == 0 || process.ExitCode == acceptedCode;
+        if (hasSucceeded || (await errors.ConfigureAwait(false)).Count == 0) await output.ConfigureAwait(false);
+        if (hasSucceeded) return;
         if (await FindVersionAsync(cancellationToken).ConfigureAwait(false) is { } version && IsTooOld(version))
             throw new IOException($"Machine {Environment.MachineName} has restic {version}. {HowToUpdate}");
 
@@ -106,7 +123,7 @@ public sealed class Restic(string repository, string password)
 
     private Process Start(IReadOnlyList<string> arguments, string directory)
     {
-        var restic = new HostCommand("restic", ["--quiet", "--no-cache", $"--insecure-tls={IsOfOwnAgent}", .. arguments])
+        var restic = new HostCommand("restic", ["--quiet", CacheOption, $"--insecure-tls={IsOfOwnAgent}", .. arguments])
         {
             Directory = directory,
             StartProblem = $"Cannot run restic on {Environment.MachineName}. Install it there, for example with: apt install restic",

@@ -187,6 +187,7 @@ internal sealed class NodeVolumes(
     public void RemoveUnremembered()
     {
         if (!Directory.Exists(directories.Root)) return;
+        Backups.DraftSnapshot.Unmount(directories.Drafts);
         foreach (var path in Directory.EnumerateDirectories(directories.Root)
             .Where(p => Guid.TryParseExact(Path.GetFileName(p), "D", out var id) && !_made.ContainsKey(id.ToString("D"))))
         {

@@ -1,12 +1,11 @@
 using Actors.Client.Volumes.Copying;
-using Actors.Contracts.Volumes;
 using Actors.Machine;
 
 namespace Actors.Client.Volumes;
 
 /// <summary>
 /// Copies volumes as they are at one moment: most of it while their tasks run, and the rest while those are frozen. A copy of a running database can
-/// start, pass its checks, and still have wrong rows. So a capture that cannot freeze fails.
+/// start, pass its checks, and still have wrong rows. So a capture that cannot freeze fails, unless the log of the database repairs the copy.
 /// </summary>
 internal sealed class VolumeCapture(ClientContext context)
 {
@@ -24,21 +23,14 @@ internal sealed class VolumeCapture(ClientContext context)
     /// <summary>Completes when the last finished capture has given its room back.</summary>
     public Task Deletion { get; private set; } = Task.CompletedTask;
 
-    public static bool IsDumped(HostVolume volume) => volume.Backup is { Dump.Count: > 0 };
-
-    /// <summary>The directory that has the captured <see cref="VolumeDirectories.Content"/>.</summary>
-    public string FolderOf(HostVolume volume) => Path.Combine(_directories.Captures, volume.Id);
-
-    public string ContentOf(HostVolume volume) => Path.Combine(FolderOf(volume), VolumeDirectories.Content);
-
     /// <param name="use">Gets the length of the pause. The copies are deleted after it returns, in the background.</param>
-    public async Task RunAsync(IReadOnlyList<HostVolume> volumes, Func<TimeSpan, Task> use, CancellationToken cancellationToken)
+    public async Task RunAsync(IReadOnlyList<CapturedVolume> captures, Func<TimeSpan, Task> use, CancellationToken cancellationToken)
     {
-        foreach (var volume in volumes) await _tasks.WaitUntilFoundAsync(volume, cancellationToken).ConfigureAwait(false);
+        foreach (var capture in captures) await _tasks.WaitUntilFoundAsync(capture.Volume, cancellationToken).ConfigureAwait(false);
         await _turn.WaitAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            await use(await CaptureAsync(volumes, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
+            await use(await CaptureAsync(captures, cancellationToken).ConfigureAwait(false)).ConfigureAwait(false);
         }
         finally
         {
@@ -53,54 +45,76 @@ internal sealed class VolumeCapture(ClientContext context)
         _turn.Release();
     }
 
-    private async Task<TimeSpan> CaptureAsync(IReadOnlyList<HostVolume> volumes, CancellationToken cancellationToken)
+    private async Task<TimeSpan> CaptureAsync(IReadOnlyList<CapturedVolume> captures, CancellationToken cancellationToken)
     {
         await BlockingWork.RunAsync(() => _directories.CreatePrivate(_directories.Captures)).ConfigureAwait(false);
+        var copied = captures.Where(capture => !capture.IsDumped).ToList();
+
+        // Fails before anything is copied if a task cannot be frozen.
+        var pause = new WriterPause(context, copied.ConvertAll(capture => capture.Volume));
+        await pause.FindControlsAsync(cancellationToken).ConfigureAwait(false);
         try
         {
-            foreach (var volume in volumes)
+            foreach (var capture in captures)
             {
-                PrivateFiles.CreateDirectory(FolderOf(volume));
-                await _tasks.RecordSetupAsync(volume, cancellationToken).ConfigureAwait(false);
-                await _tasks.RunHookAsync(volume, volume.Backup?.Before, cancellationToken).ConfigureAwait(false);
-                if (IsDumped(volume)) await DumpAsync(volume, cancellationToken).ConfigureAwait(false);
+                PrivateFiles.CreateDirectory(capture.Folder);
+                await _tasks.RecordSetupAsync(capture.Volume, cancellationToken).ConfigureAwait(false);
             }
 
-            var copied = volumes.Where(volume => !IsDumped(volume)).ToList();
-            return copied.Count > 0 ? await CopyAsync(copied, cancellationToken).ConfigureAwait(false) : TimeSpan.Zero;
+            foreach (var capture in copied) await capture.PrepareAsync(cancellationToken).ConfigureAwait(false);
+            return await RunBetweenHooksAsync(captures, () => CopyAsync(copied, pause, cancellationToken), cancellationToken).ConfigureAwait(false);
         }
         finally
         {
-            foreach (var volume in volumes) await _tasks.RunHookAsync(volume, volume.Backup?.After, CancellationToken.None).ConfigureAwait(false);
+            foreach (var capture in copied) await capture.DisposeAsync().ConfigureAwait(false);
         }
     }
 
-    private async Task DumpAsync(HostVolume volume, CancellationToken cancellationToken)
+    private async Task<TimeSpan> RunBetweenHooksAsync(IReadOnlyList<CapturedVolume> captures, Func<Task<TimeSpan>> copy, CancellationToken cancellationToken)
     {
-        context.Volumes.Make(ContentOf(volume), volume);
-        await using var file = File.Create(Path.Combine(ContentOf(volume), DumpFile));
+        try
+        {
+            foreach (var capture in captures)
+            {
+                await _tasks.RunHookAsync(capture.Volume, capture.Volume.Backup?.Before, cancellationToken).ConfigureAwait(false);
+                if (capture.IsDumped) await DumpAsync(capture, cancellationToken).ConfigureAwait(false);
+            }
+
+            return await copy().ConfigureAwait(false);
+        }
+        finally
+        {
+            foreach (var volume in captures.Select(capture => capture.Volume))
+                await _tasks.RunHookAsync(volume, volume.Backup?.After, CancellationToken.None).ConfigureAwait(false);
+        }
+    }
+
+    private async Task DumpAsync(CapturedVolume capture, CancellationToken cancellationToken)
+    {
+        var volume = capture.Volume;
+        context.Volumes.Make(capture.Content, volume);
+        await using var file = File.Create(Path.Combine(capture.Content, DumpFile));
         await _tasks.RunAsync(volume, volume.Backup!.Dump, file, cancellationToken).ConfigureAwait(false);
         if (file.Length == 0) throw new IOException($"The command {volume.Backup.Dump[0]} printed nothing. A dump must go to standard output");
     }
 
-    private async Task<TimeSpan> CopyAsync(List<HostVolume> volumes, CancellationToken cancellationToken)
+    private static async Task<TimeSpan> CopyAsync(List<CapturedVolume> captures, WriterPause pause, CancellationToken cancellationToken)
     {
-        // Fails before anything is copied if a task cannot be frozen.
-        var pause = new WriterPause(context, volumes);
-        await pause.FindControlsAsync(cancellationToken).ConfigureAwait(false);
-        var writers = volumes.ConvertAll(volume => new TreeWriter(ContentOf(volume)));
-        try
-        {
-            var copies = volumes.Zip(writers, (volume, to) => new TreeCopy(context.Volumes.CurrentPathOf(volume), to, context.Time, cancellationToken))
-                .ToList();
-            await Task.WhenAll(copies.Select(copy => BlockingWork.RunAsync(() => copy.Pass()))).ConfigureAwait(false);
-            var expected = await BlockingWork.RunAsync(() => Converge(copies, pause.Limit)).ConfigureAwait(false);
-            return await pause.RunAsync(expected, () => copies.ForEach(copy => copy.LastPass()), cancellationToken).ConfigureAwait(false);
-        }
-        finally
-        {
-            writers.ForEach(writer => writer.Dispose());
-        }
+        await Task.WhenAll(captures.Select(capture => capture.CopyWhileRunningAsync())).ConfigureAwait(false);
+
+        // Only a freeze gives several volumes the same moment.
+        var needsFreeze = captures.Count > 1 || captures.Exists(capture => capture.NeedsFreeze);
+        var frozenFor = needsFreeze ? await CopyFrozenAsync(captures, pause, cancellationToken).ConfigureAwait(false) : TimeSpan.Zero;
+        foreach (var capture in captures) await capture.CompleteAsync().ConfigureAwait(false);
+        return frozenFor;
+    }
+
+    private static async Task<TimeSpan> CopyFrozenAsync(List<CapturedVolume> captures, WriterPause pause, CancellationToken cancellationToken)
+    {
+        captures.ForEach(capture => capture.PrepareFreeze());
+        var copies = captures.ConvertAll(capture => capture.Copy);
+        var expected = await BlockingWork.RunAsync(() => Converge(copies, pause.Limit)).ConfigureAwait(false);
+        return await pause.RunAsync(expected, () => copies.ForEach(copy => copy.LastPass()), cancellationToken).ConfigureAwait(false);
     }
 
     /// <returns>The expected length of the last pass.</returns>

@@ -28,10 +28,15 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
 
     public string Captures => Path.Combine(root, "captures");
 
+    /// <summary>Where restic sees the volume that it reads in place.</summary>
+    public string Drafts => Path.Combine(root, "draft-source");
+
     /// <summary>The folder of the earlier states of databases that this run of the agent has opened.</summary>
     public string Past { get; } = Path.Combine(root, "past", Guid.NewGuid().ToString("N"));
 
     private string Stages => Path.Combine(root, "staged");
+
+    private string Indexes => Path.Combine(root, "indexes");
 
     private string Spools => Path.Combine(root, "spools");
 
@@ -48,6 +53,9 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         _leases.GetOrAdd(Path.Combine(Primaries, NameOf(id, generation)), folder => new WriterLease(folder, WriterLease.ReadUptime));
 
     public LastCopy LastCopyOf(HostVolume volume) => new(Path.Combine(Primaries, NameOf(volume.Id, volume.Generation), "copied"));
+
+    /// <summary>The file that says what the last backup has of a volume.</summary>
+    public string IndexOf(HostVolume volume) => Path.Combine(Indexes, NameOf(volume.Id, volume.Generation), "index");
 
     public StandbyFiles StandbyOf(string id, long generation) => new(Path.Combine(Standbys, NameOf(id, generation)));
 
@@ -149,7 +157,7 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         }
     }
 
-    /// <summary>Limits the spools of the volumes, and deletes the spools and settings of earlier generations after their time.</summary>
+    /// <summary>Limits the spools of the volumes, and deletes the spools, settings and indexes of earlier generations after their time.</summary>
     public void TrimSpools(IEnumerable<HostVolume> volumes)
     {
         var current = volumes.Select(volume => NameOf(volume.Id, volume.Generation)).ToHashSet();
@@ -159,7 +167,8 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
             else if (Replaced.IsExpired(path)) Remove(path);
         }
 
-        foreach (var path in Folders(Primaries).Where(path => !current.Contains(Path.GetFileName(path)) && Replaced.IsExpired(path))) Remove(path);
+        var earlier = Folders(Primaries).Concat(Folders(Indexes)).Where(path => !current.Contains(Path.GetFileName(path)));
+        foreach (var path in earlier.Where(Replaced.IsExpired)) Remove(path);
     }
 
     public static string[] Folders(string parent) => Directory.Exists(parent) ? Directory.GetDirectories(parent) : [];

@@ -2,6 +2,7 @@ using System.Text;
 using System.Text.Json;
 using Actors.Client.Images;
 using Actors.Client.Streams;
+using Actors.Client.Volumes.Backups;
 using Actors.Client.Volumes.Copying;
 using Actors.Client.Volumes.Databases;
 using Actors.Client.Volumes.Mirrors;
@@ -14,6 +15,9 @@ namespace Actors.Client.Volumes;
 /// <summary>Answers <see cref="VolumeMethods"/>.</summary>
 internal sealed class VolumeService(ClientContext context, TaskImages images, MirrorService mirrors)
 {
+    /// <summary>What the log of a database may need beside its backup while it is applied.</summary>
+    private const long ReplayBytes = 1L << 30;
+
     private readonly VolumeCapture _capture = new(context);
     private readonly StandbyService _standbys = new(context, images, mirrors);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
@@ -28,9 +32,9 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         if (method == VolumeMethods.Retire) mirrors.Forget(volumes);
         return method switch
         {
-            VolumeMethods.Backup => _capture.RunAsync(volumes, pause => UploadAsync(work, pause, write, cancellationToken), cancellationToken),
-            VolumeMethods.Export =>
-                _capture.RunAsync(volumes, _ => StreamAsync((_, to) => TreeArchive.Pack(_capture.ContentOf(volumes[0]), to)), cancellationToken),
+            VolumeMethods.Backup => BackUpAsync(work, write, cancellationToken),
+            VolumeMethods.Export => WithCopyAsync(content => StreamAsync((_, to) => TreeArchive.Pack(content, to))),
+            VolumeMethods.Restore when work.MayOnlyRead => VerifyAsync(work, write, cancellationToken),
             VolumeMethods.Restore => StageAsync(volumes, () => DownloadAsync(work, cancellationToken)),
             VolumeMethods.Import => StageAsync(volumes, () => StreamAsync((from, _) => Import(volumes[0], from))),
             VolumeMethods.Receive => StageAsync(volumes, () => StreamAsync((from, to) => Receive(volumes, from, to))),
@@ -41,6 +45,7 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
             VolumeMethods.Describe => DescribeAsync(volumes[0], write, cancellationToken),
             VolumeMethods.CollectWal when work.Collection is { } collection =>
                 new WalHandover(context).AnswerAsync(volumes[0], collection, write, cancellationToken),
+            VolumeMethods.CloseSegment => new WalHandover(context).CloseSegmentAsync(volumes[0], write, cancellationToken),
             VolumeMethods.Replay when work.Delivery is { } delivery =>
                 new WalReplayer(images.Of(delivery.Image), StageOf(volumes[0]), volumes[0], delivery, cancellationToken).RunAsync(input),
             VolumeMethods.DescribeSetup => DescribeSetupAsync(volumes[0], write, cancellationToken),
@@ -55,12 +60,18 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
             VolumeMethods.DetachStandby => _standbys.EndAsync(volumes[0], keepsFiles: true, work.ArchivedSegment, cancellationToken),
             VolumeMethods.DeleteStandby => _standbys.EndAsync(volumes[0], keepsFiles: false, archived: null, cancellationToken),
             VolumeMethods.Convert when work.Images is { } tasks =>
-                _capture.RunAsync(volumes, _ => StageAsync(volumes, () => ConvertAsync(volumes[0], tasks, cancellationToken)), cancellationToken),
+                WithCopyAsync(content => StageAsync(volumes, () => ConvertAsync(volumes[0], content, tasks, cancellationToken))),
             VolumeMethods.Discard => DiscardAsync(volumes),
             _ => throw new StreamException(400, $"this client has no method \"{method}\""),
         };
 
         Task StreamAsync(Action<Stream, Stream> answer) => BlockingWork.AnswerAsync(answer, input, write, cancellationToken);
+
+        Task WithCopyAsync(Func<string, Task> use)
+        {
+            var captures = volumes.Select(volume => new CapturedVolume(context, volume)).ToList();
+            return _capture.RunAsync(captures, _ => use(captures[0].Content), cancellationToken);
+        }
     }
 
     private async Task DescribeAsync(HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)
@@ -91,25 +102,39 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         await CopiedLogins.ReplaceAsync(image, volume.Id, ContentOf(volume), own, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task UploadAsync(VolumeWork work, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
+    private Task BackUpAsync(VolumeWork work, AnswerWriter write, CancellationToken cancellationToken)
     {
-        var thawedAt = context.Time.GetUtcNow();
-        var backups = new VolumeBackup[work.Volumes.Count];
-        var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, backups.Length, options, async (i, _) =>
-        {
-            var volume = work.Volumes[i];
-            var (id, bytes) = await new TreeBackup(ResticOf(work, i), _capture.FolderOf(volume), cancellationToken).SaveAsync().ConfigureAwait(false);
-            backups[i] = new VolumeBackup(id, OperationOf(volume).StartedAt, bytes, pause, VolumeCapture.IsDumped(volume)) { Wal = FindBase(volume, thawedAt) };
-        }).ConfigureAwait(false);
-
-        await write(JsonSerializer.SerializeToUtf8Bytes(backups, StreamJson.Default.VolumeBackupArray), cancellationToken).ConfigureAwait(false);
+        var captures = work.Volumes.Select((volume, i) => new BackupCapture(context, volume, ResticOf(work, i), work.LastBackups?[i])).ToList();
+        return _capture.RunAsync(captures, pause => UploadAsync(captures, pause, write, cancellationToken), cancellationToken);
     }
 
-    private WalBase? FindBase(HostVolume volume, DateTimeOffset thawedAt) =>
-        _directories.SpoolOf(volume.Id, volume.Generation).Exists && DatabaseFiles.FindLastSegment(_capture.ContentOf(volume)) is { } segment
-            ? new WalBase(segment.LineIn(volume.Generation), segment.Number, thawedAt)
-            : null;
+    private async Task UploadAsync(List<BackupCapture> captures, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var thawedAt = context.Time.GetUtcNow();
+        var at = OperationOf(captures[0].Volume).StartedAt.AddTicks(captures.Sum(capture => capture.Delay.Ticks));
+        var backups = new VolumeBackup[captures.Count];
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, backups.Length, options, SaveAsync).ConfigureAwait(false);
+        await write(JsonSerializer.SerializeToUtf8Bytes(backups, StreamJson.Default.VolumeBackupArray), cancellationToken).ConfigureAwait(false);
+
+        async ValueTask SaveAsync(int i, CancellationToken token) =>
+            backups[i] = await captures[i].UploadAsync(at, pause, thawedAt, token).ConfigureAwait(false);
+    }
+
+    private async Task VerifyAsync(VolumeWork work, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        await _capture.Deletion.ConfigureAwait(false);
+        _directories.CreateRoot();
+        var operation = OperationOf(work.Volumes[0]);
+        if (DiskReserve.HasRoom(_directories.Root, operation.Backup!.Bytes + (operation.Replay is null ? 0 : ReplayBytes)))
+        {
+            await StageAsync(work.Volumes, () => DownloadAsync(work, cancellationToken)).ConfigureAwait(false);
+            return;
+        }
+
+        await ResticOf(work, 0).CheckAsync(operation.Backup.Id, cancellationToken).ConfigureAwait(false);
+        await write(new byte[] { 1 }, cancellationToken).ConfigureAwait(false);
+    }
 
     private async Task DownloadAsync(VolumeWork work, CancellationToken cancellationToken)
     {
@@ -123,10 +148,10 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         await BlockingWork.RunAsync(() => Inodes.FlushFileSystem(_directories.Root)).ConfigureAwait(false);
     }
 
-    private Task ConvertAsync(HostVolume volume, ConversionImages tasks, CancellationToken cancellationToken)
+    private Task ConvertAsync(HostVolume volume, string copy, ConversionImages tasks, CancellationToken cancellationToken)
     {
         context.Volumes.Make(ContentOf(volume), volume);
-        return new DatabaseConversion(images, volume, _capture.ContentOf(volume), StageOf(volume), cancellationToken).RunAsync(tasks);
+        return new DatabaseConversion(images, volume, copy, StageOf(volume), cancellationToken).RunAsync(tasks);
     }
 
     private void Import(HostVolume volume, Stream archive)

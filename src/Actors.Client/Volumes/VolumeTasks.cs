@@ -115,7 +115,7 @@ internal sealed class VolumeTasks(ClientContext context)
     }
 
     /// <returns>The name of the log.</returns>
-    private string AppendLog(VolumeTask task, string purpose, string output)
+    public string AppendLog(VolumeTask task, string purpose, string output)
     {
         var name = $"{task.Task.Name}-{purpose}";
         var control = Directory.CreateDirectory(Path.Combine(task.Allocation.Directory, AllocationDirectory.ControlName, name)).FullName;
@@ -125,7 +125,7 @@ internal sealed class VolumeTasks(ClientContext context)
         return name;
     }
 
-    private VolumeTask? FindPostgres(HostVolume volume) => Of(volume).FirstOrDefault(found =>
+    public VolumeTask? FindPostgres(HostVolume volume) => Of(volume).FirstOrDefault(found =>
         context.Drivers.GetValueOrDefault(found.Task.Driver) is IImageDriver
         && PostgresTasks.WritesOf(found.Allocation.Group).Any(write => write.Task.Name == found.Task.Name && write.Request.Source == volume.Name));
 

@@ -55,5 +55,5 @@ internal sealed class WriterPause(ClientContext context, IReadOnlyList<HostVolum
     }
 
     private IOException TooSlow(string what) =>
-        new($"{what}, and max_pause is {GoDuration.Format(Limit)}. Raise it, put the node's volumes on XFS or btrfs, or back up a dump");
+        new($"{what}, and max_pause is {GoDuration.Format(Limit)}. Raise it, or put the node's volumes on XFS or btrfs");
 }

@@ -52,10 +52,17 @@ internal static class VolumeDataView
         var ended = volume.Data.Ended.Select(operation => Output.Row(
             operation.IsRehearsal ? "Upgrade rehearsal" : operation.Kind,
             Times.Show(operation.EndedAt, clock),
-            operation.Problem is "" ? "Complete" : operation.Problem)).ToList();
+            Result(operation))).ToList();
         return ended.Count == 0 ? text
             : $"{text}\n\n{Output.Heading(invocation, "Last Operations")}\n{Columns.Table([["Kind", "Ended", "Result"], .. ended])}";
     }
+
+    private static string Result(ApiVolumeOperation operation) => operation switch
+    {
+        { Problem: not "" } => operation.Problem,
+        { HasOnlyRead: true } => "Complete, but the node had no room to try a restore",
+        _ => "Complete",
+    };
 
     /// <returns>A section with its final line break, or "".</returns>
     public static string Copies(Invocation invocation, ApiVolumeStatus volume)

@@ -12,7 +12,7 @@ internal static class VolumeOperationCommands
     public static Command MakeBackup() => VolumeSession.Make(
         "backup",
         "<volume>",
-        "Back up a volume now, with the volumes that are used together with it. Its tasks are frozen for a moment.",
+        "Back up a volume now, with the volumes that are used together with it. Tasks other than PostgreSQL are frozen for a moment.",
         [VolumeSession.Detach],
         session => session.RunAsync(VolumeDataRequest.Backup));
 

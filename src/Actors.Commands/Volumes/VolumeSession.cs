@@ -165,6 +165,7 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
         {
             "Backup" when volume.Data.Backups[0] is var made =>
                 $"Backup {made.Id} has {VolumeDataView.Size(made)}. Tasks were frozen for {VolumeDataView.Pause(made)}",
+            "Verify" when ended.HasOnlyRead => "All data in the target has the right hashes. No restore was tried, because the node has no room for one",
             "Verify" => "The backup was restored, and all files have the right hashes",
             _ when volume.State == "ready" && IsNew => $"Volume {Name} is ready on node {volume.NodeName}",
             _ when volume.State == "ready" && IsMachineOff =>

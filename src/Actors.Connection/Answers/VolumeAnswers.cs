@@ -78,6 +78,7 @@ public sealed class ApiVolumeOperation : ApiObject
     public DateTimeOffset? EndedAt => Json.Time("EndedAt");
     public TimeSpan? ExpectedPause => TimeSpan.TryParse(Json.Text("ExpectedPause"), CultureInfo.InvariantCulture, out var pause) ? pause : null;
     public string Id => Json.Text("ID");
+    public bool HasOnlyRead => Json.Flag("HasOnlyRead");
     public bool IsAutomatic => Json.Flag("IsAutomatic");
     public bool IsRehearsal => Child<ApiDatabaseUpgrade>("Upgrade")?.Migration is "";
     public bool IsStaged => Json.Flag("IsStaged");

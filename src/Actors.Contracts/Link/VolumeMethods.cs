@@ -56,6 +56,9 @@ public static class VolumeMethods
     /// <summary>Hands over the oldest segment of the log that the database in one volume has archived: a <see cref="WalReport"/>.</summary>
     public const string CollectWal = Prefix + "collect_wal";
 
+    /// <summary>Closes the open segment of one volume's log: a <see cref="WalReport"/> that names it. 409 if the log does not cover the volume.</summary>
+    public const string CloseSegment = Prefix + "close_segment";
+
     /// <summary>Applies gzipped segments to one staged backup. The caller sends each after its length, which has four bytes.</summary>
     public const string Replay = Prefix + "replay";
 
@@ -92,6 +95,12 @@ public static class VolumeMethods
 /// <param name="Repositories">The repository of each volume, where the method needs it.</param>
 public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList<RepositoryAccess>? Repositories = null)
 {
+    /// <summary>For <see cref="VolumeMethods.Backup"/>: the ID of each volume's newest backup, or "". Null if the caller deletes no drafts.</summary>
+    public IReadOnlyList<string>? LastBackups { get; init; }
+
+    /// <summary>For <see cref="VolumeMethods.Restore"/>: a node without room may check the backup in the target, and then answers with one byte.</summary>
+    public bool MayOnlyRead { get; init; }
+
     /// <summary>For <see cref="VolumeMethods.CollectWal"/>.</summary>
     public WalCollection? Collection { get; init; }
 

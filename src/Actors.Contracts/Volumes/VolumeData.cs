@@ -64,7 +64,7 @@ public sealed record VolumeData
 
 /// <summary>A complete backup.</summary>
 /// <param name="Id">The ID of restic's snapshot.</param>
-/// <param name="At">When it began. Volumes that were captured together have the same time.</param>
+/// <param name="At">When its copy began, which follows the upload of large files. Volumes that were captured together have the same time.</param>
 /// <param name="Bytes">The size of its files.</param>
 /// <param name="Pause">How long tasks were frozen.</param>
 /// <param name="IsDump">It has the output of a command instead of the volume's files.</param>
@@ -89,6 +89,10 @@ public sealed record VolumeBackup([property: JsonPropertyName("ID")] string Id, 
     /// <summary>Null: it has no database whose log is archived.</summary>
     [Feature(WalArchive.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public WalBase? Wal { get; init; }
+
+    /// <summary>The latest restore point that builds on it, or null. The archive keeps the log up to there until <see cref="KeptUntil"/>.</summary>
+    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RestorePoint? LastPoint { get; init; }
 }
 
 /// <summary>What can be done with the content of a volume.</summary>
@@ -176,6 +180,10 @@ public sealed record VolumeOperation([property: JsonPropertyName("ID")] string I
     /// <summary>The node has the data of an upgrade, or of a restore that <see cref="IsHeld"/>.</summary>
     [Feature(VolumeBackup.MarkFeature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsStaged { get; init; }
+
+    /// <summary>A verification has compared the hashes in the target, because its node had no room to restore the backup.</summary>
+    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasOnlyRead { get; init; }
 
     /// <summary>No allocation may use the volume now.</summary>
     public bool IsExclusive { get; init; }

@@ -49,4 +49,20 @@ public sealed record WalBase(string Line, long Segment, DateTimeOffset ThawedAt)
 
 /// <summary>Asks a restore or a verification to apply the archive to its backup.</summary>
 /// <param name="To">The last moment whose commits count; null: all that the archive has.</param>
-public sealed record WalReplay(DateTimeOffset? To);
+public sealed record WalReplay(DateTimeOffset? To)
+{
+    /// <summary>Where the replay ends instead, or null.</summary>
+    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RestorePoint? Point { get; init; }
+}
+
+/// <summary>The end of an archived segment, which was closed before the migrations of a release. It does not depend on any clock.</summary>
+/// <param name="ChangeId">The ID of the change that it was made for.</param>
+/// <param name="Line">See <see cref="WalSpan.Line"/>.</param>
+/// <param name="Segment">The number of that segment.</param>
+/// <param name="At">When it was requested. It has all earlier commits.</param>
+public sealed record RestorePoint([property: JsonPropertyName("ChangeID")] string ChangeId, string Line, long Segment, DateTimeOffset At)
+{
+    /// <summary>The feature that all servers need for it, and for verifications that restore nothing.</summary>
+    public const string Feature = "restore-points";
+}

@@ -66,6 +66,9 @@ public abstract record ChangeEffect
     /// <summary>Remembers the backups and variables of a removal, and deletes its variables and certificates.</summary>
     public sealed record RetireParts(RemovalOrder Removal) : ChangeEffect;
 
+    /// <summary>Gives the volume a <see cref="RestorePoint"/> for the change if it can. The next step sees whether it has one.</summary>
+    public sealed record TryRestorePoint(HostVolume Volume) : ChangeEffect;
+
     public sealed record DeleteFiles(HostVolume Volume) : ChangeEffect;
 }
 

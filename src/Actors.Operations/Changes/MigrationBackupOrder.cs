@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;
 using Actors.State;
 using Actors.State.Jobs;
@@ -6,9 +7,12 @@ using Actors.State.Volumes;
 
 namespace Actors.Operations.Changes;
 
-/// <summary>The backups to which an undo returns the data of an announced release.</summary>
+/// <summary>The backups and restore points to which an undo returns the data of an announced release.</summary>
 public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : ChangeOrder
 {
+    /// <summary>The volumes for which a restore point is tried first.</summary>
+    public IReadOnlyList<string> ArchivedIds { get; init => field = value ?? []; } = [];
+
     /// <param name="next">The version that is about to be registered.</param>
     /// <returns>Null if it needs no backup.</returns>
     public static ChangePlan? Plan(RegionState state, JobState job, Job next, DateTimeOffset now)
@@ -21,15 +25,28 @@ public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : Cha
             where state.UsersOf(volume).Any(user => user.Job.Id == job.Id.Id)
             select volume).ToList();
         if (volumes.Count == 0) return null;
-        return VolumeSteps.WhyNoBackup(state, volumes, now) is { } obstacle
-            ? ChangePlan.Refuse(obstacle)
-            : new ChangePlan(new MigrationBackupOrder([.. volumes.Select(volume => volume.Id)]));
+        if (VolumeSteps.WhyNoBackup(state, volumes, now) is { } obstacle) return ChangePlan.Refuse(obstacle);
+
+        // Only an image with the same version and sort order can apply the log, and a tag may have moved on by the time of an undo.
+        var archived = volumes.Where(volume => RestorePoints.FindBase(state, volume) is not null && !IsConverted(job.Job, next, volume));
+        var order = new MigrationBackupOrder([.. volumes.Select(volume => volume.Id)]) { ArchivedIds = [.. archived.Select(volume => volume.Id)] };
+        return new ChangePlan(order);
     }
 
-    internal override AppChange Begin(string id, JobState job) => new() { Id = id, Kind = AppChangeKind.Backup, Phase = AppChangePhase.BackingUp };
+    internal override AppChange Begin(string id, JobState job) =>
+        new() { Id = id, Kind = AppChangeKind.Backup, Phase = ArchivedIds.Count > 0 ? AppChangePhase.Checking : AppChangePhase.BackingUp };
 
-    internal override NextStep Next(ChangeFacts facts) =>
-        VolumeSteps.BackUp(facts, VolumeIds) ?? facts.Enter(AppChangePhase.Done, Announce(next => next with { Marks = MarksOf(facts), Problem = null }));
+    internal override NextStep Next(ChangeFacts facts)
+    {
+        if (facts.Change.Phase == AppChangePhase.Checking)
+        {
+            var archived = ArchivedIds.Select(facts.State.FindVolume).OfType<HostVolume>();
+            return facts.Enter(AppChangePhase.BackingUp, [.. archived.Select(volume => new ChangeEffect.TryRestorePoint(volume))]);
+        }
+
+        return VolumeSteps.BackUp(facts, VolumeIds.Where(id => FindPoint(facts, id) is null))
+            ?? facts.Enter(AppChangePhase.Done, Announce(next => next with { Marks = MarksOf(facts), Problem = null }));
+    }
 
     internal override NextStep Revert(ChangeFacts facts) =>
         facts.EndWith("Nothing was deployed", Announce(next => next with { Problem = facts.Change.Problem }));
@@ -37,11 +54,22 @@ public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : Cha
     private static ChangeEffect.UpdateReleases Announce(Func<NextRelease, NextRelease> update) =>
         new(record => record.Next is null ? record : record with { Next = update(record.Next) });
 
+    // An upgrade is a migration of the database's own task.
+    private static bool IsConverted(Job present, Job next, HostVolume volume) => ArchiveRules.ServerIn(next, volume) is not { } server
+        || JobSchema.Migrations.Read(server.Task.Meta).Intersect(JobSchema.Added(present, next)).Any();
+
+    private static DataMark? FindPoint(ChangeFacts facts, string volumeId)
+    {
+        var volume = facts.State.FindVolume(volumeId);
+        var backup = volume?.Data?.Backups.FirstOrDefault(candidate => candidate.LastPoint?.ChangeId == facts.Change.Id);
+        return backup?.LastPoint is { } point ? new DataMark(volumeId, volume!.Name, backup.Id, point.At) { Point = point } : null;
+    }
+
     private List<DataMark> MarksOf(ChangeFacts facts) =>
     [
         .. from id in VolumeIds
            let volume = facts.State.FindVolume(id)!
-           let backup = volume.BackupFor(facts.Change)!
-           select new DataMark(id, volume.Name, backup.Id, backup.At),
+           let backup = volume.BackupFor(facts.Change)
+           select backup is null ? FindPoint(facts, id)! : new DataMark(id, volume.Name, backup.Id, backup.At),
     ];
 }

@@ -10,7 +10,11 @@ namespace Actors.Operations.Changes;
 /// <param name="Generation">That of the volume before.</param>
 /// <param name="BackupId">Null for the backup that the change makes itself.</param>
 /// <param name="SourceId">The volume that has the backup; null for the same one.</param>
-public sealed record PlannedRestore(string VolumeId, string Name, long Generation, string? BackupId, string? SourceId = null);
+public sealed record PlannedRestore(string VolumeId, string Name, long Generation, string? BackupId, string? SourceId = null)
+{
+    /// <inheritdoc cref="VolumeOrder.Point"/>
+    public RestorePoint? Point { get; init; }
+}
 
 /// <summary>The backups and restores of changes. A method that returns a step returns null when its work is complete.</summary>
 public static class VolumeSteps
@@ -91,6 +95,7 @@ public static class VolumeSteps
     {
         At = restore.BackupId ?? "",
         Source = restore.SourceId is null ? null : state.FindVolume(restore.SourceId),
+        Point = restore.Point,
         IsAlone = true,
     };
 
@@ -150,6 +155,6 @@ public static class VolumeSteps
     private static bool IsRestored(ChangeFacts facts, PlannedRestore restore)
     {
         if (facts.State.FindVolume(restore.VolumeId)?.Last(VolumeOperationKind.Restore) is not { Problem: null, Backup: { } backup } ended) return false;
-        return ended.ChangeId == facts.Change.Id || (backup.Id == restore.BackupId && ended.Generation > restore.Generation);
+        return ended.ChangeId == facts.Change.Id || (restore.Point is null && backup.Id == restore.BackupId && ended.Generation > restore.Generation);
     }
 }

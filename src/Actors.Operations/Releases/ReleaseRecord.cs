@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.State.Jobs;
 
@@ -150,8 +151,12 @@ public enum ReleaseVerdict
     RolledBack,
 }
 
-/// <summary>A backup that was made for a release.</summary>
-public sealed record DataMark(string VolumeId, string Volume, string BackupId, DateTimeOffset At);
+/// <summary>A backup or a restore point that was made for a release.</summary>
+public sealed record DataMark(string VolumeId, string Volume, string BackupId, DateTimeOffset At)
+{
+    /// <summary>The point to which the archive leads from the backup, or null for the backup itself.</summary>
+    public RestorePoint? Point { get; init; }
+}
 
 /// <param name="CreateIndex">Tells the variable from a later one with the same path.</param>
 public sealed record SecretValues(string Path, ulong CreateIndex, IReadOnlyDictionary<string, string> Items)

@@ -8,6 +8,7 @@ using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
 using Actors.State.Variables;
+using Actors.State.Volumes;
 
 namespace Actors.Operations.Releases;
 
@@ -60,8 +61,10 @@ public sealed class UndoPlan
             if (Marks.Count == 0) return "No backup was made before its migrations";
             if (Marks.FirstOrDefault(mark => BackupOf(mark) is { IsDump: true }) is { } dumped)
                 return $"The backup of {dumped.Volume} from before its migrations is a dump. Restore it with -as, and load it with: pbm db load";
-            var lost = Marks.FirstOrDefault(mark => BackupOf(mark) is not { IsMissing: false });
-            return lost is null ? null : $"The backup of {lost.Volume} from before its migrations does not exist any more";
+            if (Marks.FirstOrDefault(mark => BackupOf(mark) is not { IsMissing: false }) is { } lost)
+                return $"The backup of {lost.Volume} from before its migrations does not exist any more";
+            var cut = Marks.FirstOrDefault(mark => mark.Point is { } point && !RestorePoints.IsReachable(VolumeOf(mark)!, BackupOf(mark)!.Wal!, point));
+            return cut is null ? null : $"The archive of {cut.Volume} no longer has the log from before its migrations";
         }
     }
 
@@ -108,7 +111,7 @@ public sealed class UndoPlan
         {
             Data = choice.Data,
             DataRelease = Schema.Origin?.Version ?? Release.Version,
-            Restores = [.. marks.Select(mark => new PlannedRestore(mark.VolumeId, mark.Volume, VolumeOf(mark)!.Generation, mark.BackupId))],
+            Restores = [.. marks.Select(RestoreOf)],
             Secrets = ReturnedSecrets(choice),
         };
     }
@@ -164,6 +167,8 @@ public sealed class UndoPlan
         || (DatabaseVersion.OfTag(image) is { Product: DatabaseVersion.Postgres } version && version == DatabaseVersion.OfTag(other));
 
     private static string KeysOf(IEnumerable<SecretValues> all) => string.Join(", ", all.SelectMany(values => values.Items.Keys).Distinct());
+
+    private PlannedRestore RestoreOf(DataMark mark) => new(mark.VolumeId, mark.Volume, VolumeOf(mark)!.Generation, mark.BackupId) { Point = mark.Point };
 
     private HostVolume? VolumeOf(DataMark mark) => _state.Operator.HostVolumes.GetValueOrDefault(mark.VolumeId);
 

@@ -20,6 +20,9 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
     /// <summary>An age or a time to which a restore takes the database from its archive; <see cref="Latest"/>; or "".</summary>
     public string To { get; init; } = "";
 
+    /// <summary>The point to which a restore takes the database from its backup, or null.</summary>
+    public RestorePoint? Point { get; init; }
+
     /// <summary>The volume whose backup is restored; null: the same one.</summary>
     public HostVolume? Source { get; init; }
 
@@ -103,7 +106,9 @@ public sealed record VolumeOrder(VolumeOperationKind Kind)
         {
             var backup = member.Id == volume.Id ? chosen : member.Data?.Backups.FirstOrDefault(other => other.At == chosen?.At);
             if (chosen is not null && backup is null) return ([], LacksPart(member, volume, "backup"));
-            planned.Add(member.With(operation with { Backup = backup, Replay = replaysAll ? (Source ?? member).ReplayOfAll(backup) : null }));
+            var replay = replaysAll ? (Source ?? member).ReplayOfAll(backup) : null;
+            if (Point is not null) replay = new WalReplay(To: null) { Point = Point };
+            planned.Add(member.With(operation with { Backup = backup, Replay = replay }));
         }
 
         return (planned, "");

@@ -16,7 +16,7 @@ namespace Actors.Server.Changes;
 internal sealed record EffectFailure(string? Problem, bool IsFinal);
 
 /// <summary>Carries out the effects of steps, and tells a refusal from what is only unavailable.</summary>
-internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, AppRemovals removals)
+internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, AppRemovals removals, RestorePointWriter points)
 {
     private const int MaxOutputCharacters = 500;
 
@@ -43,6 +43,9 @@ internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, App
                 return null;
             case ChangeEffect.RetireParts retire:
                 await removals.RetireAsync(job, retire.Removal.Limit(removals.Find(facts.State, facts.Job)), cancellationToken).ConfigureAwait(false);
+                return null;
+            case ChangeEffect.TryRestorePoint point:
+                await points.TryCreateAsync(point.Volume, facts.Change.Id, cancellationToken).ConfigureAwait(false);
                 return null;
             case ChangeEffect.DeleteFiles delete:
                 await DeleteFilesAsync(delete.Volume, cancellationToken).ConfigureAwait(false);

@@ -88,6 +88,7 @@ public static class ServerHosting
             .AddSingleton<VolumeRecords>()
             .AddSingleton<BackupAudit>()
             .AddSingleton<WalArchiver>()
+            .AddSingleton<RestorePointWriter>()
             .AddSingleton<VolumeServices>()
             .AddSingleton(provider => new Lazy<VolumeServices>(provider.GetRequiredService<VolumeServices>))
             .AddHostedService<RecoveryStart>()

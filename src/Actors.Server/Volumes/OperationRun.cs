@@ -1,10 +1,7 @@
-using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
-using Actors.Machine;
-using Actors.Operations.Scaling;
 using Actors.Operations.Volumes;
 using Actors.Server.Backups;
 using Actors.Server.Backups.Repositories;
@@ -101,74 +98,6 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         await ChangeAsync((_, volume, operation) => volume.With(operation with { NodeId = node.Id.ToString() })).ConfigureAwait(false);
     }
 
-    private async Task BackUpAsync()
-    {
-        var (before, opened) = (_volumes, new Restic[_volumes.Count]);
-        await services.Audit.RunAsync(before, cancellationToken).ConfigureAwait(false);
-        var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
-        await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
-
-        await WaitForSleepersAsync().ConfigureAwait(false);
-        _volumes = [.. _volumes.Select(volume => BackupRules.AsCaptured(_region.State, volume))];
-        var answer = await AskWithRepositoriesAsync(VolumeMethods.Backup).ConfigureAwait(false);
-        var made = before.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
-        await ChangeAsync((state, volume, _) => BackupInventory.Add(volume, made[volume.Id], MayDelete(state, volume))).ConfigureAwait(false);
-
-        var pruned = new HashSet<string>();
-        foreach (var (volume, restic) in _volumes.Zip(opened))
-        {
-            var prunes = volume.Data!.Expired is not null && MayDelete(_region.State, volume);
-            await MaintainAsync(volume, restic, prunes).ConfigureAwait(false);
-            if (prunes) pruned.Add(volume.Id);
-        }
-
-        await ChangeAsync((_, volume, _) =>
-        {
-            var cleaned = pruned.Contains(volume.Id) ? BackupInventory.WithoutExpired(volume) : volume;
-            return cleaned.End(null, Now);
-        }).ConfigureAwait(false);
-    }
-
-    // The scaler starts them for the dump. If it does not, the node says that no task runs.
-    private async Task WaitForSleepersAsync()
-    {
-        for (var began = services.Time.GetTimestamp(); IsAnyAsleep(_region.State) && services.Time.GetElapsedTime(began) < PullWithin;)
-            await Task.Delay(LookInterval, services.Time, cancellationToken).ConfigureAwait(false);
-
-        bool IsAnyAsleep(RegionState state) => _volumes.SelectMany(volume => SleepRules.OfDump(state, volume)).Any(need => !SleepRules.IsMet(state, need));
-    }
-
-    // The first backup of a new volume must not begin on the wrong disk either.
-    private async Task<Restic> OpenAsync(HostVolume volume)
-    {
-        var mustExist = volume.Data!.Backups.Count > 0 || await services.Audit.LacksRegionAsync(cancellationToken).ConfigureAwait(false);
-        return await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
-    }
-
-    private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete && _region.Supports(VolumeCopy.Feature)
-        && !state.Operator.HostVolumes.Values.Any(other => other.Data?.Operation?.SourceId == volume.Id);
-
-    private async Task MaintainAsync(HostVolume volume, Restic restic, bool prunes)
-    {
-        try
-        {
-            if (prunes) await PruneAsync(volume, restic).ConfigureAwait(false);
-            await services.Repositories.Store.RepairAsync(RepositoryPath.OfVolume(volume.Id), cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception e) when (e is IOException or HttpRequestException)
-        {
-            throw new VolumeException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message}", e);
-        }
-    }
-
-    // An earlier attempt may have removed the snapshots, and not their data.
-    private async Task PruneAsync(HostVolume volume, Restic restic)
-    {
-        var snapshots = await services.Audit.ListSnapshotsAsync(volume, cancellationToken).ConfigureAwait(false);
-        var left = volume.Data!.Expired!.Where(expired => BackupInventory.Has(snapshots, expired)).ToList();
-        await restic.RunAsync(left.Count > 0 ? ["forget", "--prune", "--", .. left] : ["prune"], cancellationToken).ConfigureAwait(false);
-    }
-
     // A verification that has given way to another operation leaves no failure in the log.
     private async Task RestoreTemporarilyAsync()
     {
@@ -223,7 +152,15 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             replays.Add((volume, source, await services.Archiver.SelectAsync(source, volume.Data.Operation, cancellationToken).ConfigureAwait(false)));
         }
 
-        await AskWithRepositoriesAsync(VolumeMethods.Restore).ConfigureAwait(false);
+        var work = WorkWithRepositories() with { MayOnlyRead = Operation.Kind == VolumeOperationKind.Verify && _region.Supports(RestorePoint.Feature) };
+        var answer = await _region.AskAsync(Worker, VolumeMethods.Restore, work, cancellationToken).ConfigureAwait(false);
+        if (work.MayOnlyRead && answer.Length > 0)
+        {
+            foreach (var (_, source, files) in replays) await services.Archiver.CheckAsync(source, files, cancellationToken).ConfigureAwait(false);
+            await ChangeAsync((_, volume, operation) => volume.With(operation with { HasOnlyRead = true })).ConfigureAwait(false);
+            return;
+        }
+
         foreach (var (volume, source, files) in replays.Where(replay => replay.Files.Count > 0))
             await services.Archiver.ReplayAsync(Worker, volume, source, files, cancellationToken).ConfigureAwait(false);
     }
@@ -295,8 +232,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         return operation.Kind == VolumeOperationKind.Move ? _region.ContinueArchive(volume, switched, Now) : switched;
     });
 
-    private Task<byte[]> AskWithRepositoriesAsync(string method) =>
-        _region.AskAsync(Worker, method, new VolumeWork(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]), cancellationToken);
+    private VolumeWork WorkWithRepositories() => new(_volumes, [.. _volumes.Select(services.Repositories.AccessFor)]);
 
     // A replaced leader can still write through its successor, which may have started the operation again.
     private IEnumerable<HostVolume> OwnVolumes(RegionState state) => state.Term == term ? VolumeRecords.Of(state, id) : [];

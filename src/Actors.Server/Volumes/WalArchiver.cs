@@ -63,6 +63,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
     {
         var now = time.GetUtcNow();
         var mayDelete = repositories.Store.IsComplete && region.State.Operator.HostVolumes.Values.All(other => other.Data?.Operation?.Replay is null);
+        var spans = volume.Data!.Archive!.Spans;
         var files = (await ListAsync(volume, cancellationToken).ConfigureAwait(false))
             .ToLookup(file => mayDelete && ArchiveRules.IsExpired(volume, file.Segment, now));
         foreach (var expired in files[true].OrderBy(file => file.Segment.ClosedAt))
@@ -71,6 +72,8 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
 
         HostVolume Compare(HostVolume known)
         {
+            // A restore point or a restore has stored a segment that the list may lack.
+            if (known.Data?.Archive?.Spans != spans) return known;
             var compared = ArchiveRules.Compare(known, files[false].Select(file => file.Segment), now);
             return isCollected ? compared : ArchiveRules.WithProblem(compared, problem: null, now);
         }
@@ -88,7 +91,9 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         // The recovery of a region must go on without a person. The alert tells of the gap.
         var stopsAtGap = operation is { IsAutomatic: true, Kind: VolumeOperationKind.Restore };
         var files = (await ListAsync(source, cancellationToken).ConfigureAwait(false)).ToLookup(file => file.Segment);
-        var (segments, problem) = ArchiveRules.Select(source, files.Select(same => same.Key), start, operation.Replay!.To, stopsAtGap);
+        var (segments, problem) = operation.Replay!.Point is { } point
+            ? RestorePoints.Select(files.Select(same => same.Key), start, point)
+            : ArchiveRules.Select(source, files.Select(same => same.Key), start, operation.Replay.To, stopsAtGap);
         return problem is null ? [.. segments.Select(segment => files[segment].First())] : throw new VolumeException(problem);
     }
 
@@ -96,9 +101,9 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
     /// <exception cref="VolumeException">A file is gone, or no job has an image for the database.</exception>
     public async Task ReplayAsync(NodeId node, HostVolume volume, HostVolume source, IReadOnlyList<WalFile> files, CancellationToken cancellationToken)
     {
-        var server = region.State.ServerOf(source)
-            ?? throw new VolumeException($"No job runs PostgreSQL on volume {source.Name}, so no image can read its archive. Deploy it, or use -at");
         var operation = volume.Data!.Operation!;
+        var server = region.State.ServerForReplay(source, operation)
+            ?? throw new VolumeException($"No job runs PostgreSQL on volume {source.Name}, so no image can read its archive. Deploy it, or use -at");
         var delivery = new WalDelivery(region.DescribeTask(server), server.Folder, files.Count)
         {
             Previews = operation.Replay!.To is not null && region.State.FindNode(node).AsksDatabases() ? Math.Min(files.Count, MostPreviews) : 0,
@@ -115,10 +120,17 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         await call.FinishAsync(cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Reads and decrypts files, without a replay.</summary>
+    /// <exception cref="InvalidDataException">One is damaged.</exception>
+    public async Task CheckAsync(HostVolume volume, IReadOnlyList<WalFile> files, CancellationToken cancellationToken)
+    {
+        foreach (var file in files) file.Open(keyring, await ReadAsync(volume, file, cancellationToken).ConfigureAwait(false));
+    }
+
     // Without being asked for, the archive is left out where the image or the node cannot have one.
     private static string? ProblemOfSilence(HostVolume volume) => volume.Backup?.Continuous == true ? IsOff : null;
 
-    private static bool IsFailure(Exception e) =>
+    public static bool IsFailure(Exception e) =>
         FileTransfers.IsOutage(e) || e is ClientCallException or ClientUnreachableException or VolumeException or KeyringException or InvalidDataException
             or UnauthorizedAccessException or JsonException;
 
@@ -157,7 +169,7 @@ internal sealed class WalArchiver(IRegion region, VolumeRecords records, BackupR
         await records.UpdateAsync(volume, known => ArchiveRules.Add(known, file.Segment, time.GetUtcNow()), cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<IEnumerable<WalFile>> ListAsync(HostVolume volume, CancellationToken cancellationToken) =>
+    public async Task<IEnumerable<WalFile>> ListAsync(HostVolume volume, CancellationToken cancellationToken) =>
         (await repositories.Store.ListAsync(FolderOf(volume), cancellationToken).ConfigureAwait(false))
         .Select(file => WalFile.Parse(Path.GetFileName(file.Name))).OfType<WalFile>();
 

@@ -28,6 +28,7 @@ public static class ChangeTexts
     /// <summary>What a change does in its phase, or how it has ended.</summary>
     public static string Describe(this AppChange change) => (change.Phase, change.Kind) switch
     {
+        (AppChangePhase.Checking, AppChangeKind.Backup) => "Making a restore point in the archive",
         (AppChangePhase.Checking, _) => "Looking for the programs that set the password",
         (AppChangePhase.BackingUp, AppChangeKind.Remove) => "Making a last backup",
         (AppChangePhase.BackingUp, _) => "Making a backup",

@@ -31,6 +31,21 @@ public static class ArchiveRules
         orderby user.Job.Stop == true
         select new VolumeServer(user.Job, user.Group.Name, write.Task, write.Folder)).FirstOrDefault();
 
+    /// <summary>The task that runs PostgreSQL on a volume in one version of a job, or null.</summary>
+    public static VolumeServer? ServerIn(Job job, HostVolume volume) => (
+        from taskGroup in job.TaskGroups
+        from write in PostgresTasks.WritesOf(taskGroup)
+        where write.Request.Source == volume.Name
+        select new VolumeServer(job, taskGroup.Name, write.Task, write.Folder)).FirstOrDefault();
+
+    /// <summary>The task whose image applies the archive. An undo takes that of the version to which it returns.</summary>
+    public static VolumeServer? ServerForReplay(this RegionState region, HostVolume source, VolumeOperation operation)
+    {
+        var undone = operation.Replay!.Point is null ? null : region.Jobs.FirstOrDefault(job => job.RunningChange?.Id == operation.ChangeId);
+        var target = undone?.RunningChange?.KeptVersion is { } version ? undone.FindVersion(version) : null;
+        return (target is null ? null : ServerIn(target, source)) ?? region.ServerOf(source);
+    }
+
     /// <summary>Whether the leader asks the volume's node for segments.</summary>
     public static bool IsCollected(this RegionState region, HostVolume volume) => volume.WantsBackups()
         && (volume.Backup?.Continuous == true || (region.ServerOf(volume) is { } server && TaskMeta.ContinuousBackup.Read(server.Task.Meta)));
@@ -127,6 +142,7 @@ public static class ArchiveRules
     /// <summary>Whether a segment may be deleted. Those after the newest backup never are.</summary>
     public static bool IsExpired(HostVolume volume, ArchivedSegment segment, DateTimeOffset now) =>
         now - segment.ClosedAt > KeptFor
+        && !RestorePoints.NeedsSegment(volume, segment, now)
         && !(volume.LastBackup()?.Wal is { } newest && LinesFrom(volume, newest.Line).Contains(segment.Line) && segment.Number >= newest.Segment);
 
     /// <summary>The segments that a replay needs, in their order.</summary>

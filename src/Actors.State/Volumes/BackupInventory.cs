@@ -14,14 +14,19 @@ public static class BackupInventory
         var backups = data.Backups.Map(backup => judged.Contains(backup.Id) ? backup with { IsMissing = !Has(snapshots, backup.Id) } : backup);
 
         // A running backup stores its snapshot before the region lists it.
-        var known = data.Backups.Select(backup => backup.Id).Concat(data.Expired ?? []).Union(judged).ToList();
-        var unlisted = data.Operation is { Kind: VolumeOperationKind.Backup }
-            ? data.UnlistedBackups
-            : snapshots.Count(name => !known.Exists(id => name.StartsWith(id, StringComparison.Ordinal)));
+        var known = KnownIds(data).Union(judged).ToList();
+        var unlisted = data.Operation is { Kind: VolumeOperationKind.Backup } ? data.UnlistedBackups : Except(snapshots, known).Count();
         return volume with { Data = data with { Backups = backups, UnlistedBackups = unlisted } };
     }
 
     public static bool Has(IEnumerable<string> snapshots, string id) => snapshots.Any(name => name.StartsWith(id, StringComparison.Ordinal));
+
+    /// <summary>The snapshots that are none of the backups.</summary>
+    public static IEnumerable<string> Except(IEnumerable<string> snapshots, IEnumerable<string> ids) =>
+        snapshots.Where(name => !ids.Any(id => name.StartsWith(id, StringComparison.Ordinal)));
+
+    /// <summary>The IDs of the listed and the expired backups.</summary>
+    public static IEnumerable<string> KnownIds(VolumeData data) => data.Backups.Select(backup => backup.Id).Concat(data.Expired ?? []);
 
     /// <summary>Lists a new backup. Those that expire with it are remembered until they are deleted.</summary>
     public static HostVolume Add(HostVolume volume, VolumeBackup added, bool mayExpire)

@@ -66,7 +66,7 @@ public static class VolumeTexts
         if (operation.Backup is { } backup) lines.Add($"Backup:  {backup.Id} from {Time(backup.At, now)}");
         if (operation.Kind == VolumeOperationKind.Restore && operation.Backup?.At < first.Data!.UpgradedAt)
             lines.Add("This backup is from before the upgrade of the database. Afterwards, the job needs the earlier image again.");
-        if (operation.Replay is { To: { } to }) lines.Add($"Archive: the commits until {Time(to, now)}");
+        if ((operation.Replay?.To ?? operation.Replay?.Point?.At) is { } to) lines.Add($"Archive: the commits until {Time(to, now)}");
         else if (operation.Replay is not null && ArchiveEnd(first) is { } end) lines.Add($"Archive: all its commits, until {Time(end, now)}");
         if (region.CopiesOf(first).FirstOrDefault(found => found.Copy.Generation == operation.CopyGeneration) is { } copy)
             lines.Add($"Copy:    {copy.Copy.Path} on node {copy.Node.Name}{(copy.Copy.At is { } at ? $" from {Time(at, now)}" : "")}");

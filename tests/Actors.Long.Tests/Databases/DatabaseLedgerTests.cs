@@ -30,13 +30,14 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
         ("rename", false, RenameAsync),
         ("deploy with the last release", false, DeployWithLastReleaseAsync),
         ("rest", true, () => Task.Delay(TimeSpan.FromSeconds(5))),
-        ("backup", true, () => TryAsync("volume backup desk--db")),
+        ("backup", true, BackUpAsync),
         ("move", true, () => TryAsync($"volume move -node node-{ContainerRegion.Others(MachineOf(_volume)).ElementAt(_random.Next(2))} desk--db")),
         ("drain", true, DrainAsync),
         ("restart", true, () => TryAsync($"job restart -yes -group {App.Database} desk")),
         ("password", false, () => TryAsync("db password -yes")),
         ("stop", false, StopAndStartAsync),
         ("restore to a second", false, RestoreAsync),
+        ("migrate and undo", false, MigrateAndUndoAsync),
         ("upgrade or undo", false, () => _beforeUpgrade is null ? UpgradeAsync() : UndoAsync()),
     ];
 
@@ -96,12 +97,34 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
     }
 
     /// <summary>A command may fail only with a fault, or because the region has just begun a backup.</summary>
-    private async Task TryAsync(string command)
+    private Task TryAsync(string command) => TryAsync(command.Split(' '));
+
+    private async Task TryAsync(string[] command)
     {
-        await using var pbm = App.StartPbm(command.Split(' '));
+        await using var pbm = App.StartPbm(command);
         var code = await pbm.EndAsync(TimeSpan.FromMinutes(10));
-        Log.WriteLine($"{DateTime.UtcNow:T} $ pbm {command}\n{pbm.Output}");
+        Log.WriteLine($"{DateTime.UtcNow:T} $ pbm {string.Join(' ', command)}\n{pbm.Output}");
         Assert.True(code == 0 || _hasFault || pbm.Output.Contains("is still running", StringComparison.Ordinal), pbm.Output);
+    }
+
+    // So much new data is read in place instead of being copied. A fault may interrupt both commands.
+    private async Task BackUpAsync()
+    {
+        const string Fill = "DROP TABLE IF EXISTS ballast; CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat('x', 500) FROM generate_series(1, 8000)";
+        await TryAsync(["db", "shell", "-database", "desk", "-c", Fill]);
+        await TryAsync("volume backup desk--db");
+    }
+
+    private async Task MigrateAndUndoAsync()
+    {
+        const string Migration = "20260102_AddNote";
+        await PrepareReleaseAsync(App.Database, App.DataName);
+        App.AddMigration(Migration, DeskApp.AddNote);
+        var kept = Orders.Written;
+        await App.PbmAsync("up -yes");
+        await App.PbmAsync("undo -yes -data");
+        GivenUp.UnionWith(Orders.Written.Except(kept));
+        App.RemoveMigration(Migration);
     }
 
     private async Task DrainAsync()

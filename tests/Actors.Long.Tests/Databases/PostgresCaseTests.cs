@@ -20,6 +20,16 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     [InlineData("logical cron port initdb password-file user-file config rules")]
     public Task Every_command_keeps_rows_roles_grants_and_settings(string setups) => RunAsync("journey", setups);
 
+    [Theory]
+    [InlineData("false", "no-init")]
+    [InlineData("false", "later")]
+    [InlineData("true", "extension")]
+    [InlineData("true", "no-slots")]
+    public Task A_backup_under_load_restores_with_restic_alone(string freezes, string setup) => RunAsync("in_place", freezes, setup);
+
+    [Fact]
+    public Task A_migration_needs_only_a_restore_point_if_the_log_covers_the_volume() => RunAsync("migrations");
+
     [Fact]
     public Task A_dropped_database_returns() => RunAsync("dropped_database");
 

@@ -30,6 +30,35 @@ internal sealed class CopiedTree
         Write(writer, copy.Known.Top);
     }
 
+    /// <summary>Adds a file before the first pass, and creates the directories above it in the sink.</summary>
+    public void Add(string path, CopiedEntry file, ITreeSink sink)
+    {
+        var children = Open(Top, 0);
+        var start = 0;
+        for (int end; (end = path.IndexOf('/', start)) >= 0; start = end + 1)
+        {
+            ref var directory = ref CollectionsMarshal.GetValueRefOrAddDefault(children, path[start..end], out _);
+            children = Open(directory ??= new CopiedEntry(), end);
+        }
+
+        children[path[start..]] = file;
+
+        Dictionary<string, CopiedEntry> Open(CopiedEntry directory, int pathLength)
+        {
+            if (directory.Children is not null) return directory.Children;
+            directory.Inode = default(Inode) with { Mode = Inode.Directory };
+            sink.Create(path[..pathLength], directory.Inode, "");
+            return directory.Children = [];
+        }
+    }
+
+    /// <summary>Each name of each file. All names of a file have the same entry.</summary>
+    public IEnumerable<(string Path, CopiedEntry Entry)> Files() => FilesOf("", Top);
+
+    private static IEnumerable<(string Path, CopiedEntry Entry)> FilesOf(string path, CopiedEntry entry) => entry.Inode.Type == Inode.File
+        ? [(path, entry.LinkedTo ?? entry)]
+        : (entry.Children ?? []).SelectMany(child => FilesOf(Path.Join(path, child.Key), child.Value));
+
     private static void Write(BinaryWriter writer, CopiedEntry entry)
     {
         // An entry without a type is replaced.
@@ -72,6 +101,9 @@ internal sealed class CopiedEntry
 
     /// <summary>Every later change shows in its inode.</summary>
     public bool IsSettled { get; set; }
+
+    /// <summary>The size of the file's holes, if the sink has only a placeholder without its content. Otherwise null.</summary>
+    public long? HolesOfPlaceholder { get; set; }
 
     public int BytesPerHash { get; set; } = TreeCopy.BlockSize;
 

@@ -18,10 +18,13 @@ internal sealed class TreeBackup(Restic restic, string folder, CancellationToken
 
     private string LayoutPath => Path.Combine(folder, LayoutFile);
 
+    /// <param name="parent">The snapshot that has the content of the placeholders, or null if there are none.</param>
+    /// <param name="placeholders">See <see cref="TreeLayout.Of"/>.</param>
     /// <returns>The snapshot, and the room that its files need.</returns>
-    public async Task<(string Id, long Bytes)> SaveAsync()
+    public async Task<(string Id, long Bytes)> SaveAsync(string? parent = null, IReadOnlyDictionary<string, long>? placeholders = null)
     {
-        var layout = await BlockingWork.RunAsync(() => TreeLayout.Of(Content)).ConfigureAwait(false);
+        placeholders ??= new Dictionary<string, long>();
+        var layout = await BlockingWork.RunAsync(() => TreeLayout.Of(Content, placeholders)).ConfigureAwait(false);
         List<string> paths = [VolumeDirectories.Content];
         if (layout.Entries.Count > 0)
         {
@@ -30,8 +33,9 @@ internal sealed class TreeBackup(Restic restic, string folder, CancellationToken
             paths.Add(LayoutFile);
         }
 
-        // The files of a capture are new, so their inodes say nothing about changes. Restic reads them all, and uploads the new chunks.
-        var (id, _) = await restic.BackUpAsync(folder, ["--force", .. paths], cancellationToken).ConfigureAwait(false);
+        var (id, unread) = await restic.SaveAsync(folder, parent, paths, cancellationToken).ConfigureAwait(false);
+        if (unread != placeholders.Count)
+            throw new IOException($"Restic has taken {unread} files from snapshot {parent} instead of {placeholders.Count}. The next backup reads all files");
         return (id, layout.Bytes);
     }
 

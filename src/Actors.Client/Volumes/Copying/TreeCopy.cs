@@ -47,6 +47,11 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     /// <summary>Each pass finishes the directories that it has changed, and further passes may follow the last one.</summary>
     public bool IsContinuous { get; init; }
 
+    /// <summary>Chooses the paths that a pass does not look at. The sink keeps what it has of them. Null for none.</summary>
+    public Func<string, bool>? IsSkipped { get; init; }
+
+    public string Root => root;
+
     /// <summary>Counts the differences that the passes have found. If a pass finds none, the sink has the state of its beginning.</summary>
     public long Changes { get; private set; }
 
@@ -54,6 +59,11 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     private long Touches => Changes + _symbolicLinks;
 
     public static bool IsTooDeep(string directory) => directory.AsSpan().Count('/') > MaxDepth;
+
+    public bool Skips(string path) => IsSkipped?.Invoke(path) == true;
+
+    /// <summary>Whether every later change of a file shows in its inode, once its pages are flushed.</summary>
+    public bool IsSettled(Inode inode) => !_isInMemory && DateTimeOffset.UnixEpoch.AddTicks(inode.Changed / 100) < time.GetUtcNow() - ClockTick;
 
     /// <summary>Copies while tasks write.</summary>
     /// <returns>How long it would have taken as the last pass.</returns>
@@ -89,6 +99,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         {
             cancellationToken.ThrowIfCancellationRequested();
             var childPath = Path.Join(path, name);
+            if (Skips(childPath)) continue;
             if (Inodes.Read(directory.At(name)) is not { Type: Inode.File or Inode.Directory or Inode.Link } inode) continue;
             before.Remove(name, out var child);
             if (inode.Type == Inode.File && _firstNames.TryGetValue(inode.Identity, out var first))
@@ -113,11 +124,16 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
                 continue;
             }
 
-            if (_isLast) throw new IOException($"Cannot read {FileNames.Display(childPath)}");
+            if (_isLast || Inodes.Read(directory.At(name)) == inode) throw new IOException($"Cannot read {FileNames.Display(childPath)}");
             Remove(childPath);
         }
 
-        foreach (var name in before.Keys) Remove(Path.Join(path, name));
+        foreach (var (name, child) in before)
+        {
+            if (Skips(Path.Join(path, name))) known.Children[name] = child;
+            else Remove(Path.Join(path, name));
+        }
+
         if (IsContinuous ? Touches > touchesBefore : _isLast) sink.Finish(path, known.Inode, Inodes.ReadAttributes(directory.At(".")));
     }
 
@@ -150,7 +166,8 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         }
 
         if (known.IsSettled && known.Inode == inode) return true;
-        known.IsSettled = !_isLast && !_isInMemory && DateTimeOffset.UnixEpoch.AddTicks(inode.Changed / 100) < time.GetUtcNow() - ClockTick;
+        known.IsSettled = !_isLast && IsSettled(inode);
+        known.HolesOfPlaceholder = null;
         Remember(known, inode);
         if (inode.Type == Inode.Link)
         {
@@ -248,11 +265,12 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
         }
     }
 
-    private static void Compare(HeldDirectory directory, string path, CopiedEntry known)
+    private void Compare(HeldDirectory directory, string path, CopiedEntry known)
     {
         if (Inodes.Read(directory.At(".")) != known.Inode) throw Changed(path + "/");
         foreach (var (name, child) in known.Children!)
         {
+            if (IsSkipped?.Invoke(Path.Join(path, name)) == true) continue;
             if (child.Children is not null)
             {
                 using var inner = Open(directory.Path, directory.At(name)) ?? throw Changed(Path.Join(path, name));

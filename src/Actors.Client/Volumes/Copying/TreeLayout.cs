@@ -13,7 +13,8 @@ internal sealed record TreeLayout(long Bytes, IReadOnlyList<LayoutEntry> Entries
 
     /// <summary>Reads the whole tree on the calling thread.</summary>
     /// <param name="root">A directory that nothing changes meanwhile.</param>
-    public static TreeLayout Of(string root)
+    /// <param name="placeholders">The files that have no blocks here, with the holes of their content.</param>
+    public static TreeLayout Of(string root, IReadOnlyDictionary<string, long>? placeholders = null)
     {
         var bytes = 0L;
         var entries = new List<LayoutEntry>();
@@ -30,7 +31,7 @@ internal sealed record TreeLayout(long Bytes, IReadOnlyList<LayoutEntry> Entries
 
             if (!linked.TryGetValue(inode.Identity, out var entry))
             {
-                entry = inode.Type == Inode.Link ? OfLink(place, inode) : OfFile(place, inode);
+                entry = inode.Type == Inode.Link ? OfLink(place, inode) : OfFile(path, place, inode, placeholders);
                 if (inode.Type == Inode.File) bytes += inode.Size - (entry?.Holes ?? 0);
                 if (inode.Links > 1) linked[inode.Identity] = entry;
                 if (entry is not null) entries.Add(entry);
@@ -43,18 +44,25 @@ internal sealed record TreeLayout(long Bytes, IReadOnlyList<LayoutEntry> Entries
         return new TreeLayout(bytes, [.. entries, .. directories]);
     }
 
+    /// <summary>The size of a file's holes in bytes, or 0 if they do not count.</summary>
+    public static long CountHoles(string place, Inode inode)
+    {
+        if (inode.Size < LeastHoles) return 0;
+        using var file = PlainFiles.OpenToRead(place);
+        var holes = file is null ? 0 : Inodes.CountHoleBytes(file, inode.Size);
+        return holes < Math.Max(LeastHoles, inode.Size / 10) ? 0 : holes;
+    }
+
     private static LayoutEntry? OfLink(string place, Inode inode)
     {
         var target = FileTrees.ReadLink(place)!;
         return FileNames.IsUtf8(target) ? null : LayoutEntry.Of(place, inode) with { Target = FileNames.Encode(target) };
     }
 
-    private static LayoutEntry? OfFile(string place, Inode inode)
+    private static LayoutEntry? OfFile(string path, string place, Inode inode, IReadOnlyDictionary<string, long>? placeholders)
     {
-        if (inode.Size < LeastHoles) return null;
-        using var file = ThisMachine.Files.OpenPlain(place, FileAccess.Read);
-        var holes = Inodes.CountHoleBytes(file, inode.Size);
-        return holes < Math.Max(LeastHoles, inode.Size / 10) ? null : LayoutEntry.Of(place, inode) with { Holes = holes };
+        var holes = placeholders is not null && placeholders.TryGetValue(path, out var known) ? known : CountHoles(place, inode);
+        return holes == 0 ? null : LayoutEntry.Of(place, inode) with { Holes = holes };
     }
 }
 

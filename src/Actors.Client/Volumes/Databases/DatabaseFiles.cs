@@ -102,7 +102,7 @@ internal static partial class DatabaseFiles
         }
     }
 
-    private static List<string> NamesIn(string volume, string folder)
+    public static List<string> NamesIn(string volume, string folder)
     {
         using var held = HeldDirectory.Open(volume, folder, out _);
         return held is null ? [] : [.. Directory.EnumerateFileSystemEntries(held.Path).Select(path => Path.GetFileName(path))];

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using Actors.Client.Streams;
 using Actors.Client.Volumes.Copying;
@@ -13,6 +14,9 @@ internal sealed class WalHandover(ClientContext context)
 {
     // The commit has the present time, so that a restore to any earlier moment finds its end.
     public const string FlushScript = "sql -d template1 -c 'SELECT txid_current()' -c 'SELECT pg_switch_wal()'";
+
+    // After the commit, the open segment is not empty.
+    private const string CloseScript = """sql -d template1 -c 'SELECT txid_current()' -c "SELECT pg_switch_wal() - '0/0'" """;
 
     private static readonly TimeSpan FlushWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
@@ -32,6 +36,24 @@ internal sealed class WalHandover(ClientContext context)
         while (content is not null && await content.ReadAsync(buffer, cancellationToken).ConfigureAwait(false) is > 0 and var read)
             await write(buffer[..read], cancellationToken).ConfigureAwait(false);
     }
+
+    /// <inheritdoc cref="VolumeMethods.CloseSegment"/>
+    public async Task CloseSegmentAsync(HostVolume volume, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var isArchived = context.Volumes.Directories.SpoolOf(volume.Id, volume.Generation).Exists;
+        if (!isArchived || FindServer(volume) is not { } server) throw new StreamException(409, "No database that archives its log is running");
+        var segment = await BlockingWork.RunAsync(() => FindSegmentOfWholeVolume(context.Volumes.CurrentPathOf(volume))).ConfigureAwait(false)
+            ?? throw new StreamException(409, "The log of the database does not cover all files of the volume");
+
+        var result = await TaskScripts.RunAsync(server.Running, PostgresTasks.Command(CloseScript), "", FlushWithin, cancellationToken).ConfigureAwait(false);
+        if (result.Problem is not null || !long.TryParse(result.Output.Trim().Split('\n')[^1], CultureInfo.InvariantCulture, out var end))
+            throw new StreamException(409, $"PostgreSQL has not closed its segment: {result.Problem}");
+        var report = new WalReport { IsOn = true, Line = segment.LineIn(volume.Generation), Number = (end - 1) / segment.Size };
+        await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.WalReport), cancellationToken).ConfigureAwait(false);
+    }
+
+    private static WalSegment? FindSegmentOfWholeVolume(string root) =>
+        DatabaseFiles.FindPostgres(root) is { } data && !new BaseBackupFiles(root, data).HasOtherFiles() ? DatabaseFiles.FindLastSegment(root) : null;
 
     private (WalReport Report, SpooledSegment? Oldest) Look(HostVolume volume, WalSpool spool, WalCollection collection)
     {

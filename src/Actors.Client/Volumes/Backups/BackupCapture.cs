@@ -1,0 +1,76 @@
+using Actors.Client.Volumes.Copying;
+using Actors.Client.Volumes.Databases;
+using Actors.Contracts.Volumes;
+using Actors.Machine;
+
+namespace Actors.Client.Volumes.Backups;
+
+/// <summary>A volume that is captured for a backup. Its copy has only what the target lacks, and its PostgreSQL needs no freeze.</summary>
+/// <param name="lastBackup">The ID of its newest backup, or "". Null if the leader is of a release that deletes no drafts, which means a whole copy.</param>
+internal sealed class BackupCapture(ClientContext context, HostVolume volume, Restic restic, string? lastBackup) : CapturedVolume(context, volume)
+{
+    private BaseBackup? _database;
+    private HollowCopy? _hollow;
+
+    /// <summary>By how much a draft has delayed the moment that the backup shows.</summary>
+    public TimeSpan Delay { get; private set; }
+
+    public override bool NeedsFreeze => _database?.CoversVolume != true;
+
+    private VolumeDirectories Directories => Context.Volumes.Directories;
+
+    // Without a cache, restic asks the target for each directory of the earlier snapshot.
+    private Restic Restic => restic.WithCache(Path.Combine(Folder, "cache"));
+
+    public override async Task PrepareAsync(CancellationToken cancellationToken)
+    {
+        var began = Context.Time.GetTimestamp();
+        _database = await BaseBackup.TryBeginAsync(Context, Volume, cancellationToken).ConfigureAwait(false);
+        BeginCopy(_database is null ? null : _database.Files.IsSkipped, cancellationToken);
+        if (lastBackup is null || !HollowCopy.IsPossibleIn(Folder)) return;
+
+        var parent = await BlockingWork.RunAsync(() => SnapshotIndex.Take(Directories.IndexOf(Volume), lastBackup)).ConfigureAwait(false);
+        _hollow = new HollowCopy(Copy, Folder, parent) { Database = _database?.Files };
+        await (_database?.WatchAsync(PrepareCopyAsync) ?? PrepareCopyAsync(cancellationToken)).ConfigureAwait(false);
+        if (_hollow.HasDraft) Delay = Context.Time.GetElapsedTime(began);
+
+        Task PrepareCopyAsync(CancellationToken token) => _hollow.PrepareAsync(new DraftSnapshot(Restic, Directories.Drafts), token);
+    }
+
+    public override async Task CopyWhileRunningAsync()
+    {
+        await base.CopyWhileRunningAsync().ConfigureAwait(false);
+        if (_database is null) return;
+        await _database.StopAsync().ConfigureAwait(false);
+        await base.CopyWhileRunningAsync().ConfigureAwait(false);
+    }
+
+    public override void PrepareFreeze() => _database?.Files.FollowLog();
+
+    public override Task CompleteAsync() => _database?.CompleteAsync(Content) ?? Task.CompletedTask;
+
+    public override async ValueTask DisposeAsync()
+    {
+        await base.DisposeAsync().ConfigureAwait(false);
+        if (_database is not null) await _database.DisposeAsync().ConfigureAwait(false);
+    }
+
+    public async Task<VolumeBackup> UploadAsync(DateTimeOffset at, TimeSpan pause, DateTimeOffset thawedAt, CancellationToken cancellationToken)
+    {
+        var (id, bytes) = await SaveAsync(new TreeBackup(Restic, Folder, cancellationToken)).ConfigureAwait(false);
+        return new VolumeBackup(id, at, bytes, pause, IsDumped) { Wal = FindBase(thawedAt) };
+    }
+
+    private async Task<(string Id, long Bytes)> SaveAsync(TreeBackup backup)
+    {
+        if (_hollow is null) return await backup.SaveAsync().ConfigureAwait(false);
+        var (index, bytes) = await _hollow.SaveAsync(backup).ConfigureAwait(false);
+        await BlockingWork.RunAsync(() => index.Write(Directories.IndexOf(Volume))).ConfigureAwait(false);
+        return (index.Snapshot!, bytes);
+    }
+
+    private WalBase? FindBase(DateTimeOffset thawedAt) =>
+        Directories.SpoolOf(Volume.Id, Volume.Generation).Exists && DatabaseFiles.FindLastSegment(Content) is { } segment
+            ? new WalBase(segment.LineIn(Volume.Generation), segment.Number, thawedAt)
+            : null;
+}

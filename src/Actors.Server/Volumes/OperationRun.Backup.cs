@@ -1,0 +1,124 @@
+using System.Text.Json;
+using Actors.Contracts.Link;
+using Actors.Contracts.Volumes;
+using Actors.Machine;
+using Actors.Operations.Scaling;
+using Actors.Server.Backups.Repositories;
+using Actors.State;
+using Actors.State.Volumes;
+using Microsoft.Extensions.Logging;
+
+namespace Actors.Server.Volumes;
+
+/// <summary>A backup. The node may only add to a repository, so the leader deletes its drafts and the backups that have expired.</summary>
+internal sealed partial class OperationRun
+{
+    private async Task BackUpAsync()
+    {
+        var (before, opened) = (_volumes, new Restic[_volumes.Count]);
+        await services.Audit.RunAsync(before, cancellationToken).ConfigureAwait(false);
+        var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
+        await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
+
+        await WaitForSleepersAsync().ConfigureAwait(false);
+        _volumes = [.. _volumes.Select(volume => BackupRules.AsCaptured(_region.State, volume))];
+        var made = await CaptureAsync(opened).ConfigureAwait(false);
+        await ChangeAsync((state, volume, _) => BackupInventory.Add(volume, made[volume.Id], MayDelete(state, volume))).ConfigureAwait(false);
+
+        var pruned = new HashSet<string>();
+        foreach (var (volume, restic) in _volumes.Zip(opened))
+        {
+            var prunes = volume.Data!.Expired is not null && MayDelete(_region.State, volume);
+            await MaintainAsync(volume, restic, prunes).ConfigureAwait(false);
+            if (prunes) pruned.Add(volume.Id);
+        }
+
+        await ChangeAsync((_, volume, _) =>
+        {
+            var cleaned = pruned.Contains(volume.Id) ? BackupInventory.WithoutExpired(volume) : volume;
+            return cleaned.End(null, Now);
+        }).ConfigureAwait(false);
+    }
+
+    /// <returns>The new backups by volume ID.</returns>
+    private async Task<Dictionary<string, VolumeBackup>> CaptureAsync(Restic[] opened)
+    {
+        // A server that is away may have snapshots that would look new when it returns.
+        var wasComplete = services.Repositories.Store.IsComplete;
+        var earlier = await Task.WhenAll(_volumes.Select(volume => services.Audit.ListSnapshotsAsync(volume, cancellationToken))).ConfigureAwait(false);
+        var made = new Dictionary<string, VolumeBackup>();
+        try
+        {
+            var work = WorkWithRepositories() with { LastBackups = [.. _volumes.Select(volume => volume.LastBackup()?.Id ?? "")] };
+            var answer = await _region.AskAsync(Worker, VolumeMethods.Backup, work, cancellationToken).ConfigureAwait(false);
+            return made = _volumes.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
+        }
+        finally
+        {
+            foreach (var (volume, restic, snapshots) in wasComplete ? _volumes.Zip(opened, earlier) : [])
+                await DeleteDraftsAsync(volume, restic, snapshots, made.GetValueOrDefault(volume.Id)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Deletes the snapshots of this operation that are no backup, and the drafts of interrupted ones. The next pruning frees their data.</summary>
+    private async Task DeleteDraftsAsync(HostVolume volume, Restic restic, IReadOnlyList<string> earlier, VolumeBackup? made)
+    {
+        try
+        {
+            var snapshots = await services.Audit.ListSnapshotsAsync(volume, cancellationToken).ConfigureAwait(false);
+            var ids = BackupInventory.KnownIds(volume.Data!).Append(made?.Id).OfType<string>();
+            var unknown = BackupInventory.Except(snapshots, ids).ToLookup(earlier.Contains);
+            var interrupted = made is not null && unknown[true].Any() ? await restic.FindDraftsAsync(cancellationToken).ConfigureAwait(false) : [];
+
+            // While the operation is still this leader's, no other can have added a snapshot.
+            var state = await _region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
+            if (!OwnVolumes(state).Any() || !services.Repositories.Store.IsComplete) return;
+            foreach (var name in unknown[false].Concat(unknown[true].Intersect(interrupted)))
+                await services.Repositories.Store.DeleteAsync($"{RepositoryPath.OfVolume(volume.Id)}snapshots/{name}", cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException or UnauthorizedAccessException)
+        {
+            services.Log.LogWarning("Cannot delete the drafts of volume {Volume}: {Problem}. Its next backup tries again", volume.Name, e.Message);
+        }
+    }
+
+    // The scaler starts them for the dump. If it does not, the node says that no task runs.
+    private async Task WaitForSleepersAsync()
+    {
+        for (var began = services.Time.GetTimestamp(); IsAnyAsleep(_region.State) && services.Time.GetElapsedTime(began) < PullWithin;)
+            await Task.Delay(LookInterval, services.Time, cancellationToken).ConfigureAwait(false);
+
+        bool IsAnyAsleep(RegionState state) => _volumes.SelectMany(volume => SleepRules.OfDump(state, volume)).Any(need => !SleepRules.IsMet(state, need));
+    }
+
+    // The first backup of a new volume must not begin on the wrong disk either.
+    private async Task<Restic> OpenAsync(HostVolume volume)
+    {
+        var mustExist = volume.Data!.Backups.Count > 0 || await services.Audit.LacksRegionAsync(cancellationToken).ConfigureAwait(false);
+        return await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
+    }
+
+    private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete && _region.Supports(VolumeCopy.Feature)
+        && !state.Operator.HostVolumes.Values.Any(other => other.Data?.Operation?.SourceId == volume.Id);
+
+    private async Task MaintainAsync(HostVolume volume, Restic restic, bool prunes)
+    {
+        try
+        {
+            if (prunes) await PruneAsync(volume, restic).ConfigureAwait(false);
+            await services.Repositories.Store.RepairAsync(RepositoryPath.OfVolume(volume.Id), cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or HttpRequestException)
+        {
+            throw new VolumeException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message}", e);
+        }
+    }
+
+    // An earlier attempt may have removed the snapshots, and not their data.
+    private async Task PruneAsync(HostVolume volume, Restic restic)
+    {
+        var snapshots = await services.Audit.ListSnapshotsAsync(volume, cancellationToken).ConfigureAwait(false);
+        var left = volume.Data!.Expired!.Where(expired => BackupInventory.Has(snapshots, expired)).ToList();
+        await restic.RunAsync(left.Count > 0 ? ["forget", "--prune", "--", .. left] : ["prune"], cancellationToken).ConfigureAwait(false);
+    }
+}
