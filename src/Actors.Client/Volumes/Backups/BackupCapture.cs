@@ -19,6 +19,8 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
 
     private VolumeDirectories Directories => Context.Volumes.Directories;
 
+    private bool IsArchived => Directories.SpoolOf(Volume.Id, Volume.Generation).Exists;
+
     // Without a cache, restic asks the target for each directory of the earlier snapshot.
     private Restic Restic => restic.WithCache(Path.Combine(Folder, "cache"));
 
@@ -30,7 +32,8 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
         if (lastBackup is null || !HollowCopy.IsPossibleIn(Folder)) return;
 
         var parent = await BlockingWork.RunAsync(() => SnapshotIndex.Take(Directories.IndexOf(Volume), lastBackup)).ConfigureAwait(false);
-        _hollow = new HollowCopy(Copy, Folder, parent) { Database = _database?.Files };
+        var needed = await BlockingWork.RunAsync(ListFilesOfBase).ConfigureAwait(false);
+        _hollow = new HollowCopy(Copy, Folder, parent) { Database = _database?.Files, NeededFiles = needed };
         await (_database?.WatchAsync(PrepareCopyAsync) ?? PrepareCopyAsync(cancellationToken)).ConfigureAwait(false);
         if (_hollow.HasDraft) Delay = Context.Time.GetElapsedTime(began);
 
@@ -69,8 +72,16 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
         return (index.Snapshot!, bytes);
     }
 
+    /// <summary>What <see cref="FindBase"/> reads. A later segment changes, and so is copied anyway.</summary>
+    private List<string> ListFilesOfBase()
+    {
+        if (!IsArchived || DatabaseFiles.FindPostgres(Copy.Root) is not { } data || DatabaseFiles.FindLastSegment(Copy.Root) is not { } segment) return [];
+        var files = new BaseBackupFiles(Copy.Root, data);
+        return [files.PathOf("PG_VERSION"), files.PathOf($"{BaseBackupFiles.Log}/{segment.Name}")];
+    }
+
     private WalBase? FindBase(DateTimeOffset thawedAt) =>
-        Directories.SpoolOf(Volume.Id, Volume.Generation).Exists && DatabaseFiles.FindLastSegment(Content) is { } segment
+        IsArchived && DatabaseFiles.FindLastSegment(Content) is { } segment
             ? new WalBase(segment.LineIn(Volume.Generation), segment.Number, thawedAt)
             : null;
 }

@@ -25,6 +25,9 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
     /// <summary>The PostgreSQL whose log repairs the files that change while they are read, or null.</summary>
     public BaseBackupFiles? Database { get; init; }
 
+    /// <summary>Files that get no placeholder, because the caller reads them in the copy.</summary>
+    public IReadOnlyList<string> NeededFiles { get; init; } = [];
+
     public bool HasDraft { get; private set; }
 
     private string Content => Path.Combine(folder, VolumeDirectories.Content);
@@ -41,6 +44,7 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
     public async Task PrepareAsync(DraftSnapshot draft, CancellationToken cancellationToken)
     {
         var files = await BlockingWork.RunAsync(() => FileOutline.List(copy, cancellationToken)).ConfigureAwait(false);
+        files.RemoveAll(file => NeededFiles.Contains(file.Path));
         var drafted = await UploadNewFilesAsync(draft, files, cancellationToken).ConfigureAwait(false);
         await BlockingWork.RunAsync(() => CreatePlaceholders(files, drafted, cancellationToken)).ConfigureAwait(false);
     }
