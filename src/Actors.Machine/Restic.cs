@@ -65,7 +65,11 @@ public sealed partial class Restic(string repository, string password)
     /// <inheritdoc cref="RestoreAsync(string, string, CancellationToken)"/>
     /// <param name="filters">Options that choose the files.</param>
     public Task RestoreAsync(string snapshot, string directory, IEnumerable<string> filters, CancellationToken cancellationToken) =>
-        RunAsync(["restore", "--no-lock", "--verify", "--target", directory, .. filters, "--", snapshot], cancellationToken);
+        UnpackAsync(snapshot, directory, ["--verify", .. filters], cancellationToken);
+
+    /// <summary>Writes the files of a snapshot. Restic compares the hash of each chunk before it writes it, but does not read the files again.</summary>
+    public Task UnpackAsync(string snapshot, string directory, IEnumerable<string> options, CancellationToken cancellationToken) =>
+        RunAsync(["restore", "--no-lock", "--target", directory, .. options, "--", snapshot], cancellationToken);
 
     /// <summary>Checks that a snapshot exists, reads all data of the repository, and compares its hashes. It needs no disk.</summary>
     public async Task CheckAsync(string snapshot, CancellationToken cancellationToken)

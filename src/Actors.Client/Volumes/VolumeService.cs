@@ -141,7 +141,8 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         foreach (var (i, volume) in work.Volumes.Index())
         {
             var backup = OperationOf(volume).Backup!;
-            await new TreeBackup(ResticOf(work, i), StageOf(volume), cancellationToken).RestoreAsync(backup.Id, backup.Bytes).ConfigureAwait(false);
+            var tree = new TreeBackup(ResticOf(work, i), StageOf(volume), cancellationToken);
+            await tree.RestoreAsync(backup.Id, backup.Bytes, verifies: OperationOf(volume).Kind == VolumeOperationKind.Verify).ConfigureAwait(false);
         }
 
         if (OperationOf(work.Volumes[0]).Kind is VolumeOperationKind.Verify or VolumeOperationKind.Open) return;

@@ -46,7 +46,11 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
         var files = await BlockingWork.RunAsync(() => FileOutline.List(copy, cancellationToken)).ConfigureAwait(false);
         files.RemoveAll(file => NeededFiles.Contains(file.Path));
         var drafted = await UploadNewFilesAsync(draft, files, cancellationToken).ConfigureAwait(false);
-        await BlockingWork.RunAsync(() => CreatePlaceholders(files, drafted, cancellationToken)).ConfigureAwait(false);
+        var planned = await BlockingWork.RunAsync(() => PlanPlaceholders(files, drafted)).ConfigureAwait(false);
+
+        // With many unchanged files, this is the longest step beside restic.
+        var halves = planned.Chunk((planned.Count / 2) + 1);
+        await Task.WhenAll(halves.Select(half => BlockingWork.RunAsync(() => Create(half, cancellationToken)))).ConfigureAwait(false);
     }
 
     /// <summary>Saves the finished copy.</summary>
@@ -104,35 +108,41 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
         }
     }
 
-    private void CreatePlaceholders(List<FileOutline> files, Dictionary<string, Inode> drafted, CancellationToken cancellationToken)
+    /// <summary>Chooses the placeholders, tells the copy of them, and creates their directories.</summary>
+    private List<Placeholder> PlanPlaceholders(List<FileOutline> files, Dictionary<string, Inode> drafted)
     {
-        using var writer = new TreeWriter(Content);
+        var planned = new List<Placeholder>();
         foreach (var names in files.GroupBy(file => file.Inode.Identity))
         {
-            cancellationToken.ThrowIfCancellationRequested();
             var file = names.First();
-            var others = names.Skip(1).Select(other => other.Path).ToList();
-            if (names.All(IsSaved))
-                CreatePlaceholder(writer, file, others);
-            else if (others.Count == 0 && drafted.TryGetValue(file.Path, out var read))
-                CreatePlaceholder(writer, AsDrafted(file, read), others);
+            string[] others = [.. names.Skip(1).Select(other => other.Path)];
+            if (names.All(IsSaved)) planned.Add(new Placeholder(file, others));
+            else if (others.Length == 0 && drafted.TryGetValue(file.Path, out var read)) planned.Add(new Placeholder(AsDrafted(file, read), others));
         }
+
+        using var writer = new TreeWriter(Content);
+        foreach (var (file, others) in planned)
+        {
+            var entry = new CopiedEntry { Inode = file.Inode, IsSettled = file.IsSettled, HolesOfPlaceholder = file.Holes };
+            copy.Known.Add(file.Path, entry, writer);
+            foreach (var name in others) copy.Known.Add(name, new CopiedEntry { Inode = file.Inode, LinkedTo = entry }, writer);
+            if (others.Length == 0 && IsLogged(file.Path)) Database!.SavedRelations.Add(file.Path);
+        }
+
+        return planned;
 
         static FileOutline AsDrafted(FileOutline file, Inode read) =>
             file with { Inode = file.Inode with { Size = read.Size, Modified = read.Modified }, IsSettled = false, Holes = 0 };
     }
 
-    private void CreatePlaceholder(TreeWriter writer, FileOutline file, List<string> otherNames)
+    private void Create(IEnumerable<Placeholder> placeholders, CancellationToken cancellationToken)
     {
-        var entry = new CopiedEntry { Inode = file.Inode, IsSettled = file.IsSettled, HolesOfPlaceholder = file.Holes };
-        copy.Known.Add(file.Path, entry, writer);
-        writer.Create(file.Path, file.Inode, "");
-        writer.Finish(file.Path, file.Inode, file.Attributes);
-        if (otherNames.Count == 0 && IsLogged(file.Path)) Database!.SavedRelations.Add(file.Path);
-        foreach (var name in otherNames)
+        using var writer = new TreeWriter(Content);
+        foreach (var (file, others) in placeholders)
         {
-            copy.Known.Add(name, new CopiedEntry { Inode = file.Inode, LinkedTo = entry }, writer);
-            writer.Link(name, file.Path);
+            cancellationToken.ThrowIfCancellationRequested();
+            writer.CreateWithoutBlocks(file.Path, file.Inode, file.Attributes);
+            foreach (var name in others) writer.Link(name, file.Path);
         }
     }
 
@@ -161,4 +171,6 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
 
         return placeholders;
     }
+
+    private sealed record Placeholder(FileOutline File, string[] OtherNames);
 }

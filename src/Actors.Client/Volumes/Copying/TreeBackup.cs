@@ -40,7 +40,8 @@ internal sealed class TreeBackup(Restic restic, string folder, CancellationToken
     }
 
     /// <param name="bytes">What <see cref="SaveAsync"/> returned.</param>
-    public async Task RestoreAsync(string snapshot, long bytes)
+    /// <param name="verifies">Read the restored files again, which computes each hash a second time.</param>
+    public async Task RestoreAsync(string snapshot, long bytes, bool verifies = true)
     {
         var entries = await ReadLayoutAsync(snapshot).ConfigureAwait(false);
 
@@ -51,7 +52,9 @@ internal sealed class TreeBackup(Restic restic, string folder, CancellationToken
         DiskReserve.Demand(folder, bytes + RoomToRewrite(entries.Except(streamed)));
 
         var excluded = streamed.SelectMany(entry => entry.Names).Select(PathInSnapshot).Append($"/{LayoutFile}");
-        await restic.RestoreAsync(snapshot, folder, excluded.Select(Restic.Exclude), cancellationToken).ConfigureAwait(false);
+        var filters = excluded.Select(Restic.Exclude);
+        if (verifies) await restic.RestoreAsync(snapshot, folder, filters, cancellationToken).ConfigureAwait(false);
+        else await restic.UnpackAsync(snapshot, folder, filters, cancellationToken).ConfigureAwait(false);
         if (Inodes.Read(Content)?.Type != Inode.Directory) throw new IOException($"The snapshot {snapshot} is not one of a volume");
 
         using var writer = new TreeWriter(Content);

@@ -42,6 +42,16 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
         }
     }
 
+    /// <summary>Creates and finishes a new file that is one hole, with half of the system calls.</summary>
+    public void CreateWithoutBlocks(string path, Inode inode, IReadOnlyDictionary<string, byte[]> attributes)
+    {
+        Count(Environment.SystemPageSize);
+        using var parent = OpenParent(path, out var place);
+        using var file = ThisMachine.Files.OpenPlain(place, FileAccess.Write);
+        RandomAccess.SetLength(file, inode.Size);
+        Inodes.Apply(place, inode, attributes);
+    }
+
     public bool TryClone(SafeFileHandle source)
     {
         if (Inodes.TryClone(source, Current)) return _hasClones = true;
