@@ -119,7 +119,9 @@ public static partial class RuleReader
                 : throw new FormatException($"found \"{value}\", expected a duration of at most 1h, such as 30s"),
         },
         PortKey => rule with { StablePort = TryNumber(value, 1, 65535, out var port) ? port : throw new FormatException($"found \"{value}\", expected a port from 1 to 65535, or auto") },
-        StripKey => rule with { StripPrefix = value.StartsWith('/') ? value.TrimEnd('/') : throw new FormatException($"found \"{value}\", expected the beginning of a path such as /api") },
+        StripKey => value.StartsWith('/')
+            ? rule with { StripPrefix = value.TrimEnd('/') }
+            : throw new FormatException($"found \"{value}\", expected the beginning of a path such as /api"),
         "ingress_host" => rule with { RewriteHost = IsSecond(value, "pass", "rewrite") },
         PortScopeKey => rule with { IsPortOfJob = IsSecond(value, "all", "job") },
         ForwardedForKey => rule with { NamesOnlyVisitor = IsSecond(value, "chain", "visitor") },

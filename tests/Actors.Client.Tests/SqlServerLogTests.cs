@@ -23,7 +23,8 @@ public sealed partial class SqlServerLogTests
     {
         var manual = StatementsIn("src/docs/sql-server.md");
 
-        Assert.All(manual.OfType<BackupDatabaseStatement>(), backup => Assert.Contains(backup.Options, option => option.OptionKind == BackupOptionKind.CopyOnly));
+        Assert.All(manual.OfType<BackupDatabaseStatement>(),
+            backup => Assert.Contains(backup.Options, option => option.OptionKind == BackupOptionKind.CopyOnly));
         Assert.NotEmpty(manual.OfType<BackupDatabaseStatement>());
         Assert.NotEmpty(StatementsIn("tests/scripts/sql-server-journey"));
     }

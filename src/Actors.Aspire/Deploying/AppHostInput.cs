@@ -56,6 +56,7 @@ internal sealed class AppHostInput(DeployTarget target, AppJob app, IReadOnlyLis
             // Other names come from PublishAsActorsGroup, and are the operator's volumes.
             CreatesVolume = name => name.StartsWith($"{app.Settings.Name}-", StringComparison.Ordinal),
             Backups = mapped.Backups,
+            Report = report,
             Secrets = await JobVariable.ReadSecretsAsync(Target.Secrets, Target.JobBefore, app.Settings.VariablePath, values).ConfigureAwait(false),
         };
     }

@@ -126,9 +126,10 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
             variables[flag.Variable!] = invocation.Setting(flag.Name)!;
 
         // The runner's folder has the name of the repository, and must not become the name of another job.
+        var isNamedByFolder = app.Kind is AppKind.Dockerfile or AppKind.Site && settings.Values.Name.Length == 0;
         if (app.Kind == AppKind.Compose)
             variables["COMPOSE_PROJECT_NAME"] = ComposeProject.Read(invocation, app.Path).Name;
-        else if (app.Kind is AppKind.Dockerfile or AppKind.Site && settings.Values.Name.Length == 0 && Path.GetRelativePath(root, app.Folder) == "." && app.Name != App.NameOf(access.Repository.Split('/')[1]))
+        else if (isNamedByFolder && Path.GetRelativePath(root, app.Folder) == "." && app.Name != App.NameOf(access.Repository.Split('/')[1]))
             throw new CommandFailedException($"The job has the name of this folder, and would have that of the repository in CI. Write this line into deploy.hcl: name = \"{app.Name}\"");
         var paths = ComposeProject.ArgumentsFrom(invocation, app, root);
         var assembly = typeof(UpCi).Assembly;

@@ -19,7 +19,13 @@ internal static class UpCommand
     public static Command Make() => new(
         "up",
         "[folder|file]",
-        $"Build an application on this machine, upload its images to the region, show what would change, and run it until it is healthy. No registry is needed.\n\nThe folder contains a job file, a compose file, a Dockerfile, a .NET solution or project, or a JavaScript front end; the first of these is used. Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. If the nodes have no container engine, .NET services run with the driver exec.\n\nThe exit code is 0 if this version runs, is healthy and its addresses answer, 1 after an error or a failed or cancelled deployment, and 2 if an allocation could not be placed.",
+        "Build an application on this machine, upload its images to the region, show what would change, and run it until it is healthy. "
+        + "No registry is needed.\n\n"
+        + "The folder contains a job file, a compose file, a Dockerfile, a .NET solution or project, or a JavaScript front end; the first of these is used. "
+        + $"Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. "
+        + "If the nodes have no container engine, .NET services run with the driver exec.\n\n"
+        + "The exit code is 0 if this version runs, is healthy and its addresses answer, 1 after an error or a failed or cancelled deployment, "
+        + "and 2 if an allocation could not be placed.",
         [
             Flag.Switch("yes", "Skip the confirmation."),
             Flag.Switch("force", "Deploy even if somebody else does meanwhile, this commit was undone, or NOMAD_ADDR contradicts the file's context."),

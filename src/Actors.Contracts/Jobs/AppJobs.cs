@@ -15,7 +15,7 @@ internal enum AppOrigin
 }
 
 /// <summary>
-/// Recognizes the generated jobs that have volumes, by what all releases write into them. A new key in <c>meta</c> would miss the jobs of earlier
+/// Recognizes the generated jobs by what all releases write into them. A new key in <c>meta</c> would miss the jobs of earlier
 /// releases, and their servers would replace every instance to add it.
 /// </summary>
 internal static class AppJobs
@@ -28,10 +28,17 @@ internal static class AppJobs
     public static AppOrigin OriginOf(Job job)
     {
         var tasks = job.TaskGroups.SelectMany(group => group.Tasks);
-        if (tasks.Any(task => task.Meta.ContainsKey(TaskMeta.InstanceVolumes))) return AppOrigin.Compose;
+        if (job.TaskGroups.Any(IsOfCompose)) return AppOrigin.Compose;
 
         var volumes = job.TaskGroups.SelectMany(group => group.Volumes.Values);
         var isBuilt = tasks.Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey));
+        if (!volumes.Any())
+        {
+            if (isBuilt) return AppOrigin.Source;
+            return job.TaskGroups.Any(group => IsResource(job, group)) ? AppOrigin.Aspire : AppOrigin.None;
+        }
+
+        // A person's job may build its images too, but names its volumes otherwise.
         if (isBuilt && volumes.Any(IsOfSource)) return AppOrigin.Source;
 
         var hasNames = job.TaskGroups.SelectMany(group => group.Services).Any(service => service.Meta.ContainsKey(HostnamesKey));
@@ -56,4 +63,11 @@ internal static class AppJobs
             _ => group.Name,
         };
     }
+
+    // Earlier jobs may lack the mark of the group. A migration of a solution has instance volumes too, but not those of its image.
+    private static bool IsOfCompose(TaskGroup group) =>
+        GroupMeta.IsCompose.Read(group.Meta) || group.Tasks.Any(task => TaskMeta.InstanceVolumes.Read(task.Meta).Contains(TaskMeta.FromImage));
+
+    private static bool IsResource(Job job, TaskGroup group) => group.Tasks.Any(task => task.Name == group.Name)
+        && group.Services.Any(service => service.Name == $"{job.Id}-{group.Name}" && service.Meta.GetValueOrDefault(HostnamesKey) == group.Name);
 }

@@ -12,7 +12,7 @@ internal static class AppFolders
         task.Driver is "docker" or "podman"
         && task.Lifecycle is not { Sidecar: false }
         && !PostgresTasks.WritesOf(group).Any(write => write.Task.Name == task.Name)
-        && FolderSyntax.Of(job) is not null;
+        && AppJobs.IsGenerated(job);
 
     /// <summary>The mounts that begin with the files that the task's last container had there, if their volume is empty.</summary>
     public static IEnumerable<VolumeMount> FindReceivers(TaskGroup group, JobTask task) =>
@@ -40,14 +40,14 @@ internal sealed record FolderSyntax(string Place, Func<string, string> Keep, Fun
     public static FolderSyntax Aspire { get; } = new(
         "its resource in the AppHost", list => $".WithActorsKeptFolders({list})", list => $".WithActorsDisposablePaths({list})");
 
-    /// <summary>Recognizes an application by what all releases write into its job. Null: a person wrote the job.</summary>
-    public static FolderSyntax? Of(Job job)
+    /// <returns>Null: a person wrote the job.</returns>
+    public static FolderSyntax? Of(Job job) => AppJobs.OriginOf(job) switch
     {
-        if (job.TaskGroups.Any(group => GroupMeta.IsCompose.Read(group.Meta))) return Compose;
-        var tasks = job.TaskGroups.SelectMany(group => group.Tasks).ToList();
-        if (tasks.Exists(task => task.Meta.ContainsKey(TaskMeta.SourceKey))) return Source;
-        return job.TaskGroups.Any(group => IsResource(job, group)) ? Aspire : null;
-    }
+        AppOrigin.Source => Source,
+        AppOrigin.Compose => Compose,
+        AppOrigin.Aspire => Aspire,
+        _ => null,
+    };
 
     /// <summary>The whole line, with the folders that the task keeps already. Those must stay, because each has its own volume.</summary>
     public string KeepLine(JobTask task, IEnumerable<string> folders)
@@ -60,7 +60,4 @@ internal sealed record FolderSyntax(string Place, Func<string, string> Keep, Fun
     public string DisposableLine(JobTask task, IEnumerable<string> paths) => Discard(Quote(TaskMeta.Disposable.Read(task.Meta).Union(paths)));
 
     private static string Quote(IEnumerable<string> paths) => string.Join(", ", paths.Select(path => $"\"{path}\""));
-
-    private static bool IsResource(Job job, TaskGroup group) => group.Tasks.Any(task => task.Name == group.Name)
-        && group.Services.Any(service => service.Name == $"{job.Id}-{group.Name}" && service.Meta.GetValueOrDefault("hostnames") == group.Name);
 }

@@ -62,7 +62,6 @@ internal static class BuildProcess
             return (process.ExitCode, output.ToString());
     }
 
-    /// <summary>The last lines of an output, indented.</summary>
     public static string EndOf(string output) => string.Join('\n', output.TrimEnd().Split('\n').TakeLast(ShownLines).Select(line => "  " + line));
 
     private static Process Start(HostCommand command, string program)

@@ -29,7 +29,8 @@ internal sealed partial class ServicePolicies(ComposeReader reader, ComposeServi
 
     private readonly YamlValue? _deploy = reader.Map(service["deploy"], ["replicas", "mode", "resources", "placement", "update_config", "restart_policy"], "labels", "rollback_config", "endpoint_mode");
 
-    public bool HasMemoryLimit => service.Settings.Memory is not null || Megabytes(_deploy?["resources"]?["limits"]?["memory"] ?? service["mem_limit"]) is not null;
+    public bool HasMemoryLimit =>
+        service.Settings.Memory is not null || Megabytes(_deploy?["resources"]?["limits"]?["memory"] ?? service["mem_limit"]) is not null;
 
     public int? Count()
     {

@@ -59,7 +59,8 @@ internal static class StartOrder
     /// </summary>
     public static void SkipUnexpectedPorts(List<ComposeService> services)
     {
-        var skipped = services.Where(service => HasOnlyGuessedCheck(service) && !services.Exists(other => other.Host == service && other.MustComplete)).ToHashSet();
+        var skipped = services.Where(service => HasOnlyGuessedCheck(service) && !services.Exists(other => other.Host == service && other.MustComplete))
+            .ToHashSet();
         foreach (var service in services)
         {
             // Another order would replace the instances that run.
@@ -75,7 +76,8 @@ internal static class StartOrder
     }
 
     private static bool HasOnlyGuessedCheck(ComposeService service) =>
-        service is { FirstPort: { IsUsed: true, IsExpected: false }, MustComplete: false, Settings: { Health: "", Address: "" } } && service["healthcheck"] is null;
+        service is { FirstPort: { IsUsed: true, IsExpected: false }, MustComplete: false, Settings: { Health: "", Address: "" } }
+        && service["healthcheck"] is null;
 
     // A service with a volume stops before its next version starts. The secrets of a task that runs are stored under the name of its group.
     private static bool MustRunBeforeStop(ComposeReader reader, ComposeService migration, ComposeService waiter)

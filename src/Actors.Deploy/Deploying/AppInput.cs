@@ -3,7 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Building;
 using Actors.Deploy.Jobs;
-using Actors.Deploy.Verifying;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
@@ -34,9 +34,6 @@ public abstract class AppInput(DeployTarget target)
 
     /// <summary>The final job, after its secrets were stored or its plan was declined.</summary>
     public virtual Task<JobDocument> CompleteAsync(JobDocument planned) => Task.FromResult(planned);
-
-    /// <summary>Adds to the verdict on a group what only the input knows.</summary>
-    public virtual GroupVerdict Review(GroupVerdict verdict) => verdict;
 }
 
 /// <summary>A version of an application: its job, and what the region must have before it runs.</summary>
@@ -47,6 +44,8 @@ public sealed record Release(JobDocument Document)
 
     /// <summary>By the name of the volume.</summary>
     public IReadOnlyDictionary<string, BackupSettings> Backups { get; init; } = new Dictionary<string, BackupSettings>();
+
+    public AppReport Report { get; init; } = new();
 
     public IReadOnlyList<AppSecret> Secrets { get; init; } = [];
 

@@ -34,7 +34,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan, release).ConfigureAwait(false);
             var registration = await RegisterAsync(plan, origin).ConfigureAwait(false);
-            var result = await VerifyAsync(plan, registration).ConfigureAwait(false);
+            var result = await VerifyAsync(plan, registration, release.Report).ConfigureAwait(false);
             if (result.Rollout == RolloutEnd.Succeeded)
                 await _confinement.ApplyAsync().ConfigureAwait(false);
             return result;
@@ -133,7 +133,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin), _upgrade).ConfigureAwait(false));
     }
 
-    private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration)
+    private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration, AppReport report)
     {
         var job = registration.Document.Job;
         var end = await user.FollowRolloutAsync(registration).ConfigureAwait(false);
@@ -143,7 +143,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             await _guard.CheckLatestAsync((ulong)registration.Change.JobModifyIndex).ConfigureAwait(false);
 
         var result = end == RolloutEnd.Succeeded
-            ? new DeploymentResult(end, [.. (await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false)).Select(input.Review)])
+            ? new DeploymentResult(end, [.. (await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false)).Select(report.Review)])
             : await ReadRemainsAsync(plan, registration, end).ConfigureAwait(false);
         return result with { SchemaNote = await _releases.ReadSchemaNoteAsync().ConfigureAwait(false) };
     }

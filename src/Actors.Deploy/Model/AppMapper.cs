@@ -29,12 +29,14 @@ public static class AppMapper
         var dotnet = new DotnetRules(app, report);
         var completed = app.Services.Select(service => SqlServerRules.Apply(app, dotnet.Apply(service), report));
         var services = Migrations.Add([.. completed], app.MigrationHook, report);
+        var groups = services.Select(service => service.Customize(DatabaseLimit.Apply(Group(app, service, report), report))).ToList();
+        groups.ForEach(KeptFolders.CheckDatabases);
         return new Job
         {
             Id = app.Id,
             Namespace = app.Namespace == JobId.DefaultNamespace ? "" : app.Namespace,
             Constraints = app.Constraints,
-            TaskGroups = [.. services.Select(service => service.Customize(DatabaseLimit.Apply(Group(app, service, report), report)))],
+            TaskGroups = [.. groups],
         };
     }
 

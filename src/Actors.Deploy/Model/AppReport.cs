@@ -1,3 +1,5 @@
+using Actors.Deploy.Verifying;
+
 namespace Actors.Deploy.Model;
 
 /// <summary>What the user is told about an application before its job runs.</summary>
@@ -16,6 +18,15 @@ public sealed class AppReport
 
     /// <summary>Why a service may not work for its users although it is healthy. A note says what to do.</summary>
     public IEnumerable<string> DoubtsOn(string service) => _doubts.Where(doubt => doubt.Service == service).Select(doubt => doubt.Text).Distinct();
+
+    /// <summary>Takes the tick from a group with doubts.</summary>
+    internal GroupVerdict Review(GroupVerdict verdict)
+    {
+        var problems = DoubtsOn(verdict.Name).Select(doubt => $"{doubt} The note above says what to do.").ToList();
+        if (problems.Count == 0 || verdict.Reach is null or Reach.Fails)
+            return verdict;
+        return verdict with { Reach = Reach.Unknown, Problems = [.. verdict.Problems, .. problems] };
+    }
 
     internal void AddDoubt(string service, string text) => _doubts.Add((service, text));
 

@@ -1,4 +1,4 @@
-using Actors.Contracts.Images;
+using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
@@ -45,6 +45,16 @@ internal static class KeptFolders
         return service;
     }
 
+    /// <summary>Needs the finished group, because an image that is built on PostgreSQL is recognized by its volumes.</summary>
+    /// <exception cref="DeployException">A kept folder would begin empty.</exception>
+    public static void CheckDatabases(TaskGroup group)
+    {
+        if (PostgresTasks.WritesOf(group).SelectMany(write => AppFolders.KeptBy(write.Task)).FirstOrDefault() is not { } folder)
+            return;
+        throw new DeployException($"{group.Name} cannot keep {folder}, because the nodes do not copy the files of PostgreSQL's container. "
+            + "Save them, and mount a volume there.");
+    }
+
     private static string Resolve(AppService service, string path)
     {
         if (path.Length == 0 || path.Any(letter => char.IsControl(letter) || letter is ':' or '$' or '*'))
@@ -59,8 +69,6 @@ internal static class KeptFolders
         var refusal = $"{service.Name} cannot keep {folder}";
         if (folder == "/" || Array.Exists(Reserved, reserved => UnsavedFiles.IsWithin(folder, reserved)))
             throw new DeployException($"{refusal}, because no volume can be mounted there. Let the program write into another folder.");
-        if (KnownImage.Of(service.Main.Task.Config.GetValueOrDefault("image")?.AsString() ?? "").Official == OfficialImage.Postgres)
-            throw new DeployException($"{refusal}, because the nodes do not copy the files of PostgreSQL's container. Save them, and mount a volume there.");
         if (PathRules.DataFile().IsMatch(folder))
             throw new DeployException($"{refusal}, which looks like a file. Name its folder.");
         if (service.Main.Task.VolumeMounts.Any(mount => mount.Destination.TrimEnd('/') == folder))

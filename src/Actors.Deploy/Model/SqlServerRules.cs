@@ -22,7 +22,6 @@ internal static partial class SqlServerRules
 
     private static readonly TimeSpan BackupInterval = TimeSpan.FromHours(1);
 
-    /// <summary>Also marks a group that was written by these rules.</summary>
     private static readonly Constraint OnX64 = ServiceJob.OnArchitecture("amd64");
 
     public static AppService Apply(AppModel app, AppService service, AppReport report)
@@ -32,7 +31,7 @@ internal static partial class SqlServerRules
             return service;
         DescribeEdition(service.Name, main, report);
         var running = app.Running?.Stop == true ? null : app.FindRunning(service.Name);
-        if (IsKept(main.Task, running))
+        if (IsKept(main, running))
         {
             report.AddNote(DescribeKept(service.Name, main.Task));
             return service;
@@ -47,7 +46,7 @@ internal static partial class SqlServerRules
     public static ServiceRefusal? FindRefusal(string service, AppProgram program, TaskGroup? running)
     {
         var task = program.Task;
-        if (!SqlServerTasks.IsServer(task, program.Sets(Eula)) || IsKept(task, running))
+        if (!SqlServerTasks.IsServer(task, program.Sets(Eula)) || IsKept(program, running))
             return null;
         if (!program.Sets(Eula) || task.Env.GetValueOrDefault(Eula) == "")
         {
@@ -66,7 +65,7 @@ internal static partial class SqlServerRules
         Job job, IReadOnlyDictionary<string, BackupSettings> backups, Func<string, bool> isNew, Action<string> note)
     {
         var planned = backups.ToDictionary();
-        var writes = job.TaskGroups.Where(group => group.Constraints.Contains(OnX64)).SelectMany(VolumeWriters.WritesOf);
+        var writes = job.TaskGroups.SelectMany(group => VolumeWriters.WritesOf(group).Where(write => FollowsRules(group, write.Task)));
         foreach (var volume in writes.Where(write => SqlServerTasks.IsServer(write.Task, acceptsEula: true)).Select(write => write.Request.Source).Distinct())
         {
             var settings = backups.GetValueOrDefault(volume) ?? (isNew(volume) ? new BackupSettings() : null);
@@ -81,12 +80,19 @@ internal static partial class SqlServerRules
     }
 
     // A database that an earlier release has deployed is not restarted, until its user changes its memory.
-    private static bool IsKept(JobTask task, TaskGroup? running)
+    private static bool IsKept(AppProgram program, TaskGroup? running)
     {
-        if (running is null || running.Constraints.Contains(OnX64) || running.Tasks.FirstOrDefault(other => other.Name == task.Name) is not { } before)
+        if (running?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name) is not { } before || !SqlServerTasks.IsServer(before, acceptsEula: true))
             return false;
-        return before.Resources?.MemoryMb == task.Resources?.MemoryMb && LimitOf(before) == LimitOf(task) && SqlServerTasks.IsServer(before, acceptsEula: true);
+        var isUpToDate = FollowsRules(running, before) && HasSameMemory(before, WithMemory(program).Task);
+        return !isUpToDate && HasSameMemory(before, program.Task);
     }
+
+    // A user may have written any one of these.
+    private static bool FollowsRules(TaskGroup group, JobTask task) =>
+        group.Constraints.Contains(OnX64) && new AppProgram(task).Sets(OwnLimit) && task.Resources?.MemoryMb >= MinimumMb;
+
+    private static bool HasSameMemory(JobTask one, JobTask other) => one.Resources?.MemoryMb == other.Resources?.MemoryMb && LimitOf(one) == LimitOf(other);
 
     private static string DescribeKept(string service, JobTask task) =>
         $"{service} keeps its settings: it reserves {task.Resources?.MemoryMb} MB, and is killed at {LimitOf(task)} MB, which SQL Server may not know. "

@@ -7,7 +7,6 @@ using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
-using Actors.Deploy.Verifying;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Source;
@@ -20,7 +19,6 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     private readonly AppReport _report = new();
     private readonly List<MissingPart> _missing = [];
     private List<AddedBuild> _added = [];
-    private List<string> _webServices = [];
     private SourceTarget? _source;
 
     public override IReadOnlyList<RequiredVariable> RequiredVariables => SourceApp.VariablesOf(Target.JobId, Settings.Values);
@@ -66,24 +64,13 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         var own = SourceChoice.Services(await DotnetImage.InspectAsync(built.Services, Target.Cancellation).ConfigureAwait(false), source, _report);
         var others = await DotnetImage.InspectAsync(added.Select(other => other.Services[0]), Target.Cancellation).ConfigureAwait(false);
         List<LocalService> services = [.. own.Select(service => WithWebPort(service, App)), .. others.Zip(_added.Select(build => build.Source), WithWebPort)];
-        _webServices = [.. services.Where(service => (source.SettingsOf(service.Name).Port ?? service.Port) is not null).Select(service => service.Name)];
         foreach (var service in services.Where(service => service.LocalCall is not null))
             ReportLocalCall(service.Name, service.LocalCall!);
+        DoubtWebServices(services, source);
         return services;
 
         LocalService WithWebPort(LocalService service, App from) =>
             SourceChoice.WithWebPort(service, from.Kind == AppKind.Dockerfile ? File.ReadAllText(from.Path) : null, source, _report);
-    }
-
-    /// <summary>Half of an application gets no tick.</summary>
-    public override GroupVerdict Review(GroupVerdict verdict)
-    {
-        var isAffected = _webServices.Count == 0 || _webServices.Contains(verdict.Name);
-        var doubts = _missing.Where(_ => isAffected).Select(part => part.Problem).Concat(_report.DoubtsOn(verdict.Name)).ToList();
-        if (doubts.Count == 0 || verdict.Reach is null or Reach.Fails)
-            return verdict;
-        var problems = doubts.Select(doubt => $"{doubt} The note above says what to do.");
-        return verdict with { Reach = Reach.Unknown, Problems = [.. verdict.Problems, .. problems] };
     }
 
     public override async Task<Release> CreateReleaseAsync(IReadOnlyList<BuiltService> uploaded)
@@ -94,7 +81,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         User.ShowReport(_report);
         await User.SaveJobAsync(JobFileName, text).ConfigureAwait(false);
         var document = await User.ParseJobAsync(JobFileName, text).ConfigureAwait(false);
-        return new Release(document) { Backups = BackupPlan.Of(model), Secrets = ImageServices.CreatePasswords(model) };
+        return new Release(document) { Backups = BackupPlan.Of(model), Secrets = ImageServices.CreatePasswords(model), Report = _report };
     }
 
     private async Task<BuiltApp> BuildAsync(NodeSummary nodes)
@@ -142,6 +129,14 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         var part = new MissingPart($"{service} calls {call.Url}, which is the machine of each visitor.", advice);
         _missing.Add(part);
         _report.AddNote($"{part.Problem} {part.Advice}");
+    }
+
+    // Half of an application gets no tick.
+    private void DoubtWebServices(List<LocalService> services, SourceTarget source)
+    {
+        var webServices = services.FindAll(service => (source.SettingsOf(service.Name).Port ?? service.Port) is not null);
+        foreach (var service in webServices.Count > 0 ? webServices : services)
+            _missing.ForEach(part => _report.AddDoubt(service.Name, part.Problem));
     }
 
     private void CheckNames(BuiltApp built)

@@ -28,7 +28,7 @@ internal static class UnsavedFileRules
     /// <summary>The last reports of the instances. A group without any has that of its last one, whose files the node still keeps.</summary>
     public static IEnumerable<InstanceFiles> FindReports(RegionState state, Job job, DateTimeOffset now)
     {
-        if (FolderSyntax.Of(job) is null) return [];
+        if (!AppJobs.IsGenerated(job)) return [];
         var allocations = state.AllocationsOfJob(new(job.Namespace, job.Id)).ToLookup(allocation => allocation.TaskGroup);
         return
             from taskGroup in job.TaskGroups

@@ -58,7 +58,8 @@ public sealed class GitHubWorkflowSpecs
         using var folder = new TemporaryFolder("pbm-workflow-");
         var plain = new GitHubWorkflow("deploy-shop", "release/1.0", new Dictionary<string, string> { ["NOMAD_ADDR"] = "https://region.example.com:4646" }, ["-env=production", "Ann's Shop/Shop.slnx"]);
         var tools = new BuildTools { NeedsDotnet = true, PackageManagers = ["pnpm", "bun"], NodeVersionFile = "frontend/.nvmrc" };
-        var full = plain with { Tools = tools, Download = "https://example.com/pbm-linux-x64.tar.gz", Authority = "-----BEGIN CERTIFICATE-----\r\nAAAA\r\n-----END CERTIFICATE-----" };
+        const string Authority = "-----BEGIN CERTIFICATE-----\r\nAAAA\r\n-----END CERTIFICATE-----";
+        var full = plain with { Tools = tools, Download = "https://example.com/pbm-linux-x64.tar.gz", Authority = Authority };
         await File.WriteAllTextAsync(folder.At("plain.yml"), plain.Write());
         await File.WriteAllTextAsync(folder.At("full.yml"), full.Write());
         var ours = Directory.GetFiles(Manual.Repository.At(".github/workflows"));

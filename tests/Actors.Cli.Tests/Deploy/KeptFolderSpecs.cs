@@ -1,6 +1,8 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Model;
+using Actors.Deploy.Verifying;
 using Actors.State.Jobs;
 
 namespace Actors.Cli.Tests.Deploy;
@@ -43,6 +45,8 @@ public sealed class KeptFolderSpecs : TestSource
     [InlineData("keep = [\"Data\"]\nvolume = \"Data\"", "docker", "has a volume there already")]
     [InlineData("keep = [\"/app/*\"]", "docker", "Expected a path")]
     [InlineData("}\nservice \"db\" {\nimage = \"postgres:17\"\nkeep = [\"/exports\"]", "docker", "mount a volume there")]
+    [InlineData("volume = \"/var/lib/postgresql/data\"\nkeep = [\"/exports\"]", "docker", "mount a volume there")]
+    [InlineData("keep = [\"/var/lib/postgresql/data\"]", "docker", "mount a volume there")]
     [InlineData("keep = [\"Data\"]", "exec", "with \"volume\" instead")]
     public void What_cannot_be_kept_is_refused(string settings, string driver, string reason)
     {
@@ -59,6 +63,19 @@ public sealed class KeptFolderSpecs : TestSource
 
         Assert.Equal("2", Assert.Single(VolumePlan.NearFiles(sets, [source])).Node?.NodeId);
         Assert.Throws<DeployException>(() => VolumePlan.NearFiles([sets[0] with { Node = new NodeVolume("other", "1", "one", "") }], [source]));
+    }
+
+    [Theory]
+    [InlineData("keep = [\".\"]")]
+    [InlineData("keep = [\".\"]\nmigrate = true")]
+    [InlineData("volume = \"Data\"\n}\nservice \"db\" {\nimage = \"postgres:17\"")]
+    public void A_solution_with_migrations_gets_the_advice_for_solutions(string lines)
+    {
+        var web = Web(dotnet: new() { HasMigrations = true, Version = 10 });
+
+        var refusal = DataGuard.WhyUnfit(Map(Settings(lines), web), Map(Settings($"data_name = \"other\"\n{lines}"), web), _ => true);
+
+        Assert.Contains("deploy.hcl", refusal, StringComparison.Ordinal);
     }
 
     private static Actors.Deploy.Source.SourceTarget Settings(string lines, string driver = "docker") => Target($"service \"web\" {{\n{lines}\n}}", driver);
@@ -79,5 +96,17 @@ public sealed class ComposeKeptFolderSpecs : TestCompose
         Assert.Equal(TaskMeta.Merge, TaskMeta.Seed(0).Read(task.Meta));
         Assert.Equal(["/srv/thumbnails"], TaskMeta.Disposable.Read(task.Meta));
         Assert.Equal(job, Valid(text, Target with { Running = job }).Job);
+    }
+
+    [Theory]
+    [InlineData("", Reach.Unknown)]
+    [InlineData("x-keep: [/app]", Reach.Works)]
+    public void A_database_without_a_volume_gets_no_tick(string line, Reach expected)
+    {
+        var target = Target with { Dotnet = new Dictionary<string, DotnetProgram?> { ["web"] = new() { HasFileDatabase = true } } };
+
+        var report = Valid($"services: {{ web: {{ image: web, {line} }} }}", target).Report;
+
+        Assert.Equal(expected, report.Review(new GroupVerdict("web", "", true, [], [], Reach.Works)).Reach);
     }
 }

@@ -13,6 +13,7 @@ public sealed class SqlServerSpecs : TestCompose
 {
     private const string Image = "mcr.microsoft.com/mssql/server:2022-latest";
     private const string Accepted = "environment: { ACCEPT_EULA: Y }";
+    private const string OnX64 = "deploy: { placement: { constraints: [node.platform.arch == amd64] } }";
 
     [Theory]
     [InlineData("docker", "", 2560, null, "2048")]
@@ -63,14 +64,18 @@ public sealed class SqlServerSpecs : TestCompose
         Assert.Equal(isUnlicensed, report.Notes.Any(note => note.Contains("not licensed for production", StringComparison.Ordinal)));
     }
 
-    [Fact]
-    public void A_server_of_an_earlier_release_keeps_its_settings_until_its_memory_changes()
+    [Theory]
+    [InlineData("mem_limit: 1g")]
+    [InlineData($"mem_limit: 1g, {OnX64}")]
+    [InlineData($"mem_limit: 4g, {OnX64}")]
+    public void A_server_of_an_earlier_release_keeps_its_settings_until_its_memory_changes(string settings)
     {
-        var earlier = Valid(Server($"{Accepted}, mem_limit: 1g").Replace(Image, "azure-sql-edge", StringComparison.Ordinal)).Job;
+        var earlier = Valid(Server($"{Accepted}, {settings}").Replace(Image, "azure-sql-edge", StringComparison.Ordinal)).Job;
         earlier = Stored(JobHcl.Write(earlier).Replace("azure-sql-edge", Image, StringComparison.Ordinal));
-        var target = Target with { Running = earlier, Volumes = [.. earlier.TaskGroups[0].Volumes.Keys.Select(name => new NodeVolume(name, "id", "node", ""))] };
+        var volumes = earlier.TaskGroups[0].Volumes.Keys.Select(name => new NodeVolume(name, "id", "node", ""));
+        var target = Target with { Running = earlier, Volumes = [.. volumes] };
 
-        var kept = Valid(Server($"{Accepted}, mem_limit: 1g"), target);
+        var kept = Valid(Server($"{Accepted}, {settings}"), target);
         Assert.Equal(earlier, Stored(JobHcl.Write(kept.Job)));
         Assert.Contains(kept.Report.Notes, note => note.StartsWith("db keeps its settings", StringComparison.Ordinal));
 
@@ -104,7 +109,8 @@ public sealed class SqlServerSpecs : TestCompose
         [Fact]
         public void It_gets_the_same_as_from_a_compose_file()
         {
-            var group = Map(Target($"service \"db\" {{\n image = \"{Image}\"\n env {{ ACCEPT_EULA = \"Y\" }}\n}}"), Web()).TaskGroups.Single(found => found.Name == "db");
+            var group = Map(Target($"service \"db\" {{\n image = \"{Image}\"\n env {{ ACCEPT_EULA = \"Y\" }}\n}}"), Web())
+                .TaskGroups.Single(found => found.Name == "db");
 
             Assert.Equal((2560, "2048"), (group.Tasks[0].Resources!.MemoryMb, group.Tasks[0].Env["MSSQL_MEMORY_LIMIT_MB"]));
             Assert.Equal("amd64", Assert.Single(group.Constraints).RightTarget);
@@ -116,7 +122,8 @@ public sealed class SqlServerSpecs : TestCompose
         {
             var services = new Dictionary<string, ServiceSettings> { ["db"] = new() { Image = Image, Env = EquatableMap<string>.Empty } };
 
-            Assert.EndsWith("ACCEPT_EULA to \"Y\".", Assert.Throws<DeployException>(() => ImageServices.Check(services, null)).Message, StringComparison.Ordinal);
+            Assert.EndsWith("ACCEPT_EULA to \"Y\".", Assert.Throws<DeployException>(() => ImageServices.Check(services, null)).Message,
+                StringComparison.Ordinal);
         }
     }
 }

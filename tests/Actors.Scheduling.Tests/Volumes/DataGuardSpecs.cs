@@ -1,5 +1,6 @@
 using Actors.Contracts;
 using Actors.Contracts.Collections;
+using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Health;
@@ -85,11 +86,27 @@ public class DataGuardSpecs
     [Fact]
     public void No_version_returns_without_the_folders_that_a_service_keeps()
     {
-        CreateVolume(72, "web");
-        var keeping = Database("web", "shop--web", (TaskMeta.SourceKey, "Web.csproj"), (TaskMeta.Seed(0).Name, TaskMeta.Merge));
-        Submit(First with { TaskGroups = [keeping, First.TaskGroups[1]] });
+        KeepFolder();
 
         Assert.Contains("would start without the data in volume shop--web", Assert.Throws<InvalidOperationException>(Revert).Message);
+    }
+
+    [Fact]
+    public void A_failed_deployment_is_not_rolled_back_to_a_version_without_the_kept_folder()
+    {
+        _region.Send(new SetJobStability(Context, Any.IdOf(First), 0, Stable: true));
+        var failed = new Deployment
+        {
+            Id = new DeploymentId(Guid.NewGuid()),
+            JobId = Any.IdOf(First),
+            JobVersion = 1,
+            TaskGroups = new Dictionary<string, DeploymentGroup> { ["web"] = new() { AutoRevert = true } },
+        };
+        Assert.Equal(0UL, DeploymentActions.RevertTarget(_region.State, failed));
+
+        KeepFolder();
+
+        Assert.Null(DeploymentActions.RevertTarget(_region.State, failed));
     }
 
     [Fact]
@@ -165,6 +182,13 @@ public class DataGuardSpecs
         _region.Append("operator", new HostVolumeApplied(volume, volume.Id, _region.Now));
         Change(volume with { Data = new VolumeData { Owners = [$"shop.{service}[0]"] } });
         return _region.State.Operator.HostVolumes[volume.Id];
+    }
+
+    private void KeepFolder()
+    {
+        CreateVolume(72, "web");
+        var keeping = Database("web", "shop--web", (TaskMeta.SourceKey, "Web.csproj"), (TaskMeta.Seed(0).Name, TaskMeta.Merge));
+        Submit(First with { TaskGroups = [keeping, First.TaskGroups[1]] });
     }
 
     private Job BeginAnew()

@@ -120,10 +120,10 @@ public sealed class UnsavedFilePlanSpecs
         var task = Web with
         {
             Meta = TaskMeta.Seed(0).With(Web.Meta, TaskMeta.Merge),
-            VolumeMounts = [new VolumeMount { Volume = "data", Destination = kept }],
+            VolumeMounts = [new VolumeMount { Volume = "shop--web", Destination = kept }],
         };
-        var request = new VolumeRequest { Name = "data", Type = "host", Source = "shop--web" };
-        return Change(job, group => group with { Tasks = [task], Volumes = EquatableMap.Of(("data", request)) });
+        var request = new VolumeRequest { Name = "shop--web", Type = "host", Source = "shop--web" };
+        return Change(job, group => group with { Tasks = [task], Volumes = EquatableMap.Of((request.Name, request)) });
     }
 
     private static Job Change(Job job, Func<TaskGroup, TaskGroup> change) => job with { TaskGroups = job.TaskGroups.Map(change) };

@@ -6,15 +6,13 @@ using Actors.Drivers;
 namespace Actors.Client.Tasks.Hooks;
 
 /// <summary>Lets a task run on volumes with a standby of files only while their <see cref="WriterLease"/> lasts.</summary>
-internal sealed class LeaseHook : ITaskHook
+internal sealed class LeaseHook : RunningHook, ITaskHook
 {
     private const string Reason = "The standby of its volume may take over, so the task waits until the servers confirm that this node has the volume";
 
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
 
-    private CancellationTokenSource? _running;
-
-    public string Name => "lease";
+    public override string Name => "lease";
 
     public async Task PrestartAsync(TaskStart start, CancellationToken cancellationToken)
     {
@@ -23,25 +21,8 @@ internal sealed class LeaseHook : ITaskHook
         while (leases.Exists(lease => lease.HasLapsed)) await Task.Delay(Interval, start.Client.Time, cancellationToken).ConfigureAwait(false);
     }
 
-    public Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
-    {
-        foreach (var lease in LeasesOf(start))
-        {
-            var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
-            start.StartLoop(() => GuardAsync(start, task, lease, stop), "guard the lease", stop);
-        }
-
-        return Task.CompletedTask;
-    }
-
-    public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken) => DisposeAsync().AsTask();
-
-    public ValueTask DisposeAsync()
-    {
-        using var running = Interlocked.Exchange(ref _running, null);
-        running?.Cancel();
-        return ValueTask.CompletedTask;
-    }
+    protected override Func<CancellationToken, Task>? FindWork(TaskStart start, IDriverTask task) =>
+        WorkOnEach(start, LeasesOf(start), (lease, stop) => GuardAsync(start, task, lease, stop));
 
     private static List<WriterLease> LeasesOf(TaskStart start) =>
     [

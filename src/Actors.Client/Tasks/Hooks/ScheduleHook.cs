@@ -7,7 +7,7 @@ using Actors.Machine;
 namespace Actors.Client.Tasks.Hooks;
 
 /// <summary>Runs the <see cref="ScheduledCommand"/>s of a task. Their output is the log <c>&lt;task&gt;-&lt;name&gt;</c> of the allocation.</summary>
-internal sealed class ScheduleHook : ITaskHook
+internal sealed class ScheduleHook : RunningHook
 {
     /// <summary>The clock may be set while a command waits for its time.</summary>
     private static readonly TimeSpan LongestPause = TimeSpan.FromMinutes(1);
@@ -16,29 +16,10 @@ internal sealed class ScheduleHook : ITaskHook
 
     private static readonly LogLimits LogSize = new(MaxFiles: 2, MaxFileBytes: 5 * 1024 * 1024);
 
-    private CancellationTokenSource? _running;
+    public override string Name => "schedules";
 
-    public string Name => "schedules";
-
-    public Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
-    {
-        foreach (var (name, command) in ScheduledCommand.Of(start.Origin.Task))
-        {
-            var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
-            start.StartLoop(() => KeepAsync(start, task, name, command, stop), $"run schedule {name}", stop);
-        }
-
-        return Task.CompletedTask;
-    }
-
-    public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken) => DisposeAsync().AsTask();
-
-    public ValueTask DisposeAsync()
-    {
-        using var running = Interlocked.Exchange(ref _running, null);
-        running?.Cancel();
-        return ValueTask.CompletedTask;
-    }
+    protected override Func<CancellationToken, Task>? FindWork(TaskStart start, IDriverTask task) =>
+        WorkOnEach(start, ScheduledCommand.Of(start.Origin.Task).ToList(), (entry, stop) => KeepAsync(start, task, entry.Name, entry.Command, stop));
 
     private static async Task KeepAsync(TaskStart start, IDriverTask task, string name, ScheduledCommand command, CancellationToken stop)
     {

@@ -6,21 +6,12 @@ using Actors.Drivers.Docker;
 namespace Actors.Client.Tasks.Hooks;
 
 /// <summary>Gives each container of an application a <see cref="FileWatch"/>.</summary>
-internal sealed class UnsavedFilesHook : ITaskHook
+internal sealed class UnsavedFilesHook : RunningHook, ITaskHook
 {
     private readonly Lock _gate = new();
-    private CancellationTokenSource? _running;
     private FileWatch? _watch;
 
-    public string Name => "unsaved files";
-
-    public Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
-    {
-        if (WatchOf(start, task) is not { } watch || task.Exited.IsCompleted) return Task.CompletedTask;
-        var stop = (_running ??= CancellationTokenSource.CreateLinkedTokenSource(cancellationToken)).Token;
-        start.StartLoop(() => watch.RunAsync(stop), "watch the unsaved files", stop);
-        return Task.CompletedTask;
-    }
+    public override string Name => "unsaved files";
 
     public async Task EndedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
     {
@@ -28,14 +19,8 @@ internal sealed class UnsavedFilesHook : ITaskHook
         if (WatchOf(start, task) is { } watch) await watch.KeepAsync(cancellationToken).ConfigureAwait(false);
     }
 
-    public Task ExitedAsync(TaskStart start, CancellationToken cancellationToken) => DisposeAsync().AsTask();
-
-    public ValueTask DisposeAsync()
-    {
-        using var running = Interlocked.Exchange(ref _running, null);
-        running?.Cancel();
-        return ValueTask.CompletedTask;
-    }
+    protected override Func<CancellationToken, Task>? FindWork(TaskStart start, IDriverTask task) =>
+        WatchOf(start, task) is { } watch && !task.Exited.IsCompleted ? watch.RunAsync : null;
 
     // A short run may end before its start is handled.
     private FileWatch? WatchOf(TaskStart start, IDriverTask task)

@@ -6,7 +6,6 @@ using Actors.Client.Tasks.Hooks;
 using Actors.Client.Volumes.Unsaved;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
-using Actors.Contracts.Volumes;
 using Actors.Drivers;
 using Actors.Drivers.Docker;
 using Actors.Machine;
@@ -25,7 +24,7 @@ internal sealed class ContainerVolumes(TaskStart start)
 
     public bool IsNeeded => Definition.Meta.ContainsKey(TaskMeta.InstanceVolumes)
         || Indexes.Any(index => (SeedOf(index) ?? SubpathOf(index)) is not null)
-        || (start.Mounts.Count > 0 && FolderSyntax.Of(start.Origin.Job) is not null);
+        || (start.Mounts.Count > 0 && AppJobs.IsGenerated(start.Origin.Job));
 
     /// <summary>Whether an artifact is the first content of a volume that has data already.</summary>
     public bool IsObsolete(TaskArtifact artifact) => Indexes.Any(index =>

@@ -51,7 +51,6 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
         }
     }
 
-    /// <summary>Looks at the container now.</summary>
     /// <exception cref="DriverException">The engine does not tell.</exception>
     public Task<UnsavedFiles> SearchAsync(CancellationToken cancellationToken) => WithinAsync(
         SearchTimeout,

@@ -105,7 +105,6 @@ internal sealed class KeptFiles(string root, TimeProvider time, IEnumerable<ITas
         File.SetLastWriteTimeUtc(TakenMark(place, folder), time.GetUtcNow().UtcDateTime);
     }
 
-    /// <summary>Removes the runs that are too old or too many.</summary>
     public async Task PruneAsync()
     {
         if (!Directory.Exists(root) || Interlocked.Exchange(ref _isPruning, 1) == 1) return;

@@ -3,7 +3,6 @@ using Actors.Testing;
 
 namespace Actors.Cli.Tests.Deploy.FrontEnds;
 
-/// <summary>A folder with source files.</summary>
 public abstract class TestRepository : IDisposable
 {
     protected const string Vite = """{ "scripts": { "build": "vite build" }, "devDependencies": { "vite": "^7" } }""";
