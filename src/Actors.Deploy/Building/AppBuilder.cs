@@ -159,6 +159,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
                     return new LocalService(name, Relative(root, project.Path), image, isProgram ? build.ProgramOf(project) : null, port, project.IsWeb)
                     {
                         CompiledAssembly = project.CompiledAssembly,
+                        Project = project.Path,
                     };
                 }),
             ],

@@ -14,6 +14,9 @@ public sealed record LocalService(string Name, string Source, LocalImage Image, 
     /// <summary>The assembly that the compiler wrote; null: it was not built from a project.</summary>
     public string? CompiledAssembly { get; init; }
 
+    /// <summary>The full path of its project, or null.</summary>
+    public string? Project { get; init; }
+
     /// <summary>It serves the files of a front end.</summary>
     public bool IsSite { get; init; }
 

@@ -53,6 +53,7 @@ internal sealed partial class DotnetCode
             Version = _version,
             IsAspNet = isAspNet,
             IsHost = isAspNet || assemblies.Count == 0 || RefersTo("Microsoft.Extensions.Hosting") || _packages.Contains("Microsoft.Extensions.Hosting"),
+            ListenCalls = isAspNet ? FindListenCalls(files) : [],
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
             HasFileDatabase = assemblies.Overlaps(DatabaseFiles.Libraries),
@@ -67,20 +68,31 @@ internal sealed partial class DotnetCode
     private static bool MigratesOnlyInDevelopment(List<byte[]> assemblies)
     {
         var calls = new MigrationCalls();
+        return TryReadMethods(assemblies, calls.Read) && calls.AreOnlyInDevelopment(SchemaMethods);
+    }
+
+    private static List<ListenCall> FindListenCalls(List<byte[]> assemblies)
+    {
+        var calls = new List<ListenCall>();
+        return TryReadMethods(assemblies, (metadata, bodyAt) => calls.AddRange(ListenCalls.Read(metadata, bodyAt))) ? [.. calls.Distinct()] : [];
+    }
+
+    private static bool TryReadMethods(List<byte[]> assemblies, Action<MetadataReader, Func<int, MethodBodyBlock>> read)
+    {
         try
         {
             foreach (var assembly in assemblies)
             {
                 using var file = new PEReader(new MemoryStream(assembly));
-                calls.Read(file.GetMetadataReader(), file.GetMethodBody);
+                read(file.GetMetadataReader(), file.GetMethodBody);
             }
         }
-        catch (Exception e) when (e is BadImageFormatException or InvalidOperationException or InvalidCastException or KeyNotFoundException)
+        catch (Exception e) when (e is BadImageFormatException or InvalidOperationException or InvalidCastException or KeyNotFoundException or ArgumentException)
         {
             return false;
         }
 
-        return calls.AreOnlyInDevelopment(SchemaMethods);
+        return true;
     }
 
     /// <param name="members">Gets the names of methods and types.</param>

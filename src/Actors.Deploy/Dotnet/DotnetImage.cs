@@ -23,7 +23,9 @@ public static class DotnetImage
         foreach (var service in services)
         {
             var dotnet = service.IsSite ? null : await ReadAsync(service.Image, service.CompiledAssembly, cancellation).ConfigureAwait(false);
-            inspected.Add(service with { Dotnet = dotnet is not null && service.IsAspNet ? dotnet with { IsAspNet = true } : dotnet });
+            if (dotnet is not null)
+                dotnet = dotnet with { IsAspNet = dotnet.IsAspNet || service.IsAspNet, LaunchPorts = ReadLaunchPorts(service.Project) };
+            inspected.Add(service with { Dotnet = dotnet });
         }
 
         return inspected;
@@ -71,6 +73,15 @@ public static class DotnetImage
         foreach (var layer in found.Layers)
             await ReadLayerAsync(layer, folder, code.OwnAssemblies.Contains, assemblies, cancellation).ConfigureAwait(false);
         return code.Describe(program, assemblies.Values.OfType<byte[]>());
+    }
+
+    internal static List<int> ReadLaunchPorts(string? project)
+    {
+        var path = project is null ? null : Path.Combine(Path.GetDirectoryName(project)!, "Properties", "launchSettings.json");
+        if (!File.Exists(path))
+            return [];
+        var lists = ReadSettings(File.ReadAllBytes(path)).Where(value => value.Key.EndsWith(":applicationUrl", StringComparison.OrdinalIgnoreCase));
+        return [.. lists.SelectMany(list => list.Value.Split(';')).Select(url => LocalAddresses.Parse(url)?.Port).OfType<int>()];
     }
 
     // A single file and a native program have no assemblies to read.

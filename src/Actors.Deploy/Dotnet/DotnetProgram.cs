@@ -11,6 +11,11 @@ public sealed record DotnetProgram
     /// <summary>It has a host that runs until it is stopped. If its assemblies cannot be read, it counts as one.</summary>
     public bool IsHost { get; init; } = true;
 
+    public IReadOnlyList<ListenCall> ListenCalls { get; init; } = [];
+
+    /// <summary>The ports in the <c>launchSettings.json</c> of its project.</summary>
+    public IReadOnlyList<int> LaunchPorts { get; init; } = [];
+
     /// <summary>It serves SignalR or Blazor Server.</summary>
     public bool HasHubs { get; init; }
 

@@ -18,9 +18,10 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
         if (service.Main.Dotnet is not { } dotnet)
             return service;
         DatabaseFiles.Warn(app, service, report);
+        LocalAddresses.Warn(app, service, report);
         if (!dotnet.IsAspNet || service.MainPort is not { IsUdp: false })
             return service;
-        service = new KestrelRules(service, report).Apply();
+        service = new KestrelRules(app, service, report).Apply();
         return WithAffinity(WithKeyRing(service));
     }
 

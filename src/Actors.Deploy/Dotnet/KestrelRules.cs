@@ -1,18 +1,22 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
 
 /// <summary>Makes a web server listen where its service is expected, and finds out which version of HTTP it speaks.</summary>
-internal sealed partial class KestrelRules(AppService service, AppReport report)
+internal sealed partial class KestrelRules(AppModel app, AppService service, AppReport report)
 {
     private const string Endpoints = "Kestrel:Endpoints:";
+    private const string OwnEndpoint = "Kestrel__Endpoints__Http__Url";
 
     private readonly SortedDictionary<string, string> _values = service.Main.Dotnet!.ConfigurationIn(EnvironmentName.Of(service.Main), service.Main.Task.Env);
     private readonly AppPort _port = service.MainPort!;
 
     private string Url => _port.Number > 0 ? $"http://*:{_port.Number}" : $"http://*:${{NOMAD_PORT_{_port.Label}}}";
+
+    private string Address => service.Settings.Address.Length > 0 ? service.Settings.Address : _port.Address;
 
     public AppService Apply()
     {
@@ -21,6 +25,8 @@ internal sealed partial class KestrelRules(AppService service, AppReport report)
         var endpoint = endpoints.Find(key => IsReachable(_values[key]))
             ?? endpoints.Find(key => _values[key].StartsWith("http://", StringComparison.OrdinalIgnoreCase));
         var changed = Redirect(endpoints.Count == 0 ? "Urls" : endpoint);
+        if (endpoints.Count == 0 && !service.Main.Sets(OwnEndpoint))
+            changed = RedirectCode(changed);
         foreach (var secure in endpoints.Where(LacksCertificate))
             report.AddNote($"{service.Name} has no certificate for {secure} ({_values[secure]}). "
                 + "TLS ends at the ingress: move it to appsettings.Development.json.");
@@ -38,6 +44,44 @@ internal sealed partial class KestrelRules(AppService service, AppReport report)
         return service.WithMain(main => main.WithDefault(DotnetProgram.VariableOf(key), Url));
     }
 
+    // An endpoint in the settings replaces the addresses of UseUrls, app.Urls and app.Run. Those of Listen stay beside it, and may collide with it.
+    private AppService RedirectCode(AppService changed)
+    {
+        var calls = service.Main.Dotnet!.ListenCalls;
+        var isFixed = calls.Any(call => call.IsFixed);
+        var urls = calls.Where(call => call.IsFixed == isFixed).Select(call => call.Url).ToList();
+        if (urls.Count == 0 || urls.Exists(IsReachable))
+            return changed;
+
+        // The author of a Dockerfile has chosen its ports, and may serve on more than it declares.
+        var isMistake = service.Main.IsWebProject || urls.TrueForAll(url => LocalAddresses.Parse(url) is not null);
+        var isPlainHttp = service.Ports.Count == 1 && service.Settings.Protocol is "" or "http" or "h2c" && !DotnetRules.PassesBytes(Address);
+        if (!isFixed && isMistake && isPlainHttp && !WouldRestart())
+        {
+            report.AddFound(service.Name, "an address in its code (replaced by the port of the service)");
+            return changed.WithMain(main => main.WithDefault(OwnEndpoint, Url));
+        }
+
+        // The call may be one that only developers reach.
+        var hasWorked = app.Running?.Stable == true && app.FindRunning(service.Name) is not null;
+        if (!hasWorked && !urls.Contains(""))
+            report.AddNote($"The code of {service.Name} listens on {string.Join(" and ", urls)}, and not on {Url}. {AdviseOnCode(urls, isFixed)}");
+        return changed;
+    }
+
+    private string AdviseOnCode(List<string> urls, bool isFixed) => isFixed && urls.Exists(url => LocalAddresses.Parse(url)?.Port == _port.Number)
+        ? $"Let it call ListenAnyIP({_port.Number}) instead."
+        : app.VariableAdvice(new Dictionary<string, string> { [OwnEndpoint] = Url });
+
+    /// <summary>Whether the endpoint may be the only change of a service that runs.</summary>
+    private bool WouldRestart()
+    {
+        var main = service.Main;
+        if (app.FindRunning(service.Name)?.Tasks.FirstOrDefault(task => task.Name == main.Task.Name) is not { } running || running.Env.ContainsKey(OwnEndpoint))
+            return false;
+        return main.Build is null || ServiceJob.HasImage(running, main.Build, main.Executable);
+    }
+
     private AppService WithHttp2(AppService changed)
     {
         report.AddFound(service.Name, "HTTP/2 only");
@@ -45,8 +89,7 @@ internal sealed partial class KestrelRules(AppService service, AppReport report)
             report.AddNote($"{service.Name} speaks only HTTP/2, and the check of its health path uses HTTP/1.1. "
                 + "Remove the path, so that its port is checked.");
 
-        var address = service.Settings.Address.Length > 0 ? service.Settings.Address : _port.Address;
-        return DotnetRules.PassesBytes(address) ? changed : changed.WithMainPort(port => port with { Protocol = "h2c" });
+        return DotnetRules.PassesBytes(Address) ? changed : changed.WithMainPort(port => port with { Protocol = "h2c" });
     }
 
     private bool IsReachable(string url) => ListenUrl().Match(url.Trim()) is { Success: true } match

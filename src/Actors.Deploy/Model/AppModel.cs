@@ -27,6 +27,10 @@ public sealed record AppModel(string Id, string Namespace, IReadOnlyList<AppServ
     /// <summary>Says how this kind of input gives a folder a volume.</summary>
     public Func<string, string> VolumeAdvice { get; init; } = _ => "Mount a volume at its folder.";
 
+    /// <summary>Says how this kind of input gives a service environment variables.</summary>
+    public Func<IReadOnlyDictionary<string, string>, string> VariableAdvice { get; init; } =
+        variables => $"Set in its environment: {string.Join(' ', variables.Select(variable => $"{variable.Key}={variable.Value}"))}";
+
     /// <summary>Reports a service that cannot run. An input that knows the lines of its services collects these.</summary>
     public Action<ServiceRefusal> Refuse { get; init; } = refusal => throw refusal.ToException();
 

@@ -95,6 +95,7 @@ public static class SourceApp
             Environment = target.Environment,
             Running = target.Running,
             VolumeAdvice = folder => SourceVolume.AdviceFor(target, folder),
+            VariableAdvice = AdviseVariables,
         };
         app = AppMapper.Complete(app, SourceVolume.NamingFor(target), report);
         Migrations.ExplainAbsence(app.Services, report);
@@ -116,6 +117,12 @@ public static class SourceApp
         var path = MissingFrontEnds.AddressesOf(settings).Select(address => address.Path).FirstOrDefault(path => path.Length > 0, "");
         var site = service.WithMainPort(port => port with { Sticky = "cookie", LocalPort = settings.LocalPort });
         return settings.Strip.Length > 0 ? site : site with { Settings = settings with { Strip = path } };
+    }
+
+    private static string AdviseVariables(IReadOnlyDictionary<string, string> variables)
+    {
+        var items = variables.Select(variable => $"\"{variable.Key}\" = \"{variable.Value}\"");
+        return $"Add to its service in {DeployFile.Name}: env = {{ {string.Join(", ", items)} }}";
     }
 
     private static void CheckDataNames(List<AppService> services)

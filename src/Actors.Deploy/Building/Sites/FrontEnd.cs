@@ -15,7 +15,7 @@ internal sealed partial class FrontEnd
     ];
 
     // These also build libraries, and the scripts of pages that a server renders.
-    private static readonly string[] Bundlers = ["vite", "webpack", "parcel"];
+    private static readonly string[] Bundlers = ["vite", "webpack", "parcel", "esbuild", "rollup", "@rspack/core"];
     private static readonly string[] Pages = ["index.html", "src/index.html", "public/index.html"];
 
     private static readonly string[] ProxyFiles = ["vite.config.*", "vue.config.*", "proxy.conf*", "setupProxy.*"];
@@ -103,9 +103,9 @@ internal sealed partial class FrontEnd
     [GeneratedRegex(@"^\s*//.*$", RegexOptions.Multiline)]
     private static partial Regex Comment();
 
-    // A key whose object begins with a usual option or whose value is a URL, or the list "context".
+    // A key whose object begins with a usual option or whose value is a URL or a variable, or the list "context".
     [GeneratedRegex("""
-        ['"]\^?(?<path>(/[\w-]+)+)[/*.]*['"]\s*:\s*(['"`]http|\{\s*['"]?(target|changeOrigin|secure|ws)\b)
+        ['"]\^?(?<path>(/[\w-]+)+)[/*.]*['"]\s*:\s*(['"`]http|`\$|[A-Za-z_][\w.]*\s*[,}|?]|\{\s*['"]?(target|changeOrigin|secure|ws)\b)
         |context['"]?\s*[:=]\s*\[(\s*['"](?<path>(/[\w-]+)+)[/*]*['"]\s*,?)+
         """, RegexOptions.IgnorePatternWhitespace | RegexOptions.ExplicitCapture)]
     private static partial Regex ProxyPath();

@@ -53,6 +53,7 @@ public sealed class FrontEndSearchSpecs : TestRepository
     [InlineData("ui", "react-scripts", "public/index.html", true)]
     [InlineData("ui", "@sveltejs/kit", "src/app.html", true)]
     [InlineData("ui", "@vue/cli-service", "vue.config.js", true)]
+    [InlineData("ui", "esbuild", "public/index.html", true)]
     [InlineData("library", "vite", "src/index.ts", false)]
     [InlineData("tests", "playwright", "index.html", false)]
     [InlineData("node_modules/demo", "vite", "index.html", false)]
@@ -116,6 +117,7 @@ public sealed class FrontEndSearchSpecs : TestRepository
     [InlineData("proxy.conf.json", """{ "/api/**": { "target": "http://localhost:5000" }, "/hubs": { "ws": true } }""")]
     [InlineData("src/proxy.conf.js", """const config = [{ context: ["/api", "/hubs"], target }];""")]
     [InlineData("vite.config.js", "proxy: { '^/api': { target }, \"/hubs\": 'http://localhost:5000' },\n // '/old': { target }")]
+    [InlineData("vite.config.js", "alias: { '/lib': resolve('lib') }, proxy: { '/api': backend, '/hubs': process.env.API ?? backend }")]
     public void A_path_of_the_development_proxy_needs_a_route(string file, string text)
     {
         WriteSolution();

@@ -1,0 +1,148 @@
+using System.Net;
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
+using System.Reflection.PortableExecutable;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Jobs;
+using Actors.Testing;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.AspNetCore.Server.Kestrel.Core;
+
+namespace Actors.Cli.Tests.Deploy;
+
+/// <summary>Programs whose code or settings have the addresses of a developer's machine.</summary>
+public sealed class LocalAddressSpecs : TestSource
+{
+    private string PrintedLine => Assert.Single(Report.Notes).Split('\n')[0].Split("deploy.hcl: ")[1];
+
+    [Theory]
+    [InlineData(nameof(Sample.RunPlainly))]
+    [InlineData(nameof(Sample.RunLocally), "http://localhost:6001")]
+    [InlineData(nameof(Sample.UseTwo), "http://*:5000", "https://*:5001")]
+    [InlineData(nameof(Sample.AddComputed), "")]
+    [InlineData(nameof(Sample.ListenTwice), "http://localhost:5000", "http://*:80")]
+    public void The_addresses_of_a_server_are_read_from_its_code(string method, params string[] expected)
+    {
+        using var file = new PEReader(File.OpenRead(typeof(Sample).Assembly.Location));
+        var metadata = file.GetMetadataReader();
+        var definition = metadata.GetMethodDefinition(MetadataTokens.MethodDefinitionHandle(typeof(Sample).GetMethod(method)!.MetadataToken));
+
+        var calls = new ListenCalls(metadata).Read(file.GetMethodBody(definition.RelativeVirtualAddress));
+
+        Assert.Equal(expected, calls.Select(call => call.Url));
+    }
+
+    [Theory]
+    [InlineData("http://localhost:6001", true, "http://*:8080")]
+    [InlineData("http://0.0.0.0:5000", true, "http://*:8080")]
+    [InlineData("", true, "http://*:8080")]
+    [InlineData("http://0.0.0.0:8080", true, null)]
+    [InlineData("http://localhost:8080", false, "http://*:8080")]
+    [InlineData("", false, null)]
+    public void An_address_that_nobody_reaches_is_replaced(string url, bool isProject, string? expected)
+    {
+        var web = Listening(url) with { IsAspNet = isProject };
+
+        var job = Map(Target(), web);
+
+        Assert.Equal(expected, EndpointOf(job));
+        Assert.Equal(job, Map(Target() with { Running = job }, web));
+    }
+
+    [Theory]
+    [InlineData("docker")]
+    [InlineData("exec")]
+    public void A_running_service_gets_that_only_with_new_code(string driver)
+    {
+        var running = Map(Target(driver: driver), Web());
+        var target = Target(driver: driver) with { Running = running with { Stable = true } };
+        var web = Listening("http://localhost:6001");
+        var digest = "sha256:" + new string('b', 64);
+
+        Assert.Equal(running, Map(target, web));
+        Assert.NotNull(EndpointOf(Map(target, web with { Image = web.Image with { Digest = digest, Layers = [digest] } })));
+        Assert.Empty(Report.Notes);
+    }
+
+    [Theory]
+    [InlineData("docker", "http://*:8080")]
+    [InlineData("exec", "http://*:${NOMAD_PORT_http}")]
+    public void A_call_of_Listen_gets_a_line(string driver, string expected)
+    {
+        var web = Listening("http://localhost:5000", isFixed: true);
+
+        Assert.Null(EndpointOf(Map(Target(driver: driver), web)));
+        Assert.Equal(expected, EndpointOf(Map(Target($"service \"web\" {{ {PrintedLine} }}", driver), web)));
+    }
+
+    [Fact]
+    public void No_line_adds_an_endpoint_on_a_port_that_the_code_has_taken()
+    {
+        Map(Target(), Listening("http://localhost:8080", isFixed: true));
+
+        Assert.EndsWith("ListenAnyIP(8080) instead.", Assert.Single(Report.Notes), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("Backend:Url=https://localhost:7130/v1/", "Backend__Url", "http://products:8080/v1/")]
+    [InlineData("ProductEndpoint=http://127.0.0.1:32001", "ProductEndpoint", "http://products:8080")]
+    public void A_setting_that_expects_another_project_on_localhost_gets_a_line_and_no_tick(string setting, string variable, string expected)
+    {
+        MapShop(setting, "");
+
+        Assert.Single(Report.DoubtsOn("web"));
+        Assert.Equal(expected, MapShop(setting, PrintedLine).TaskGroups[0].Tasks[0].Env[variable]);
+    }
+
+    [Theory]
+    [InlineData("Cors:Allowed=https://localhost:7130", "")]
+    [InlineData("Seq=http://localhost:5341", "")]
+    [InlineData("Products=https://products.example.com", "")]
+    [InlineData("Products=https://localhost:7130", "secrets = [\"Products\"]")]
+    [InlineData("ProductsHttps=https://localhost:7130", "env { Products = \"http://products:8080\" }")]
+    public void Other_settings_get_no_note(string setting, string line)
+    {
+        MapShop(setting, line);
+
+        Assert.Empty(Report.Notes);
+    }
+
+    [Fact]
+    public void The_launch_ports_are_read_beside_the_project()
+    {
+        using var folder = new TemporaryFolder("pbm-launch-");
+        Directory.CreateDirectory(folder.At("Properties"));
+        const string Launch = """{ "profiles": { "https": { "applicationUrl": "https://localhost:7130;http://localhost:5228" } } }""";
+        File.WriteAllText(folder.At("Properties", "launchSettings.json"), Launch);
+
+        Assert.Equal([7130, 5228], DotnetImage.ReadLaunchPorts(folder.At("Api.csproj")));
+    }
+
+    private static BuiltService Listening(string url, bool isFixed = false) => Web(dotnet: new() { ListenCalls = [new ListenCall(url, isFixed)] });
+
+    private static string? EndpointOf(Job job) => job.TaskGroups[0].Tasks[0].Env.GetValueOrDefault("Kestrel__Endpoints__Http__Url");
+
+    private Job MapShop(string setting, string line) => Map(
+        Target($"service \"web\" {{\n{line}\n}}"),
+        Web(dotnet: Configured(setting) with { HasHttpClient = true }),
+        Web("products", new() { LaunchPorts = [7130] }));
+
+    internal static class Sample
+    {
+        public static void RunPlainly(WebApplication app) => app.Run();
+
+        public static Task RunLocally(WebApplication app) => app.RunAsync("http://localhost:6001");
+
+        public static void UseTwo(WebApplicationBuilder builder) => builder.WebHost.UseUrls("http://*:5000", "https://*:5001");
+
+        public static void AddComputed(WebApplication app, int port) => app.Urls.Add($"http://*:{port}");
+
+        public static void ListenTwice(KestrelServerOptions options)
+        {
+            options.Listen(IPAddress.Loopback, 5000);
+            options.ListenAnyIP(80, endpoint => endpoint.Protocols = HttpProtocols.Http1);
+        }
+    }
+}
