@@ -48,6 +48,16 @@ public sealed class OperatorTests
         Assert.Equal(HttpStatusCode.BadRequest, (await api.GetRefusedAsync("/v1/metrics?format=stone")).Status);
     }
 
+    [Theory]
+    [InlineData("json", "nomad.raft.peers")]
+    [InlineData("prometheus", "nomad_raft_peers")]
+    public async Task The_first_reader_of_metrics_gets_the_observed_values_too(string format, string gauge)
+    {
+        await using var api = await ApiHost.StartAsync();
+
+        Assert.Contains(gauge, await api.Http.GetStringAsync($"/v1/metrics?format={format}"));
+    }
+
     [Fact]
     public async Task The_API_describes_itself()
     {

@@ -26,7 +26,7 @@ internal static class ForwardingEndpoints
         endpoints.MapMethods("/v1/agent/servers", ["PUT", "POST"], forwarding.IfAllowed(context => UseServersAsync(context, options)));
         endpoints.MapMethods("/v1/agent/reload", ["PUT", "POST"], forwarding.IfAllowed(context => ReloadAsync(context, options)));
         endpoints.MapMethods(RecentLog.RoutePath, ["GET"], forwarding.IfAllowed(RecentLog.AnswerAsync));
-        var prometheus = endpoints.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
+        var prometheus = MetricsEndpoints.CreatePrometheusHandler(endpoints);
         var time = endpoints.ServiceProvider.GetRequiredService<TimeProvider>();
         var metrics = endpoints.ServiceProvider.GetRequiredService<NomadMetrics>();
         RequestDelegate read = context => context.Request.Query["format"] == "prometheus" ? prometheus(context) : WriteAsync(context, metrics.Collect(time.GetUtcNow()), 200);

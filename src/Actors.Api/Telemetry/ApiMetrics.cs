@@ -1,6 +1,8 @@
 using System.Diagnostics.Metrics;
 using System.Reflection;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.Metrics;
+using Microsoft.Extensions.Options;
 using OpenTelemetry.Metrics;
 using OpenTelemetry.Resources;
 
@@ -15,7 +17,7 @@ internal static class ApiMetrics
     private static readonly Meter Meter = new(Assembly.GetExecutingAssembly().GetName().Name!);
 
     /// <summary>
-    /// How many combinations of labels a measurement may have. Memory for all of them is taken at the start. Those that exist for each job, allocation or route keep
+    /// How many combinations of labels a measurement may have. Memory for all of them is taken at once. Those that exist for each job, allocation or route keep
     /// OpenTelemetry's limit of 2,000.
     /// </summary>
     private const int MostSeries = 400;
@@ -33,15 +35,22 @@ internal static class ApiMetrics
     /// <summary>Gathers the meters of this product, of the web server and of the runtime.</summary>
     public static IServiceCollection AddActorsMetrics(this IServiceCollection services)
     {
-        // The web server measures only where there is a factory of meters.
-        services.AddMetrics();
+        var observed = new ObservedMetrics();
+        services.AddSingleton(observed).AddSingleton<IOptionsChangeTokenSource<MetricsOptions>>(observed);
+        foreach (var meter in (string[])["Actors.*", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime"])
+            services.AddMetrics(metrics => metrics.EnableMetrics(meter));
         services.AddSingleton<NomadMetrics>();
         services.AddOpenTelemetry().ConfigureResource(resource => resource.AddService("actors").AddAttributes([new(Host, Environment.MachineName)])).WithMetrics(metrics => metrics
-            .AddMeter("Actors.*", "Microsoft.AspNetCore.Hosting", "Microsoft.AspNetCore.Server.Kestrel", "System.Runtime")
-            .AddView(instrument => HasManySeries(instrument.Name) ? null : new MetricStreamConfiguration { CardinalityLimit = MostSeries })
+            .AddView(instrument => ConfigureStream(instrument, observed))
             .AddPrometheusExporter(options => options.ResourceConstantLabels = attribute => attribute == Host)
             .AddReader(provider => provider.GetRequiredService<NomadMetrics>().Reader));
         return services;
+    }
+
+    private static MetricStreamConfiguration? ConfigureStream(Instrument instrument, ObservedMetrics observed)
+    {
+        if (instrument.IsObservable && !observed.IsEnabled) return MetricStreamConfiguration.Drop;
+        return HasManySeries(instrument.Name) ? null : new MetricStreamConfiguration { CardinalityLimit = MostSeries };
     }
 
     private static bool HasManySeries(string name) =>

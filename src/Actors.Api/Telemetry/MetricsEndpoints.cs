@@ -11,9 +11,20 @@ internal static class MetricsEndpoints
 {
     public static void Map(ApiRoutes routes, IEndpointRouteBuilder endpoints)
     {
-        var prometheus = endpoints.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
+        var prometheus = CreatePrometheusHandler(endpoints);
         routes.Group = "Metrics";
         routes.Get("/v1/metrics", "Returns the agent's metrics", request => AnswerAsync(request, prometheus)).Answers<MetricsSummary>();
+    }
+
+    public static RequestDelegate CreatePrometheusHandler(IEndpointRouteBuilder endpoints)
+    {
+        var observed = endpoints.ServiceProvider.GetRequiredService<ObservedMetrics>();
+        var scrape = endpoints.CreateApplicationBuilder().UseOpenTelemetryPrometheusScrapingEndpoint(_ => true).Build();
+        return context =>
+        {
+            observed.Enable();
+            return scrape(context);
+        };
     }
 
     private static Task AnswerAsync(ApiRequest request, RequestDelegate prometheus) => request.Parameter("format") switch

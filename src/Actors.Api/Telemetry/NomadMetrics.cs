@@ -9,8 +9,13 @@ internal sealed class NomadMetrics : IDisposable
 {
     private readonly Lock _lock = new();
     private readonly Exporter _exporter = new();
+    private readonly ObservedMetrics _observed;
 
-    public NomadMetrics() => Reader = new BaseExportingMetricReader(_exporter);
+    public NomadMetrics(ObservedMetrics observed)
+    {
+        _observed = observed;
+        Reader = new BaseExportingMetricReader(_exporter);
+    }
 
     /// <summary>What OpenTelemetry collects into.</summary>
     public BaseExportingMetricReader Reader { get; }
@@ -19,6 +24,7 @@ internal sealed class NomadMetrics : IDisposable
     /// <param name="at">The time to show with them.</param>
     public MetricsSummary Collect(DateTimeOffset at)
     {
+        _observed.Enable();
         lock (_lock)
         {
             _exporter.Begin();

@@ -49,7 +49,11 @@ public static class TelemetryExport
         if (traces)
             telemetry.WithTracing(tracing => tracing.AddSource("Actors.*").AddAspNetCoreInstrumentation(http => http.Filter = IsTraced).AddOtlpExporter());
         if (metrics)
+        {
             telemetry.WithMetrics(measuring => measuring.AddOtlpExporter());
+            services.ConfigureOpenTelemetryMeterProvider((provider, _) => provider.GetRequiredService<ObservedMetrics>().Enable());
+        }
+
         if (logs)
             telemetry.WithLogging(logging => logging.AddOtlpExporter(), options => options.IncludeFormattedMessage = true);
         return services.AddSingleton<IHostedService, ExportProblems>();

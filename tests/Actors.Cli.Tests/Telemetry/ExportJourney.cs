@@ -85,6 +85,7 @@ public sealed class ExportJourney
             Patience);
         await Eventually.IsSoAsync(
             () => Task.FromResult(collector.Metrics.ContainsKey("actors.commands.duration") && !collector.Logs.IsEmpty), "metrics and logs arrive", Patience);
+        Assert.True(collector.Metrics.ContainsKey("nomad.raft.peers"), "Observed values are exported without a request for /v1/metrics.");
     }
 
     [Fact]
