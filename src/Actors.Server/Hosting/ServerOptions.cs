@@ -138,6 +138,9 @@ public sealed record StorageOptions
 
     /// <summary>SQLite's <c>synchronous</c>: <c>FULL</c> keeps an acknowledged write through a power loss, <c>NORMAL</c> through a killed process only.</summary>
     public string Synchronous { get; init; } = "FULL";
+
+    /// <summary>True if Raft keeps a shorter log in smaller files, because the whole log is in memory.</summary>
+    public bool SavesMemory { get; init; }
 }
 
 /// <summary>What can hold a region's log.</summary>

@@ -149,9 +149,10 @@ internal sealed class ServerSystem
     public static RegionLogOptions LogOptions(ServerOptions options, TimeProvider time)
     {
         var log = new RegionLogOptions { Region = options.Region, Server = options.Name, Role = ServerConfig.Role, IsOnlyServer = options.Storage.Kind == StorageKind.Sqlite, Time = time };
+        var raftLogBytes = options.Storage.SavesMemory ? 4L << 20 : 64L << 20;
 
         // Each row goes to all servers, and the next one only after it.
-        return options.Storage.Kind == StorageKind.Raft ? log with { MaxBatchBytes = 1 << 20, SnapshotEveryBytes = 64L << 20 } : log;
+        return options.Storage.Kind == StorageKind.Raft ? log with { MaxBatchBytes = 1 << 20, SnapshotEveryBytes = raftLogBytes } : log;
     }
 
     public ActorSystem System { get; }

@@ -14,6 +14,9 @@ namespace Actors.Server.Tests.Storage;
 /// <summary>The replicated log of three servers, without their actor systems.</summary>
 public sealed class RaftNodeTests : IAsyncLifetime
 {
+    private const int SmallServer = 0;
+    private const int LargeRowBytes = LogChunks.SmallBytes * 3 / 2;
+
     private static readonly TimeSpan Long = TimeSpan.FromMinutes(2);
     private static readonly Action Ignore = () => { };
 
@@ -56,6 +59,43 @@ public sealed class RaftNodeTests : IAsyncLifetime
 
         await WriteAsync(5);
         await EqualAsync(25);
+    }
+
+    [Fact]
+    public async Task A_log_keeps_the_size_of_its_files_when_its_machine_gets_another_size()
+    {
+        await WriteAsync(6, LargeRowBytes);
+        await EqualAsync(6);
+
+        for (var i = 0; i < 3; i++)
+            await _servers[i]!.Node.DisposeAsync();
+        for (var i = 0; i < 3; i++)
+        {
+            // Without snapshots, the state comes from the log alone.
+            Directory.Delete(Path.Combine(RaftNode.FolderOf(_folder.At($"{i}")), "snapshots"), recursive: true);
+            await StartAsync(_servers[i] = Create(i, savesMemory: i != SmallServer));
+        }
+
+        await WriteAsync(2, LargeRowBytes);
+        await EqualAsync(8);
+        Assert.True(ListChunks(SmallServer).Length > 1);
+        Assert.All(ListChunks(SmallServer), file => Assert.Equal(LogChunks.SmallBytes, file.Length));
+        Assert.Equal(LogChunks.LargeBytes, Assert.Single(ListChunks(SmallServer + 1)).Length);
+    }
+
+    [Fact]
+    public async Task The_log_is_shortened_even_if_each_row_leads_to_a_snapshot()
+    {
+        await WriteAsync(40, LargeRowBytes / 10);
+        await EqualAsync(40);
+
+        await Eventually.IsSoAsync(
+            async () =>
+            {
+                await WriteAsync(1, LargeRowBytes / 10);
+                return ListChunks(SmallServer).All(file => file.Name != "0");
+            },
+            "the first file of the log is deleted");
     }
 
     [Fact]
@@ -214,10 +254,12 @@ public sealed class RaftNodeTests : IAsyncLifetime
         Assert.Equal([_servers[last]!.Node.Address], _servers[last]!.Node.Status.Members);
     }
 
+    private FileInfo[] ListChunks(int number) => new DirectoryInfo(Path.Combine(RaftNode.FolderOf(_folder.At($"{number}")), "log", "data")).GetFiles();
+
     private async Task StopAndDamageAsync(int number)
     {
         await _servers[number]!.Node.DisposeAsync();
-        var page = Directory.EnumerateFiles(Path.Combine(RaftNode.FolderOf(_folder.At($"{number}")), "log", "data")).Order(StringComparer.Ordinal).First();
+        var page = ListChunks(number).Select(chunk => chunk.FullName).Order(StringComparer.Ordinal).First();
         await using var file = new FileStream(page, FileMode.Open);
         file.Position = 2000;
         file.Write("damage"u8);
@@ -229,14 +271,14 @@ public sealed class RaftNodeTests : IAsyncLifetime
         await server.Node.ResumeAsync(CancellationToken.None);
     }
 
-    private static LogBatch Row(ulong index, long term)
+    private static LogBatch Row(ulong index, long term, int bytes = 1000)
     {
-        var began = RegionLogExtension.OwnEvent(new TermStarted(term, new string('x', 1000), DateTimeOffset.UnixEpoch));
+        var began = RegionLogExtension.OwnEvent(new TermStarted(term, new string('x', bytes), DateTimeOffset.UnixEpoch));
         return new LogBatch(index, term, [began with { SequenceNr = (long)index }]);
     }
 
     /// <summary>Writes rows of which each begins a term, on whichever server leads.</summary>
-    private async Task WriteAsync(int count)
+    private async Task WriteAsync(int count, int bytes = 1000)
     {
         var (leader, leadership) = await LeaderAsync();
         var last = leader.Node.Region.Index + (ulong)count;
@@ -245,7 +287,7 @@ public sealed class RaftNodeTests : IAsyncLifetime
             try
             {
                 var next = leader.Node.Region.Index + 1;
-                Assert.NotNull(await leader.Node.AppendAsync(Row(next, (long)next), leadership));
+                Assert.NotNull(await leader.Node.AppendAsync(Row(next, (long)next, bytes), leadership));
             }
             catch (Exception) when (leadership.Lost.IsCancellationRequested)
             {
@@ -281,11 +323,13 @@ public sealed class RaftNodeTests : IAsyncLifetime
         return found[0];
     }
 
-    private Server Create(int number)
+    private Server Create(int number, bool? savesMemory = null)
     {
         var log = new RegionLogOptions { Region = "global", Server = $"{number}", SnapshotEveryBytes = 20_000, KeepRows = 20 };
         var replica = new RegionReplica(TimeProvider.System);
-        var node = new RaftNode(new ServerOptions { DataDir = _folder.At($"{number}"), RaftPort = _ports[number] }, replica, log, NullLoggerFactory.Instance);
+        var storage = new StorageOptions { SavesMemory = savesMemory ?? number == SmallServer };
+        var options = new ServerOptions { DataDir = _folder.At($"{number}"), RaftPort = _ports[number], Storage = storage };
+        var node = new RaftNode(options, replica, log, NullLoggerFactory.Instance);
 
         // As the actors do it, but without their cluster.
         node.SnapshotWanted = wanted => Fetch(node, wanted);

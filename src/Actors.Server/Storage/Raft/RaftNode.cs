@@ -343,11 +343,12 @@ internal sealed class RaftNode : IAsyncDisposable
             _logger.LogWarning("A snapshot of the region's state cannot be used. {Damage}", damage);
         });
         var region = new RegionStateMachine(_replica, snapshots, members, start, snapshot => SnapshotWanted?.Invoke(snapshot), _log, _logger);
+        var logFolder = Path.Combine(_folder, "log");
         var log = new DurableLog(
             new WriteAheadLog.Options
             {
-                Location = Path.Combine(_folder, "log"),
-                ChunkSize = 16 << 20,
+                Location = logFolder,
+                ChunkSize = LogChunks.ChooseSize(logFolder, _options.Storage.SavesMemory),
                 MemoryManagement = WriteAheadLog.MemoryManagementStrategy.PrivateMemory,
                 HashAlgorithm = WriteAheadLog.IntegrityHashAlgorithm.XxHash3,
             },

@@ -34,6 +34,7 @@ internal sealed class RegionStateMachine : IStateMachine, IAsyncDisposable
     private readonly ReplicaApplier _applier;
     private readonly SnapshotBudget _budget;
     private readonly Queue<RecentEvent> _recent = new();
+    private readonly Queue<RaftSnapshot> _unpublished = new();
     private readonly List<(long FromRow, long Term)> _raftTerms = [];
     private readonly CancellationTokenSource _stopped = new();
     private readonly IClusterConfigurationStorage _members;
@@ -205,8 +206,9 @@ internal sealed class RegionStateMachine : IStateMachine, IAsyncDisposable
         if (_index > _known)
             _applier.Apply(new LogPush(row, batch));
 
-        if (_latest is { } latest && latest != _published && row >= latest.Row + _options.KeepRows)
-            _published = latest;
+        // With large rows, the next snapshot comes before the last one is old enough.
+        while (_unpublished.TryPeek(out var oldest) && row >= oldest.Row + _options.KeepRows)
+            _published = _unpublished.Dequeue();
         _isSnapshotDue |= _budget.Spend(AppendRequest.Size(batch.Events));
         if (!_isSnapshotDue || !_saving.IsCompleted)
             return;
@@ -237,6 +239,7 @@ internal sealed class RegionStateMachine : IStateMachine, IAsyncDisposable
             lock (_lock)
             {
                 _latest = snapshot;
+                _unpublished.Enqueue(snapshot);
                 _raftTerms.RemoveRange(0, Math.Max(0, _raftTerms.FindLastIndex(t => t.FromRow <= snapshot.Row)));
                 _budget.Stored(snapshot.Bytes);
             }
@@ -278,6 +281,7 @@ internal sealed class RegionStateMachine : IStateMachine, IAsyncDisposable
             _recent.Enqueue(e);
         _raftTerms.Clear();
         _raftTerms.Add((start.Snapshot.Row, start.Snapshot.RaftTerm));
+        _unpublished.Clear();
         _latest = _published = start.Snapshot;
         if (_index > _known)
             _applier.Reset(start.Version);
