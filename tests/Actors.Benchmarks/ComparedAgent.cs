@@ -7,7 +7,9 @@ internal sealed class ComparedAgent : IAsyncDisposable
 {
     public const string Nomad = "nomad";
 
-    private const string NomadOnly = """
+    public const string OutsideFingerprints = "env_aws,env_gce,env_azure,env_digitalocean,consul,vault";
+
+    public const string NomadOnly = """
         disable_update_check = true
         consul {
           auto_advertise   = false
@@ -99,7 +101,7 @@ internal sealed class ComparedAgent : IAsyncDisposable
           memory_total_mb   = 100000
           // Outside of a cloud, Nomad waits for minutes for the clouds' metadata addresses.
           options = {
-            "fingerprint.denylist" = "env_aws,env_gce,env_azure,env_digitalocean,consul,vault"
+            "fingerprint.denylist" = "{{OutsideFingerprints}}"
           }
         }
         plugin "raw_exec" {

@@ -2,6 +2,7 @@ using Actors.Agent.Runtime;
 using Actors.Benchmarks;
 using Actors.Benchmarks.Daily;
 using Actors.Benchmarks.Drivers;
+using Actors.Benchmarks.Memory;
 using Actors.Benchmarks.Scaling;
 using Actors.Benchmarks.Volumes;
 using Actors.Benchmarks.Web;
@@ -27,7 +28,7 @@ IBenchmark[] benchmarks =
     new SizingCostBenchmark(), new GrowthBenchmark(), new SmallMachinesBenchmark(), new WanBenchmark(regions: 3, serversPerRegion: 2),
     new WanBenchmark(regions: 10, serversPerRegion: 5), new DatabasesBenchmark(), new MeshBenchmark(), new AccessLogBenchmark(),
     new StandbyPassBenchmark(),
-    new CommandsBenchmark(),
+    new CommandsBenchmark(), new MemoryBenchmark(gibibytes: 2), new MemoryBenchmark(gibibytes: 8),
 ];
 
 using var cancel = new CancellationTokenSource();

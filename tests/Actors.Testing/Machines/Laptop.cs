@@ -5,6 +5,7 @@ public sealed class Laptop
 {
     private readonly string _folder;
     private readonly Dictionary<string, string> _environment;
+    private string? _program;
 
     private Laptop(string folder)
     {
@@ -39,9 +40,18 @@ public sealed class Laptop
     /// <summary>Images are built by the engine of a machine, because the test has none.</summary>
     public void BuildOn(TestMachine machine) => _environment["DOCKER_HOST"] = $"ssh://{machine.Destination}";
 
-    public PbmProcess Start(params string[] arguments) => WorkingFolder is null
-        ? PbmProcess.Start(arguments, _environment)
-        : PbmProcess.StartProgram("env", ["-C", WorkingFolder, .. PbmProcess.CommandLineOf(arguments)], _environment);
+    /// <summary>Later commands use the <c>pbm</c> of a Debian package.</summary>
+    public async Task InstallAsync(string package)
+    {
+        await Programs.RunAsync("dpkg", "--extract", package, PathOf("installed"));
+        _program = PathOf("installed/usr/bin/pbm");
+    }
+
+    public PbmProcess Start(params string[] arguments)
+    {
+        var command = _program is null ? PbmProcess.CommandLineOf(arguments) : [_program, .. arguments];
+        return PbmProcess.StartProgram("env", ["-C", WorkingFolder ?? ".", .. command], _environment);
+    }
 
     public async Task<(int ExitCode, string Output)> TryRunAsync(params string[] arguments)
     {

@@ -82,6 +82,16 @@ public sealed class TestMachine(string name, string address, string root, string
             TimeSpan.FromMinutes(2));
     }
 
+    /// <summary>Limits the machine to this much memory without swap, until it is switched off. Its programs read that size in <c>/proc/meminfo</c>.</summary>
+    public async Task LimitMemoryAsync(int mebibytes)
+    {
+        await Programs.RunAsync("bash", Programs.Script("machine"), "limit", network, $"{mebibytes}M");
+        await RunAsync($"""
+            sed -E 's/^(Mem[A-Za-z]+:).*/\1 {mebibytes << 10} kB/' /proc/meminfo >/run/meminfo
+            mount --bind /run/meminfo /proc/meminfo
+            """);
+    }
+
     public async Task ShutDownAsync()
     {
         await RunAsync("systemctl --no-block poweroff");

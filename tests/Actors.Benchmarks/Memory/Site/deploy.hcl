@@ -1,0 +1,3 @@
+service "web" {
+  address = "https://site.test"
+}
