@@ -1,4 +1,5 @@
 using Actors.Agent.Configuration;
+using Actors.Agent.Runtime;
 using Actors.Api.Consul;
 using Actors.Api.Hosting;
 using Actors.Api.Monitoring;
@@ -31,6 +32,7 @@ internal static class AgentParts
         RaftPort = settings.RaftPort ?? settings.ClusterPort + 1,
         Datacenter = settings.Datacenter,
         Version = AgentVersion.Number,
+        Storage = settings.Server.Storage with { SavesMemory = MachineSize.Current.IsSmall },
         Regions = settings.Server.Regions with { Port = settings.RegionsPort ?? settings.ClusterPort + 2 },
         Backups = settings.Server.Backups with { S3 = settings.Server.Backups.S3 with { CloudMetadata = settings.Client.CloudMetadata } },
         Images = settings.Server.Images with { S3 = settings.Server.Images.S3 with { CloudMetadata = settings.Client.CloudMetadata } },
@@ -70,14 +72,13 @@ internal static class AgentParts
         Services = settings.Client.Services with { Ingress = Ingress(settings) },
     };
 
-    // Naming the proxy's own assembly here would load it into each agent.
     private static IngressOptions Ingress(AgentSettings settings)
     {
-        var own = Environment.ProcessPath ?? "pbm";
         var ingress = settings.Client.Services.Ingress;
         return ingress with
         {
-            Command = Path.GetFileNameWithoutExtension(own) == "dotnet" ? [own, Path.Combine(AppContext.BaseDirectory, "pbm.dll"), "proxy"] : [own, "proxy"],
+            Command = ProxyProgram.ChooseCommand(MachineSize.Current, Environment.ProcessPath ?? "pbm", AppContext.BaseDirectory),
+            Variables = ProxyProgram.ChooseVariables(MachineSize.Current),
             Version = AgentVersion.Build,
             Proxy = ingress.Proxy with { Address = ingress.Proxy.Address.Length > 0 ? ingress.Proxy.Address : settings.BindAddress },
         };

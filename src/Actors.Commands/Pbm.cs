@@ -18,13 +18,16 @@ internal static class Pbm
     /// <summary>What a shell expects of a process that ended by Ctrl-C.</summary>
     private const int Interrupted = 130;
 
-    /// <summary>Runs the command line of this process. Ctrl-C and SIGTERM ask it to end; a second one ends it at once.</summary>
-    public static async Task<int> RunProcessAsync(IReadOnlyList<string> args, CliContext cli)
+    /// <summary>Runs the command line of this process.</summary>
+    public static Task<int> RunProcessAsync(IReadOnlyList<string> args, CliContext cli) => RunUntilSignalAsync(stop => RunAsync(args, cli, stop));
+
+    /// <summary>The first SIGINT or SIGTERM cancels the work, and the second ends the process.</summary>
+    public static async Task<int> RunUntilSignalAsync(Func<CancellationToken, Task<int>> work)
     {
         using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Ask);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Ask);
-        return await RunAsync(args, cli, stop.Token).ConfigureAwait(false);
+        return await work(stop.Token).ConfigureAwait(false);
 
         void Ask(PosixSignalContext context)
         {

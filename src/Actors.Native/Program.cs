@@ -1,9 +1,10 @@
+using Actors.Cli;
 using Actors.Commands;
 using Actors.Commands.Terminal;
 
 namespace Actors.Native;
 
-/// <summary>The entry point of the native <c>pbm</c>, which has the commands that talk to a region.</summary>
+/// <summary>The entry point of the native <c>pbm</c>, which has the commands that talk to a region, and the proxy of small machines.</summary>
 internal static class Program
 {
     private const string Missing = """
@@ -15,6 +16,10 @@ internal static class Program
     public static async Task<int> Main(string[] args)
     {
         var cli = CliContext.OfProcess(agentCode: null);
+
+        // Only an agent passes -build. Without it, the command runs in the managed program.
+        if (args is ["proxy", "-build", var build, "-dir", var directory])
+            return await Pbm.RunUntilSignalAsync(stop => ProxyProcess.RunAsync(directory, build, cli, stop)).ConfigureAwait(false);
         if (!MachineAuthorities.MayBeNeeded(args))
             cli.OnOwnAuthority = MachineAuthorities.Skip;
 

@@ -16,6 +16,15 @@ public sealed class NativeJourney(MachinesFixture machines, ITestOutputHelper ou
         Assert.Equal([$"{Managed}-native", Managed], programs.Split('\n', StringSplitOptions.RemoveEmptyEntries));
     }
 
+    [Fact]
+    public async Task Only_the_small_machine_has_the_native_proxy()
+    {
+        const string ListProxies = "pgrep -af '^[^ ]* proxy '";
+
+        Assert.Contains($"{Managed}-native proxy", await Machines.Web.RunAsync(ListProxies), StringComparison.Ordinal);
+        Assert.Contains($"{Managed} proxy", await Machines.A.RunAsync(ListProxies), StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("help")]
     [InlineData("agent -help")]

@@ -28,10 +28,22 @@ internal static partial class CollectorSettings
 
     private const long MostBytes = 128L << 20;
 
-    /// <summary>A small machine's memory is not spent on it.</summary>
     private const int ShareOfMemory = 32;
 
     private const string Self = "/proc/self/exe";
+
+    /// <summary>For agents and proxies on small machines. They collect often, with one thread, and return free memory at once.</summary>
+    public static IReadOnlyDictionary<string, string> ForSmallMachine { get; } = new Dictionary<string, string>
+    {
+        [YoungSize] = "0x400000",
+        ["DOTNET_GCgen0MaxBudget"] = "0x400000",
+        ["DOTNET_GCRetainVM"] = "0",
+        ["DOTNET_GCConserveMemory"] = "7",
+
+        // By default, glibc has up to eight heaps per core, and each keeps what was freed in it.
+        ["MALLOC_ARENA_MAX"] = "1",
+        ["MALLOC_TRIM_THRESHOLD_"] = "131072",
+    };
 
     /// <summary>
     /// Begins the process anew with the right settings, and does not return then. Returns when it has them already, when whoever started it has said another size, when it is
@@ -41,32 +53,34 @@ internal static partial class CollectorSettings
     /// <param name="inBackground">Old memory is collected while the program runs. That takes more processor time, but pauses are shorter.</param>
     public static void Ensure(Assembly program, bool inBackground = true)
     {
-        var wanted = Wanted(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes);
+        var wanted = Choose(MachineSize.Current, inBackground);
         switch (Environment.GetEnvironmentVariable(YoungSize))
         {
             case null when OperatingSystem.IsLinux() && Assembly.GetEntryAssembly() == program:
-                BecomeAgain(wanted, inBackground);
+                BecomeAgain(wanted);
                 break;
-            case var found when found == wanted:
+            case var found when found == wanted[YoungSize]:
                 // They were for this process, and are none of the business of those that it starts.
-                foreach (var variable in (string[])[YoungSize, SurvivorSize, AllProcessors, InBackground])
+                foreach (var variable in wanted.Keys)
                     Environment.SetEnvironmentVariable(variable, null);
                 break;
         }
     }
 
-    /// <summary>The value of <see cref="YoungSize"/> on a machine (or in a container) that has so much memory.</summary>
-    /// <param name="memory">In bytes.</param>
-    internal static string Wanted(long memory) => "0x" + Math.Min(MostBytes, memory / ShareOfMemory).ToString("x", CultureInfo.InvariantCulture);
+    internal static IReadOnlyDictionary<string, string> Choose(MachineSize machine, bool inBackground = true)
+    {
+        // Code that is compiled a second time is private memory, and so are the types that the compiler loads for it.
+        if (machine.IsSmall) return new Dictionary<string, string>(ForSmallMachine) { ["DOTNET_TieredCompilation"] = "0" };
 
-    private static void BecomeAgain(string size, bool inBackground)
+        var size = "0x" + Math.Min(MostBytes, machine.Bytes / ShareOfMemory).ToString("x", CultureInfo.InvariantCulture);
+        return new Dictionary<string, string> { [YoungSize] = size, [SurvivorSize] = size, [AllProcessors] = "1", [InBackground] = inBackground ? "1" : "0" };
+    }
+
+    private static void BecomeAgain(IReadOnlyDictionary<string, string> wanted)
     {
         var arguments = Encoding.UTF8.GetString(File.ReadAllBytes("/proc/self/cmdline"))[..^1].Split('\0');
-        var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(e => $"{e.Key}={e.Value}").Append($"{YoungSize}={size}").Append($"{SurvivorSize}={size}");
-        if (Environment.GetEnvironmentVariable(AllProcessors) is null)
-            environment = environment.Append($"{AllProcessors}=1");
-        if (!inBackground && Environment.GetEnvironmentVariable(InBackground) is null)
-            environment = environment.Append($"{InBackground}=0");
+        var added = wanted.Where(variable => Environment.GetEnvironmentVariable(variable.Key) is null).Select(variable => $"{variable.Key}={variable.Value}");
+        var environment = Environment.GetEnvironmentVariables().Cast<DictionaryEntry>().Select(e => $"{e.Key}={e.Value}").Concat(added);
 
         // The runtime's port for tools such as dotnet-trace has the process's id and start time in its name: the next runtime could not open its own beside it.
         foreach (var port in Directory.EnumerateFiles(Path.GetTempPath(), $"dotnet-diagnostic-{Environment.ProcessId}-*-socket"))

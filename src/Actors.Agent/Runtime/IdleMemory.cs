@@ -33,7 +33,7 @@ internal enum Tidying
 /// Compacting the whole heap pauses the agent, so that is done only at rest: after the start, and when the heap has grown much.
 /// It takes longer on a busy machine, so there it waits, unless much memory is at stake.
 /// </summary>
-internal sealed class IdleMemory
+internal sealed class IdleMemory(bool isSmallMachine = false)
 {
     /// <summary>
     /// The most that objects may have of a heap that is packed. Everything stands still meanwhile, heartbeats too: for 0.3 s with so much, and for 7 s with 3 GiB (measured).
@@ -49,6 +49,9 @@ internal sealed class IdleMemory
 
     /// <summary>Even a small server stands still for 35 to 60 ms, and a few deployments let it grow by 40 MiB. Only a burst must lead to that pause.</summary>
     private const long LeastGarbageOfServer = 128L << 20;
+
+    /// <summary>On a small machine, the memory is worth the pause.</summary>
+    private const long LeastGarbageOnSmallMachine = 16L << 20;
 
     /// <summary>So much growth is collected however busy the machine is.</summary>
     private const long UrgentGarbage = 256L << 20;
@@ -76,7 +79,7 @@ internal sealed class IdleMemory
     /// <param name="logIndex">Reads the index of the region's log, or 0 on a client. It shows that a server works, however slowly it allocates.</param>
     public static async Task KeepAsync(Func<ulong> logIndex, TimeProvider time, CancellationToken stop)
     {
-        var memory = new IdleMemory { _last = MemorySample.Take() };
+        var memory = new IdleMemory(MachineSize.Current.IsSmall) { _last = MemorySample.Take() };
         var cores = ThisMachine.Facts.ReadCores();
         using var timer = new PeriodicTimer(LookEvery, time);
         while (await timer.WaitForNextTickAsync(stop).ConfigureAwait(false))
@@ -150,6 +153,7 @@ internal sealed class IdleMemory
     private bool HasGarbage(MemorySample now)
     {
         var least = _logIndex > 0 ? LeastGarbageOfServer : LeastGarbage;
+        if (isSmallMachine) least = LeastGarbageOnSmallMachine;
         return _given is not { } given || now.DataBytes >= given.DataBytes + Math.Max(least, given.CommittedBytes / 2);
     }
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Actors.Ingress;
 
 namespace Actors.Client.Ingress;
@@ -10,6 +11,9 @@ public sealed record IngressOptions
 
     /// <summary>The program that runs the proxy, with its arguments; the directory of the proxy is added. Empty: there is none.</summary>
     public IReadOnlyList<string> Command { get; init; } = [];
+
+    /// <summary>Further environment variables of that program.</summary>
+    public IReadOnlyDictionary<string, string> Variables { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
     /// <summary>The version of that program. A running proxy of another version is replaced.</summary>
     public string Version { get; init; } = "";

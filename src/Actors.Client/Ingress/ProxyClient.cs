@@ -21,12 +21,8 @@ internal sealed class ProxyClient : IDisposable
             : null;
 
     /// <summary>Starts a proxy that outlives this process. Its log is short: only what goes wrong.</summary>
-    public static Process Start(IReadOnlyList<string> command, string directory)
-    {
-        // Unlike the agent, it does the same few things all the time: optimizing them pays.
-        var runtime = new Dictionary<string, string> { ["DOTNET_TieredPGO"] = "1" };
-        return ThisMachine.Processes.StartDetached([.. command, "-dir", directory], Path.Combine(directory, "proxy.log"), runtime);
-    }
+    public static Process Start(IngressOptions options, string directory) =>
+        ThisMachine.Processes.StartDetached([.. options.Command, "-dir", directory], Path.Combine(directory, "proxy.log"), options.Variables);
 
     /// <exception cref="IOException">The proxy has ended, or does not answer.</exception>
     public async Task<ProxyReply> AskAsync(ProxyRequest request, CancellationToken cancellationToken)

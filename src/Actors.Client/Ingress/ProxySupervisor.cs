@@ -178,7 +178,7 @@ internal sealed partial class ProxySupervisor(
         }
         while (hasSuccessor && time.GetElapsedTime(begun) < SuccessorWithin);
 
-        using var process = ProxyClient.Start(options.Command, directory);
+        using var process = ProxyClient.Start(options, directory);
         var start = time.GetTimestamp();
         while (time.GetElapsedTime(start) < StartWithin)
         {

@@ -10,8 +10,10 @@ public sealed class CollectorSettingsSpecs
     [Theory]
     [InlineData(64L << 30, "0x8000000")]
     [InlineData(4L << 30, "0x8000000")]
-    [InlineData(1L << 30, "0x2000000")]
-    public void What_is_allocated_between_two_collections_is_128_MB_or_a_thirty_second_of_a_small_machines_memory(long memory, string expected) => Assert.Equal(expected, CollectorSettings.Wanted(memory));
+    [InlineData(3L << 30, "0x6000000")]
+    [InlineData(2L << 30, "0x400000")]
+    public void What_is_allocated_between_two_collections_depends_on_the_memory_of_the_machine(long memory, string expected) =>
+        Assert.Equal(expected, CollectorSettings.Choose(new MachineSize(memory))[CollectorSettings.YoungSize]);
 
     [Fact]
     [Needs(Need.Time)]

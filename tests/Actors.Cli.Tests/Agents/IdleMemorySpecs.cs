@@ -63,6 +63,19 @@ public sealed class IdleMemorySpecs
         Assert.Equal(isPaused, due.Contains(Tidying.WholeHeap));
     }
 
+    [Theory]
+    [InlineData(15, false)]
+    [InlineData(16, true)]
+    public void On_a_small_machine_less_growth_is_worth_the_pause(int growth, bool isPaused)
+    {
+        var memory = new IdleMemory(isSmallMachine: true);
+        memory.Record(Tidying.WholeHeap | Tidying.Code, Sample(20 * MiB, Code));
+
+        var due = Enumerable.Range(0, 10).Select(_ => memory.Decide(Sample((20 + growth) * MiB, Code), logIndex: 7));
+
+        Assert.Equal(isPaused, due.Contains(Tidying.WholeHeap));
+    }
+
     [Fact]
     public void The_garbage_of_a_resting_agent_needs_only_short_collections()
     {

@@ -24,7 +24,7 @@ public sealed class EveryCommandJourney(ITestOutputHelper output)
     /// <summary>The commands whose work the script does not do, and why.</summary>
     private static readonly Dictionary<string, string> Exceptions = new()
     {
-        ["proxy"] = "An agent starts it in the managed program.",
+        ["proxy"] = "Agents start it. The journeys of three machines use the native one.",
         ["quickstart"] = "The native program only hands it to the managed one, as it does with agent.",
         ["bench clients"] = "The native program only hands it to the managed one, as it does with bench jobs.",
         ["operator decrypt-archive"] = "The native program only hands it to the managed one. StoredDataTests does its work.",

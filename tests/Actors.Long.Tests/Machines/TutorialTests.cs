@@ -18,11 +18,15 @@ public sealed class TutorialTests(ITestOutputHelper output) : FreshMachinesCase(
 {
     private const string Host = "visits.test";
 
+    // The kernel of a machine with 1 GB keeps some of it.
+    private const int Mebibytes = 950;
+
     private TestMachine Server => Machines[0];
 
     [Fact]
-    public async Task All_commands_of_the_tutorial_work_and_print_what_it_says()
+    public async Task All_commands_of_the_tutorial_work_and_print_what_it_says_on_a_machine_with_1_GB()
     {
+        await Server.LimitMemoryAsync(Mebibytes);
         await StartPebbleAsync();
         await using var registry = await ProvideImagesAsync();
         await using var bucket = new SeaweedBucket();
@@ -34,6 +38,8 @@ public sealed class TutorialTests(ITestOutputHelper output) : FreshMachinesCase(
 
         Assert.True(exitCode == 0, $"A command of the tutorial ended with {exitCode}:\n{shell.Output}");
         Assert.Contains("(expected: ", shell.Output);
+        Assert.DoesNotContain("code=killed", await Server.RunAsync("journalctl -u actors -u docker --no-pager"));
+        Assert.Contains("pbm-native proxy", await Server.RunAsync("ps -eo args"));
     }
 
     private async Task StartPebbleAsync()

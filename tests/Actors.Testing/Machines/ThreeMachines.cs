@@ -48,6 +48,9 @@ public class ThreeMachines
         foreach (var machine in All.Skip(1))
             await machine.RunAsync($"mkdir -p {Unit}; printf '[Service]\nEnvironment={CheapRuntime.Assignments}\n' >{Unit}/runtime.conf");
 
+        // The agent of machine b sees 2 GiB of memory, so it has the settings and the proxy of a small machine.
+        await Web.RunAsync($"echo Environment=DOTNET_GCTotalPhysicalMemory=0x80000000 >>{Unit}/runtime.conf");
+
         // A login on machine b prints a line. Machine c has neither Docker nor ICU yet, and admits a user with sudo.
         await Web.RunAsync("echo 'echo Welcome to b' >/root/.bashrc");
         await Database.RunAsync("systemctl stop docker.socket docker; dpkg --purge docker.io libicu72; nft flush ruleset; sysctl net.ipv4.ip_forward=0");

@@ -86,7 +86,7 @@ internal static class AgentCommand
         settings = Checked(await AkkaKeys.ApplySeedNodesAsync(settings, warnings.Add, invocation.Cancellation).ConfigureAwait(false));
         if (settings is { ServerEnabled: true, IsStorageChosen: false, DataDir: { } dataDir, Server.Storage.Kind: StorageKind.Sqlite } && await StorageSetup.IsOnlyMemberAsync(dataDir).ConfigureAwait(false))
             settings = settings with { Server = settings.Server with { Storage = settings.Server.Storage with { Kind = StorageKind.Raft } } };
-        if (settings is { ServerEnabled: true, Dev: false })
+        if (!settings.Dev && (settings.ServerEnabled || MachineSize.Current.IsSmall))
             CollectorSettings.Ensure(typeof(Program).Assembly);
 
         // The process may have begun anew until here.
