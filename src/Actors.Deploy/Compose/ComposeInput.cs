@@ -83,7 +83,13 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
             User.ShowNote($"{same.Key.File}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key.Message}.");
         var document = await User.ParseJobAsync(JobFileName, Write(_result.Job)).ConfigureAwait(false);
         User.CheckSaving(JobFileName);
-        return new Release(document) { Backups = _result.Backups, Secrets = _result.Secrets, ComposeNames = file.Loader.Secrets.Asked, Report = _result.Report };
+        return new Release(document)
+        {
+            Backups = _result.Backups,
+            Secrets = _result.Secrets,
+            ComposeNames = file.Loader.Secrets.Asked,
+            Report = _result.Report,
+        };
     }
 
     // The versions of the secrets are known only when they are stored.

@@ -87,7 +87,8 @@ internal sealed partial class DotnetCode
                 read(file.GetMetadataReader(), file.GetMethodBody);
             }
         }
-        catch (Exception e) when (e is BadImageFormatException or InvalidOperationException or InvalidCastException or KeyNotFoundException or ArgumentException)
+        catch (Exception e) when (e is BadImageFormatException or InvalidOperationException or InvalidCastException
+            or KeyNotFoundException or ArgumentException)
         {
             return false;
         }
