@@ -18,6 +18,8 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
     /// <summary>What the log of a database may need beside its backup while it is applied.</summary>
     private const long ReplayBytes = 1L << 30;
 
+    private static readonly TimeSpan RestartTime = TimeSpan.FromSeconds(10);
+
     private readonly VolumeCapture _capture = new(context);
     private readonly StandbyService _standbys = new(context, images, mirrors);
     private readonly VolumeDirectories _directories = context.Volumes.Directories;
@@ -102,10 +104,24 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         await CopiedLogins.ReplaceAsync(image, volume.Id, ContentOf(volume), own, cancellationToken).ConfigureAwait(false);
     }
 
-    private Task BackUpAsync(VolumeWork work, AnswerWriter write, CancellationToken cancellationToken)
+    private async Task BackUpAsync(VolumeWork work, AnswerWriter write, CancellationToken cancellationToken)
     {
-        var captures = work.Volumes.Select((volume, i) => new BackupCapture(context, volume, ResticOf(work, i), work.LastBackups?[i])).ToList();
-        return _capture.RunAsync(captures, pause => UploadAsync(captures, pause, write, cancellationToken), cancellationToken);
+        try
+        {
+            await CaptureAsync().ConfigureAwait(false);
+        }
+        catch (BackupSessionEndedException)
+        {
+            // A deployment may restart or stop a database at any time, and that should raise no alert.
+            await Task.Delay(RestartTime, context.Time, cancellationToken).ConfigureAwait(false);
+            await CaptureAsync().ConfigureAwait(false);
+        }
+
+        Task CaptureAsync()
+        {
+            var captures = work.Volumes.Select((volume, i) => new BackupCapture(context, volume, ResticOf(work, i), work.LastBackups?[i])).ToList();
+            return _capture.RunAsync(captures, pause => UploadAsync(captures, pause, write, cancellationToken), cancellationToken);
+        }
     }
 
     private async Task UploadAsync(List<BackupCapture> captures, TimeSpan pause, AnswerWriter write, CancellationToken cancellationToken)

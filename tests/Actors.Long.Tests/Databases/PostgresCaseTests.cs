@@ -28,6 +28,9 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     public Task A_backup_under_load_restores_with_restic_alone(string freezes, string setup) => RunAsync("in_place", freezes, setup);
 
     [Fact]
+    public Task A_backup_that_loses_its_session_begins_again() => RunAsync("interrupted_backup");
+
+    [Fact]
     public Task A_migration_needs_only_a_restore_point_if_the_log_covers_the_volume() => RunAsync("migrations");
 
     [Fact]

@@ -110,7 +110,7 @@ public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output
     {
         var agent = Region.Agent(await Bank.FindNodeAsync()).Id;
         await Region.PbmAsync("volume backup -detach bank");
-        await kill((await VolumeRegion.ShellAsync($"until pgrep -d ' ' --parent {agent} --full 'restic.*--force data'; do sleep .05; done")).Trim());
+        await kill((await VolumeRegion.ShellAsync($"until pgrep -d ' ' --parent {agent} --full 'restic.* backup .* data'; do sleep .05; done")).Trim());
     }
 
     private async Task DuringMoveAsync(string victim, bool isStopped)

@@ -6,6 +6,9 @@ using Actors.Drivers;
 
 namespace Actors.Client.Volumes.Databases;
 
+internal sealed class BackupSessionEndedException(string reason, Exception inner)
+    : IOException($"PostgreSQL has ended the session of the backup. {reason}", inner);
+
 /// <summary>
 /// The <c>psql</c> that keeps a server between <c>pg_backup_start</c> and <c>pg_backup_stop</c>. Its temporary replication slot keeps the log of that
 /// time. Both end with the session, so an agent that is killed leaves nothing behind.
@@ -155,7 +158,7 @@ internal sealed class BackupSession : IAsyncDisposable
         }
         catch (Exception e) when (e is ChannelClosedException or DriverException or IOException or ObjectDisposedException or TimeoutException)
         {
-            throw new IOException($"PostgreSQL has ended the session of the backup. {_error ?? "It may have stopped or restarted"}", e);
+            throw new BackupSessionEndedException(_error ?? "It may have stopped or restarted", e);
         }
         finally
         {
