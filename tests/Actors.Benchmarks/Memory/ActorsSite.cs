@@ -15,7 +15,7 @@ internal sealed class ActorsSite(string name, string package) : MeasuredSite(nam
         var servers = Laptop.PathOf("servers.hocon");
         await File.WriteAllTextAsync(servers, "actors.server.backups.target = /var/backups/actors\n");
         await Laptop.InstallAsync(package);
-        Laptop.BuildOn(Machines[0]);
+        Laptop.BuildOn(Machines[0].EngineSocket);
         await Laptop.RunAsync(
         [
             "machine", "init", "-yes", "-package", package, "-config", Laptop.SiteFile, "-server-config", servers,

@@ -38,7 +38,9 @@ public sealed class Laptop
     public string PathOf(string file) => Path.Combine(_folder, file);
 
     /// <summary>Images are built by the engine of a machine, because the test has none.</summary>
-    public void BuildOn(TestMachine machine) => _environment["DOCKER_HOST"] = $"ssh://{machine.Destination}";
+    public void BuildOn(TestMachine machine) => BuildOn($"ssh://{machine.Destination}");
+
+    public void BuildOn(string engine) => _environment["DOCKER_HOST"] = engine;
 
     /// <summary>Later commands use the <c>pbm</c> of a Debian package.</summary>
     public async Task InstallAsync(string package)
