@@ -35,8 +35,9 @@ internal static partial class CollectorSettings
     /// <summary>For agents and proxies on small machines. They collect often, with one thread, and return free memory at once.</summary>
     public static IReadOnlyDictionary<string, string> ForSmallMachine { get; } = new Dictionary<string, string>
     {
-        [YoungSize] = "0x400000",
-        ["DOTNET_GCgen0MaxBudget"] = "0x400000",
+        // 4 MiB, in hexadecimal. A native program ignores a value that begins with 0x.
+        [YoungSize] = "400000",
+        ["DOTNET_GCgen0MaxBudget"] = "400000",
         ["DOTNET_GCRetainVM"] = "0",
         ["DOTNET_GCConserveMemory"] = "7",
 

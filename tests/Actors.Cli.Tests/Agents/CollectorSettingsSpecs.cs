@@ -11,7 +11,7 @@ public sealed class CollectorSettingsSpecs
     [InlineData(64L << 30, "0x8000000")]
     [InlineData(4L << 30, "0x8000000")]
     [InlineData(3L << 30, "0x6000000")]
-    [InlineData(2L << 30, "0x400000")]
+    [InlineData(2L << 30, "400000")]
     public void What_is_allocated_between_two_collections_depends_on_the_memory_of_the_machine(long memory, string expected) =>
         Assert.Equal(expected, CollectorSettings.Choose(new MachineSize(memory))[CollectorSettings.YoungSize]);
 
