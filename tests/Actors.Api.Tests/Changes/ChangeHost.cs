@@ -1,7 +1,9 @@
 using Actors.Server;
 using Actors.Server.Access;
 using Actors.Server.Admission;
+using Actors.Server.Backups.Repositories;
 using Actors.Server.Changes;
+using Actors.Server.Hosting;
 using Actors.Server.Variables;
 using Actors.Server.Volumes;
 using Actors.State;
@@ -34,10 +36,15 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
     {
         var admission = new JobAdmission("global");
         Region = new InMemoryRegion(admission, this) { HasBackupTarget = true };
+        var withoutTarget = new ServerOptions { DataDir = _folder.Path };
         _app = await MemoryApi.StartAsync(Region, admission, services => services
             .AddSingleton<TimeProvider>(this)
             .AddSingleton(new KeyringOptions { MasterKeyFile = _folder.At("master-key") })
             .AddSingleton<VolumeRecords>()
+            .AddSingleton(provider => new BackupRepositories(withoutTarget, Region, provider.GetRequiredService<Keyring>(), servers: null!, this))
+            .AddSingleton<BackupAudit>()
+            .AddSingleton<WalArchiver>()
+            .AddSingleton<RestorePointWriter>()
             .AddTransient<ChangeEffects>()
             .AddTransient<ChangeRunner>()
             .AddTransient<EarlierChanges>()
