@@ -42,9 +42,8 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
             .AddSingleton(new KeyringOptions { MasterKeyFile = _folder.At("master-key") })
             .AddSingleton<VolumeRecords>()
             .AddSingleton(provider => new BackupRepositories(withoutTarget, Region, provider.GetRequiredService<Keyring>(), servers: null!, this))
-            .AddSingleton<BackupAudit>()
             .AddSingleton<WalArchiver>()
-            .AddSingleton<RestorePointWriter>()
+            .AddSingleton(CreatePointWriter)
             .AddTransient<ChangeEffects>()
             .AddTransient<ChangeRunner>()
             .AddTransient<EarlierChanges>()
@@ -61,4 +60,8 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
         Http.Dispose();
         _folder.Dispose();
     }
+
+    // With an audit among its services, the API would look for the simulated backups in a target.
+    private static RestorePointWriter CreatePointWriter(IServiceProvider services) =>
+        ActivatorUtilities.CreateInstance<RestorePointWriter>(services, ActivatorUtilities.CreateInstance<BackupAudit>(services));
 }
