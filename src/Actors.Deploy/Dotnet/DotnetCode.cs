@@ -53,7 +53,8 @@ internal sealed partial class DotnetCode
             Version = _version,
             IsAspNet = isAspNet,
             IsHost = isAspNet || assemblies.Count == 0 || RefersTo("Microsoft.Extensions.Hosting") || _packages.Contains("Microsoft.Extensions.Hosting"),
-            ListenCalls = isAspNet ? FindListenCalls(files) : [],
+            ListenCalls = isAspNet ? FindInMethods(files, (metadata, body) => new ListenCalls(metadata).Read(body)) : [],
+            LocalUris = FindInMethods(files, LocalAddresses.ReadUris),
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
             HasFileDatabase = assemblies.Overlaps(DatabaseFiles.Libraries),
@@ -71,10 +72,16 @@ internal sealed partial class DotnetCode
         return TryReadMethods(assemblies, calls.Read) && calls.AreOnlyInDevelopment(SchemaMethods);
     }
 
-    private static List<ListenCall> FindListenCalls(List<byte[]> assemblies)
+    private static List<T> FindInMethods<T>(List<byte[]> assemblies, Func<MetadataReader, MethodBodyBlock, List<T>> find)
     {
-        var calls = new List<ListenCall>();
-        return TryReadMethods(assemblies, (metadata, bodyAt) => calls.AddRange(ListenCalls.Read(metadata, bodyAt))) ? [.. calls.Distinct()] : [];
+        var found = new List<T>();
+        return TryReadMethods(assemblies, Search) ? [.. found.Distinct()] : [];
+
+        void Search(MetadataReader metadata, Func<int, MethodBodyBlock> bodyAt)
+        {
+            var addresses = metadata.MethodDefinitions.Select(method => metadata.GetMethodDefinition(method).RelativeVirtualAddress);
+            found.AddRange(addresses.Where(address => address > 0).SelectMany(address => find(metadata, bodyAt(address))));
+        }
     }
 
     private static bool TryReadMethods(List<byte[]> assemblies, Action<MetadataReader, Func<int, MethodBodyBlock>> read)

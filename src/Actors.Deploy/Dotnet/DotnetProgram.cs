@@ -13,6 +13,9 @@ public sealed record DotnetProgram
 
     public IReadOnlyList<ListenCall> ListenCalls { get; init; } = [];
 
+    /// <summary>The addresses on localhost that its code passes to <see cref="Uri"/> as constants.</summary>
+    public IReadOnlyList<Uri> LocalUris { get; init; } = [];
+
     /// <summary>The ports in the <c>launchSettings.json</c> of its project.</summary>
     public IReadOnlyList<int> LaunchPorts { get; init; } = [];
 

@@ -27,6 +27,7 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
         var changed = Redirect(endpoints.Count == 0 ? "Urls" : endpoint);
         if (endpoints.Count == 0 && !service.Main.Sets(OwnEndpoint))
             changed = RedirectCode(changed);
+        CheckAllowedHosts();
         foreach (var secure in endpoints.Where(LacksCertificate))
             report.AddNote($"{service.Name} has no certificate for {secure} ({_values[secure]}). "
                 + "TLS ends at the ingress: move it to appsettings.Development.json.");
@@ -34,6 +35,18 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
         var protocols = endpoint is null ? null : _values.GetValueOrDefault(Sibling(endpoint, "Protocols"));
         var isHttp2 = "Http2".Equals(protocols ?? _values.GetValueOrDefault("Kestrel:EndpointDefaults:Protocols"), StringComparison.OrdinalIgnoreCase);
         return isHttp2 && service.Settings.Protocol.Length == 0 && _port.Protocol is "" or "h2c" ? WithHttp2(changed) : changed;
+    }
+
+    // The program answers 400, which does not count as a failure.
+    private void CheckAllowedHosts()
+    {
+        const string Key = "AllowedHosts";
+        var hosts = _values.GetValueOrDefault(Key, "").Split(';', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries);
+        if (hosts.Length == 0 || service.Main.Sets(Key) || hosts.Any(host => LocalAddresses.Parse($"http://{host}") is null))
+            return;
+        var problem = $"{service.Name} refuses all visitors, because {Key} names only localhost.";
+        report.AddNote($"{problem} {app.VariableAdvice(new Dictionary<string, string> { [Key] = "*" })}");
+        report.AddDoubt(service.Name, problem);
     }
 
     private AppService Redirect(string? key)

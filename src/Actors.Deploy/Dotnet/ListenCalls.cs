@@ -17,10 +17,6 @@ internal sealed class ListenCalls(MetadataReader metadata)
     private bool _followsNull;
     private bool _hasUrlList;
 
-    public static IEnumerable<ListenCall> Read(MetadataReader metadata, Func<int, MethodBodyBlock> bodyAt) => metadata.MethodDefinitions
-        .Select(method => metadata.GetMethodDefinition(method).RelativeVirtualAddress).Where(address => address > 0)
-        .SelectMany(address => new ListenCalls(metadata).Read(bodyAt(address)));
-
     public List<ListenCall> Read(MethodBodyBlock body)
     {
         var found = new List<ListenCall>();

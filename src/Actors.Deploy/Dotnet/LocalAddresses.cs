@@ -1,11 +1,13 @@
+using System.Reflection.Metadata;
+using System.Reflection.Metadata.Ecma335;
 using System.Text.RegularExpressions;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
 
 /// <summary>
-/// Finds the settings that name another service by its address on the developer's machine. They are not replaced, because only the user knows
-/// whether the program calls that address or hands it to browsers.
+/// Finds the settings and code that name another service by its address on the developer's machine. They are not replaced, because only the user
+/// knows whether the program calls that address or hands it to browsers.
 /// </summary>
 internal static partial class LocalAddresses
 {
@@ -14,6 +16,23 @@ internal static partial class LocalAddresses
     /// <returns>Null: the text is no HTTP address on localhost.</returns>
     public static Uri? Parse(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.IsLoopback ? url : null;
+
+    public static List<Uri> ReadUris(MetadataReader metadata, MethodBodyBlock body)
+    {
+        var found = new List<Uri>();
+        var code = body.GetILReader();
+        for (int? literal = null; code.RemainingBytes > 0;)
+        {
+            var (instruction, operand) = MethodCalls.ReadInstruction(ref code);
+            var kind = (ILOpCode)(ushort)instruction.Value;
+            var isUri = literal is not null && kind == ILOpCode.Newobj && MethodCalls.Describe(metadata, MetadataTokens.EntityHandle(operand)) is ("Uri", _, _);
+            if (isUri && Parse(metadata.GetUserString(MetadataTokens.UserStringHandle(literal!.Value))) is { } url)
+                found.Add(url);
+            literal = kind == ILOpCode.Ldstr ? operand : null;
+        }
+
+        return found;
+    }
 
     public static void Warn(AppModel app, AppService service, AppReport report)
     {
@@ -30,12 +49,33 @@ internal static partial class LocalAddresses
             names.Add(callee.Name);
         }
 
+        WarnOfCode(service, callees.Where(callee => !names.Contains(callee.Name)), report);
         if (lines.Count == 0)
             return;
         var problem = $"The settings of {service.Name} expect {string.Join(" and ", names)} on localhost.";
         report.AddNote($"{problem} {app.VariableAdvice(lines)}\nIf browsers get such a value, use the public address instead.");
         report.AddDoubt(service.Name, problem);
     }
+
+    // The constant may be the default of a setting, so a variable with the right address ends the doubt.
+    private static void WarnOfCode(AppService service, IEnumerable<AppService> callees, AppReport report)
+    {
+        var urls = service.Main.Dotnet!.LocalUris.Where(url => !PortsOf(service).Contains(url.Port)).ToList();
+        foreach (var callee in callees)
+        {
+            if (urls.Find(url => PortsOf(callee).Contains(url.Port)) is not { } called || AddressOf(callee) is not { } address)
+                continue;
+            if (called.Port == callee.MainPort!.LocalPort || IsConfiguredFor(service.Main, address))
+                continue;
+            var problem = $"The code of {service.Name} expects {callee.Name} at {called.OriginalString}.";
+            report.AddNote($"{problem} Let it read that address from a variable, and set this to {address}.");
+            report.AddDoubt(service.Name, problem);
+        }
+    }
+
+    /// <summary>The ports that a service has on the developer's machine.</summary>
+    private static IEnumerable<int> PortsOf(AppService service) =>
+        service.Main.Dotnet!.LaunchPorts.Concat(service.Main.Dotnet.ListenCalls.Select(call => Parse(call.Url)?.Port).OfType<int>());
 
     private static IEnumerable<(string Key, Uri Url)> FindSettings(AppProgram program) =>
         from setting in program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), [])
@@ -47,7 +87,7 @@ internal static partial class LocalAddresses
     // The port may be one that a compose file publishes. Then the key tells the service, as ProductEndpoint does for products.
     private static AppService? FindCallee(List<AppService> callees, string key, Uri url)
     {
-        var byPort = callees.FindAll(callee => callee.Main.Dotnet!.LaunchPorts.Contains(url.Port));
+        var byPort = callees.FindAll(callee => PortsOf(callee).Contains(url.Port));
         if (byPort.Count == 1)
             return byPort[0];
         var letters = string.Concat(key.Where(char.IsLetterOrDigit));
@@ -56,6 +96,10 @@ internal static partial class LocalAddresses
         bool IsNamed(AppService callee)
         {
             var stem = NameEnding().Replace(callee.Name, "").Replace("-", "", StringComparison.Ordinal);
+
+            // Ollama:ApiUrl does not mean the project Api.
+            if (CommonWords().IsMatch(stem) && !CommonWords().IsMatch(letters))
+                return false;
             return stem.Length >= ShortestName && letters.Contains(stem, StringComparison.OrdinalIgnoreCase);
         }
     }
@@ -75,6 +119,9 @@ internal static partial class LocalAddresses
 
     [GeneratedRegex(@"^(\w+_)?Urls$|^Kestrel:|Cors|Origin|Issuer|Audience", RegexOptions.IgnoreCase)]
     private static partial Regex UncalledKey();
+
+    [GeneratedRegex("^((api|app|web|server|backend|service|client|setting|option|base|url|uri|address|endpoint|host|http)s?)+$", RegexOptions.IgnoreCase)]
+    private static partial Regex CommonWords();
 
     [GeneratedRegex("s?(-api|-service)?$")]
     private static partial Regex NameEnding();

@@ -17,6 +17,7 @@ internal sealed record MissingPart(string Problem, string Advice);
 internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
 {
     private const int MaxDepth = 3;
+    private const int FrontEndDepth = 5;
     private const string UsualPath = "/api";
 
     private static readonly string[] SkippedFolders = ["node_modules", "bin", "obj", "wwwroot"];
@@ -87,10 +88,10 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
     private IEnumerable<string> FoldersToSearch()
     {
         if (FindRoot() is not { } root || (_solution is null && !WebProjects.Any()))
-            return FoldersOf(app.Folder);
+            return FoldersOf(app.Folder, FrontEndDepth);
         var siblings = Directory.EnumerateDirectories(root, "*", Visible).Where(folder => !IsWithin(app.Folder, folder) && !HasSolution(folder))
             .Where(folder => !SkippedFolders.Contains(Path.GetFileName(folder))).Order(StringComparer.Ordinal);
-        return [.. FoldersOf(app.Folder), root, .. siblings.SelectMany(folder => FoldersOf(folder, MaxDepth - 1))];
+        return [.. FoldersOf(app.Folder, FrontEndDepth), root, .. siblings.SelectMany(folder => FoldersOf(folder, FrontEndDepth - 1))];
 
         static bool HasSolution(string folder) => Directory.EnumerateFiles(folder, "*.sln*", Visible).Any();
     }
@@ -165,7 +166,7 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
     private string ServiceOf(string project) => AppBuilder.ShortName(
         Path.GetFileNameWithoutExtension(project), app.FormerName, [.. Projects.Select(other => Path.GetFileNameWithoutExtension(other))]);
 
-    private string FullPath(string relative) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(relative, app.Folder));
+    private string FullPath(string relative) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(relative.Replace('\\', '/'), app.Folder));
 
     private string Relative(string path) => Path.GetRelativePath(app.Folder, path).Replace('\\', '/');
 

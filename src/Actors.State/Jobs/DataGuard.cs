@@ -68,7 +68,7 @@ public static class DataGuard
     {
         var left = FindLeft(current, earlier).FindAll(write => Exists(region, current, write.Request.Source));
         if (left.Count == 0) return null;
-        if (left.Find(write => AppFolders.KeptBy(write.Task).Contains(write.Folder) && HasTask(earlier, write)) is { } kept)
+        if (left.Find(write => IsKeptFolder(write, earlier)) is { } kept)
         {
             return $"Version {earlier.Version} does not keep {kept.Folder} of {kept.Task.Name}, and would start without the data in {Describe([kept])}. "
                 + "Deploy the earlier code with the present volumes";
@@ -91,7 +91,7 @@ public static class DataGuard
         if (begun.Count > 0)
         {
             return $"This version leaves the data in {Describe(left)} behind, and begins with {Describe(begun)}. Nothing was changed. "
-                + $"To keep the data, {HowToKeep(current, left[0])}. {HowToLeave(current, left)}";
+                + $"To keep the data, {HowToKeep(current, next, left[0])}. {HowToLeave(current, left)}";
         }
 
         // A service that is removed with its volume starts on no other data.
@@ -111,8 +111,10 @@ public static class DataGuard
         select $"This version takes the {protection.Name} from database {database.Task.Name}. Nothing was changed. "
             + $"To keep it or to turn it off, {UpgradeAdvice}. In a job file, set {protection.Key} in the meta of the task.").FirstOrDefault();
 
-    private static string HowToKeep(Job current, VolumeWrite write) => AppJobs.OriginOf(current) switch
+    private static string HowToKeep(Job current, Job next, VolumeWrite write) => AppJobs.OriginOf(current) switch
     {
+        _ when IsKeptFolder(write, next) && !WritesOf(next).Any(other => other.Task.Name == write.Task.Name && other.Folder == write.Folder) =>
+            $"leave {write.Folder} among the kept folders of {write.Task.Name}, also beside a folder that contains it",
         AppOrigin.Compose => $"mount a volume at {write.Folder}, and give it \"name: {write.Request.Source}\" in the section \"volumes\"",
         AppOrigin.Aspire => $"give the resource its volume with WithVolume(\"{write.Request.Name}\", \"{write.Folder}\")",
         _ => $"add data_name = \"{write.Request.Source.Split(AppJobs.Separator)[^1]}\" to the renamed service in deploy.hcl",
@@ -138,6 +140,9 @@ public static class DataGuard
         var written = NamesOf(WritesOf(from));
         return [.. WritesOf(to).Where(write => !written.Contains(write.Request.Source) && !HasMount(from, write))];
     }
+
+    /// <summary>Whether a mount is a kept folder of a task that another version has too.</summary>
+    private static bool IsKeptFolder(VolumeWrite write, Job other) => AppFolders.KeptBy(write.Task).Contains(write.Folder) && HasTask(other, write);
 
     private static bool HasTask(Job job, VolumeWrite write) => job.TaskGroups.SelectMany(group => group.Tasks).Any(task => task.Name == write.Task.Name);
 

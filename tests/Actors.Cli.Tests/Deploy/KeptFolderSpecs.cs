@@ -78,6 +78,14 @@ public sealed class KeptFolderSpecs : TestSource
         Assert.Contains("deploy.hcl", refusal, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_service_that_keeps_a_wider_folder_instead_is_told_to_keep_both()
+    {
+        var refusal = DataGuard.WhyUnfit(Map(Settings("keep = [\"/app/uploads\"]"), Web()), Map(Settings("keep = [\"/app\"]"), Web()), _ => true);
+
+        Assert.Contains("leave /app/uploads among the kept folders of web", refusal, StringComparison.Ordinal);
+    }
+
     private static Actors.Deploy.Source.SourceTarget Settings(string lines, string driver = "docker") => Target($"service \"web\" {{\n{lines}\n}}", driver);
 
     private TaskGroup GroupOf(string lines) => Assert.Single(Map(Settings(lines), Web()).TaskGroups);

@@ -25,11 +25,7 @@ public sealed class LocalAddressSpecs : TestSource
     [InlineData(nameof(Sample.ListenTwice), "http://localhost:5000", "http://*:80")]
     public void The_addresses_of_a_server_are_read_from_its_code(string method, params string[] expected)
     {
-        using var file = new PEReader(File.OpenRead(typeof(Sample).Assembly.Location));
-        var metadata = file.GetMetadataReader();
-        var definition = metadata.GetMethodDefinition(MetadataTokens.MethodDefinitionHandle(typeof(Sample).GetMethod(method)!.MetadataToken));
-
-        var calls = new ListenCalls(metadata).Read(file.GetMethodBody(definition.RelativeVirtualAddress));
+        var calls = ReadSample(method, (metadata, body) => new ListenCalls(metadata).Read(body));
 
         Assert.Equal(expected, calls.Select(call => call.Url));
     }
@@ -109,6 +105,32 @@ public sealed class LocalAddressSpecs : TestSource
         Assert.Empty(Report.Notes);
     }
 
+    [Theory]
+    [InlineData("Ollama:ApiUrl=http://localhost:11434", 0)]
+    [InlineData("ApiSettings:BaseUrl=http://localhost:32001", 1)]
+    [InlineData("Other=http://localhost:6101", 1)]
+    [InlineData("AllowedHosts=localhost;127.0.0.1", 1)]
+    [InlineData("AllowedHosts=localhost;shop.example.com", 0)]
+    [InlineData("AllowedHosts=*", 0)]
+    public void Only_a_setting_that_cannot_work_takes_the_tick(string setting, int doubts)
+    {
+        Map(Target(), Web(dotnet: Configured(setting) with { HasHttpClient = true }), Web("api", new() { ListenCalls = [new("http://localhost:6101")] }));
+
+        Assert.Equal(doubts, Report.DoubtsOn("web").Count());
+    }
+
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData("env { Products = \"http://products:8080\" }", 0)]
+    public void Code_that_calls_another_project_on_localhost_gets_no_tick_until_it_has_the_address(string line, int doubts)
+    {
+        var web = Web(dotnet: new() { HasHttpClient = true, LocalUris = ReadSample(nameof(Sample.CallLocally), LocalAddresses.ReadUris) });
+
+        Map(Target($"service \"web\" {{\n{line}\n}}"), web, Web("products", new() { LaunchPorts = [7130] }));
+
+        Assert.Equal(doubts, Report.DoubtsOn("web").Count());
+    }
+
     [Fact]
     public void The_launch_ports_are_read_beside_the_project()
     {
@@ -118,6 +140,14 @@ public sealed class LocalAddressSpecs : TestSource
         File.WriteAllText(folder.At("Properties", "launchSettings.json"), Launch);
 
         Assert.Equal([7130, 5228], DotnetImage.ReadLaunchPorts(folder.At("Api.csproj")));
+    }
+
+    private static T ReadSample<T>(string method, Func<MetadataReader, MethodBodyBlock, T> read)
+    {
+        using var file = new PEReader(File.OpenRead(typeof(Sample).Assembly.Location));
+        var metadata = file.GetMetadataReader();
+        var definition = metadata.GetMethodDefinition(MetadataTokens.MethodDefinitionHandle(typeof(Sample).GetMethod(method)!.MetadataToken));
+        return read(metadata, file.GetMethodBody(definition.RelativeVirtualAddress));
     }
 
     private static BuiltService Listening(string url, bool isFixed = false) => Web(dotnet: new() { ListenCalls = [new ListenCall(url, isFixed)] });
@@ -134,6 +164,8 @@ public sealed class LocalAddressSpecs : TestSource
         public static void RunPlainly(WebApplication app) => app.Run();
 
         public static Task RunLocally(WebApplication app) => app.RunAsync("http://localhost:6001");
+
+        public static void CallLocally(HttpClient client) => client.BaseAddress = new Uri("https://localhost:7130");
 
         public static void UseTwo(WebApplicationBuilder builder) => builder.WebHost.UseUrls("http://*:5000", "https://*:5001");
 

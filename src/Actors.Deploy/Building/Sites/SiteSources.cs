@@ -12,13 +12,14 @@ public sealed record LocalCall(string Url, string File, string Variable, string 
 internal static partial class SiteSources
 {
     private static readonly string[] Code = [".js", ".jsx", ".mjs", ".ts", ".tsx", ".vue", ".svelte"];
+    private static readonly string[] SourceFolders = ["src", "app", "pages", "components", "js", "public", "static"];
     private static readonly string[] ProductionEnvFiles = [".env", ".env.local", ".env.production", ".env.production.local"];
 
     /// <summary>An address counts if the sources and the result both have it: libraries mention localhost too, and builds drop code for development.</summary>
     public static LocalCall? FindLocalCall(string folder, string output)
     {
         var built = CodeIn(output).SelectMany(file => LocalUrl().Matches(File.ReadAllText(file))).Select(url => url.Groups["origin"].Value).ToHashSet();
-        var sources = built.Count == 0 ? [] : EnvFilesIn(folder).Concat(CodeIn(Path.Combine(folder, "src")));
+        var sources = built.Count == 0 ? [] : EnvFilesIn(folder).Concat(SourcesIn(folder));
         return sources.SelectMany(file => CallsIn(file, Path.GetRelativePath(folder, file).Replace('\\', '/')))
             .FirstOrDefault(call => built.Contains(call.Url));
     }
@@ -42,8 +43,16 @@ internal static partial class SiteSources
     private static IEnumerable<string> EnvFilesIn(string folder) => ProductionEnvFiles.Select(name => Path.Combine(folder, name)).Where(File.Exists);
 
     private static IEnumerable<string> CodeIn(string folder) => Directory.Exists(folder)
-        ? ProgramImage.FilesOf(folder).Select(file => file.Path).Where(path => Code.Contains(Path.GetExtension(path)) && File.Exists(path))
+        ? ProgramImage.FilesOf(folder).Select(file => file.Path).Where(path => IsCode(path) && File.Exists(path))
         : [];
+
+    private static IEnumerable<string> SourcesIn(string folder) => SourceFolders.SelectMany(name => CodeIn(Path.Combine(folder, name)))
+        .Concat(Directory.EnumerateFiles(folder).Where(path => IsCode(path) && File.Exists(path)).Order(StringComparer.Ordinal));
+
+    private static bool IsCode(string path) => Code.Contains(Path.GetExtension(path)) || FetchedSettings().IsMatch(Path.GetFileName(path));
+
+    [GeneratedRegex(@"^(app[.-]?)?(config|settings|env)\.json$", RegexOptions.IgnoreCase)]
+    private static partial Regex FetchedSettings();
 
     [GeneratedRegex(@"\b(?<origin>(http|ws)s?://(localhost|127\.0\.0\.1):[0-9]+)(?<path>[\w/-]*)", RegexOptions.ExplicitCapture)]
     private static partial Regex LocalUrl();

@@ -49,7 +49,8 @@ public sealed class FrontEndSearchSpecs : TestRepository
 
     [Theory]
     [InlineData("src/apps/shop", "@angular/core", "angular.json", true)]
-    [InlineData("a/b/c/d", "@angular/core", "angular.json", false)]
+    [InlineData("src/apps/clients/admin", "@angular/core", "angular.json", true)]
+    [InlineData("a/b/c/d/e/f", "@angular/core", "angular.json", false)]
     [InlineData("ui", "react-scripts", "public/index.html", true)]
     [InlineData("ui", "@sveltejs/kit", "src/app.html", true)]
     [InlineData("ui", "@vue/cli-service", "vue.config.js", true)]

@@ -107,6 +107,17 @@ public sealed class SiteBuildSpecs : TestRepository
         LocalCall? Find() => SiteSources.FindLocalCall(Folder.At("ui"), Folder.At("ui/dist"));
     }
 
+    [Theory]
+    [InlineData("main.js")]
+    [InlineData("public/config.json")]
+    public void A_call_of_localhost_is_found_outside_of_src(string file)
+    {
+        Write($"ui/{file}", "\"http://localhost:5101\"");
+        Write($"ui/dist/{Path.GetFileName(file)}", "\"http://localhost:5101\"");
+
+        Assert.Equal(file, SiteSources.FindLocalCall(Folder.At("ui"), Folder.At("ui/dist"))?.File);
+    }
+
     [Fact]
     public void Variables_that_only_development_has_are_named()
     {
