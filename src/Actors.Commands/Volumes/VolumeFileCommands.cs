@@ -7,7 +7,8 @@ namespace Actors.Commands.Volumes;
 internal static class VolumeFileCommands
 {
     public static Command MakeExport() => VolumeSession.Make(
-        "export", "<volume> <file>", "Save the files of a volume in a new tar archive. The node copies them first, and freezes its tasks for a moment.", [], ExportAsync);
+        "export", "<volume> <file>",
+        "Save the files of a volume in a new tar archive. The node copies them first, and freezes its tasks for a moment.", [], ExportAsync);
 
     public static Command MakeImport() => VolumeSession.Make(
         "import",

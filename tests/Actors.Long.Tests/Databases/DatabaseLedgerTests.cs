@@ -110,7 +110,8 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
     // So much new data is read in place instead of being copied. A fault may interrupt both commands.
     private async Task BackUpAsync()
     {
-        const string Fill = "DROP TABLE IF EXISTS ballast; CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat('x', 500) FROM generate_series(1, 8000)";
+        const string Fill =
+            "DROP TABLE IF EXISTS ballast; CREATE TABLE ballast WITH (fillfactor = 10) AS SELECT repeat('x', 500) FROM generate_series(1, 8000)";
         await TryAsync(["db", "shell", "-database", "desk", "-c", Fill]);
         await TryAsync("volume backup desk--db");
     }
