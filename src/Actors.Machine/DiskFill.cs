@@ -11,18 +11,7 @@ public static class DiskFill
     /// <summary>90, 95 or 99 if the disk of a directory is at least so many percent full; otherwise null.</summary>
     public static int? Of(string directory)
     {
-        try
-        {
-            // As df counts: what is reserved for root is neither used nor available.
-            var disk = new DriveInfo(directory);
-            return StepOf(disk.TotalSize - disk.TotalFreeSpace, disk.AvailableFreeSpace);
-        }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
-        {
-            // The directory does not exist yet.
-            return null;
-        }
+        var percent = 100 * ThisMachine.Facts.UseOf(directory).Space;
+        return Steps.Where(step => percent >= step).Cast<int?>().FirstOrDefault();
     }
-
-    private static int? StepOf(long used, long available) => Steps.Where(step => used > 0 && used * 100.0 >= step * (double)(used + available)).Cast<int?>().FirstOrDefault();
 }

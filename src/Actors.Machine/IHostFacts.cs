@@ -51,6 +51,10 @@ public readonly record struct CoreTimes(string Name, long User, long System, lon
 public sealed record MemoryInfo(long Total, long Free, long Available);
 
 /// <summary>The shares of a file system that are in use, from 0 to 1.</summary>
-public sealed record FileSystemUse(double Space, double Inodes);
+public sealed record FileSystemUse(double Space, double Inodes)
+{
+    /// <summary>Counts as <c>df</c> does: what is free but reserved for others is neither used nor available.</summary>
+    public static double Share(double total, double free, double available) => total > free ? (total - free) / (total - free + available) : 0;
+}
 
 public sealed record HostUser(string Name, int Id, int Group, string Home, string Shell);

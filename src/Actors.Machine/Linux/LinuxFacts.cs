@@ -53,10 +53,10 @@ internal sealed partial class LinuxFacts : IHostFacts
 
     public FileSystemUse UseOf(string directory)
     {
-        // struct statvfs on 64-bit Linux: numbers of eight bytes, of which blocks is the third and files the sixth.
+        // struct statvfs on 64-bit Linux: numbers of eight bytes, with all, free and available blocks from the third on, and then the same for files.
         var numbers = new byte[256];
         if (StatFileSystem(directory, numbers) != 0) return new FileSystemUse(0, 0);
-        return new FileSystemUse(Share(At(2), At(4)), Share(At(5), At(6)));
+        return new FileSystemUse(FileSystemUse.Share(At(2), At(3), At(4)), FileSystemUse.Share(At(5), At(6), At(7)));
 
         ulong At(int index) => BinaryPrimitives.ReadUInt64LittleEndian(numbers.AsSpan(index * 8));
     }
@@ -146,8 +146,6 @@ internal sealed partial class LinuxFacts : IHostFacts
             if (line.StartsWith("VERSION_ID=", StringComparison.Ordinal)) attributes["os.version"] = value;
         }
     }
-
-    private static double Share(ulong all, ulong free) => all == 0 ? 0 : 1 - ((double)Math.Min(free, all) / all);
 
     [LibraryImport("libc", EntryPoint = "statvfs", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int StatFileSystem(string path, [Out] byte[] numbers);

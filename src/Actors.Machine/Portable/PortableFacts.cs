@@ -34,7 +34,10 @@ internal class PortableFacts : IHostFacts
         try
         {
             var drive = new DriveInfo(directory);
-            return new FileSystemUse(1 - ((double)drive.AvailableFreeSpace / Math.Max(1, drive.TotalSize)), Inodes: 0);
+
+            // With a quota, Windows gives the total of the user, and the free space of the whole drive.
+            var free = OperatingSystem.IsWindows() ? drive.AvailableFreeSpace : drive.TotalFreeSpace;
+            return new FileSystemUse(FileSystemUse.Share(drive.TotalSize, free, drive.AvailableFreeSpace), Inodes: 0);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
         {
