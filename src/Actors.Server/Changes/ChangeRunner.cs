@@ -10,12 +10,18 @@ using Microsoft.Extensions.Logging;
 
 namespace Actors.Server.Changes;
 
-/// <summary>Takes one step of each recorded change. It keeps nothing between steps, so any leader continues where another has ended.</summary>
+/// <summary>Takes one step of each recorded change. Their progress is in the state, so any leader continues where another has ended.</summary>
 internal sealed class ChangeRunner(
     IRegion region, RegionRecords records, ChangeEffects effects, VolumeRecords volumes, TimeProvider time, ILogger<ChangeRunner> log) : ILeaderDuty
 {
     /// <summary>Well beyond the deadline of the command that begins a change.</summary>
     private static readonly TimeSpan BeginTimeout = TimeSpan.FromMinutes(2);
+
+    /// <summary>By the ID of their change.</summary>
+    private readonly Dictionary<string, Task> _steps = [];
+
+    /// <summary>A step that takes longer, such as one that waits for a node, goes on beside the next steps of the other changes.</summary>
+    public TimeSpan Patience { get; set; } = LeaderDuties.Tick;
 
     public string Purpose => "carry out the changes of applications";
 
@@ -26,7 +32,20 @@ internal sealed class ChangeRunner(
     {
         // A server that only believes that it leads must not act on what it knew.
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
-        await Task.WhenAll(RegionRecords.NamesIn(state, StoredOrder.Prefix).Select(id => StepAsync(state, id, cancellationToken))).ConfigureAwait(false);
+        foreach (var id in RegionRecords.NamesIn(state, StoredOrder.Prefix).Where(id => !_steps.ContainsKey(id)))
+            _steps[id] = StepAsync(state, id, cancellationToken);
+        await Task.WhenAll(_steps.Values).WaitAsync(Patience, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Only here, so that the next step of a change sees all that the last one has written.
+        var ended = _steps.Where(step => step.Value.IsCompleted).ToList();
+        foreach (var step in ended) _steps.Remove(step.Key);
+        await Task.WhenAll(ended.Select(step => step.Value)).ConfigureAwait(false);
+    }
+
+    public async Task ResignAsync()
+    {
+        await Task.WhenAll(_steps.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _steps.Clear();
     }
 
     private async Task StepAsync(RegionState state, string id, CancellationToken cancellationToken)

@@ -8,6 +8,7 @@ using Actors.Server.Changes;
 using Actors.Server.Problems;
 using Actors.Server.Releases;
 using Actors.State.Volumes;
+using Actors.Testing;
 
 namespace Actors.Api.Tests.Changes;
 
@@ -42,6 +43,36 @@ public sealed class ChangeFailureTests(ChangeHost host) : IClassFixture<ChangeHo
         Assert.Matches("is confined.*Code and data are as before", Assert.Single(FindAlerts(shop)).Reason);
         Assert.Equal(2UL, shop.Job!.Job.Version);
         ChangeMatrixTests.AssertWhole(shop);
+    }
+
+    [Fact]
+    public async Task A_step_that_waits_for_a_node_is_taken_once_and_holds_up_no_other_job()
+    {
+        var shop = await ChangingShop.StartAsync(host);
+        var calls = 0;
+        var answer = shop.Region.Client;
+        shop.Region.Client = (node, method, arguments) => Interlocked.Increment(ref calls) == 1 ? new FakeCall() : answer(node, method, arguments);
+        var runner = shop.Get<ChangeRunner>();
+        runner.Patience = TimeSpan.Zero;
+        using var term = new CancellationTokenSource();
+        await shop.BeginAsync(AppChangeKind.Password);
+        await StepUntilAsync(() => calls > 0, "the node is asked");
+
+        await shop.PutAsync("changes/live", """{"Kind": "Remove"}""");
+        await StepUntilAsync(() => shop.State.FindJob(new("team", "live"))?.RunningChange is null, "the other job is removed");
+
+        Assert.Equal((1, true), (calls, shop.Change.IsRunning));
+        await term.CancelAsync();
+        await runner.ResignAsync();
+
+        Task StepUntilAsync(Func<bool> isReached, string what) => Eventually.IsSoAsync(
+            async () =>
+            {
+                await runner.StepAsync(term.Token);
+                await shop.Node.StepAsync();
+                return isReached();
+            },
+            what);
     }
 
     [Fact]

@@ -155,7 +155,9 @@ internal sealed class ChangingShop
     public async Task StepAsync()
     {
         Region.WritesLeft = _allowedWrites;
-        var failure = await Record.ExceptionAsync(() => Get<ChangeRunner>().StepAsync(default));
+        var runner = Get<ChangeRunner>();
+        runner.Patience = Timeout.InfiniteTimeSpan;
+        var failure = await Record.ExceptionAsync(() => runner.StepAsync(default));
         var hasDied = Region.WritesLeft < 0;
         Assert.True(failure is null || (hasDied && failure is RegionUnavailableException or VolumeException), $"{failure}");
         _allowedWrites = hasDied ? _allowedWrites + 1 : 1;
