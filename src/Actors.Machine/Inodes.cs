@@ -14,6 +14,8 @@ public readonly record struct Inode(long Number, int Mode, int Owner, int Group,
 
     public int Type => Mode & 0xF000;
 
+    public DateTimeOffset ChangedAt => DateTimeOffset.UnixEpoch.AddTicks(Changed / TimeSpan.NanosecondsPerTick);
+
     /// <summary>The number of hard links.</summary>
     public int Links { get; init; }
 

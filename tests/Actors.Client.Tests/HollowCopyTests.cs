@@ -112,7 +112,7 @@ public sealed class HollowCopyTests(ITestOutputHelper log) : TestTrees
         static string WithoutLastNanosecond(string text) => Regex.Replace(text, @"(?<=\.\d{8})\d0 ", " ");
     }
 
-    /// <summary>Every file is settled.</summary>
+    /// <summary>So far ahead that a copy trusts the time stamps of files that were just written.</summary>
     private sealed class LaterClock : TimeProvider
     {
         public override DateTimeOffset GetUtcNow() => base.GetUtcNow().AddHours(1);

@@ -24,19 +24,11 @@ public static class ArchiveRules
 
     private static readonly TimeSpan KeptFor = TimeSpan.FromDays(7);
 
-    public static VolumeServer? ServerOf(this RegionState region, HostVolume volume) => (
-        from user in region.UsersOf(volume)
-        from write in PostgresTasks.WritesOf(user.Group)
-        where write.Request.Source == volume.Name
-        orderby user.Job.Stop == true
-        select new VolumeServer(user.Job, user.Group.Name, write.Task, write.Folder)).FirstOrDefault();
+    public static VolumeServer? ServerOf(this RegionState region, HostVolume volume) =>
+        region.UsersOf(volume).OrderBy(user => user.Job.Stop == true).SelectMany(user => ServersIn(user.Job, user.Group, volume)).FirstOrDefault();
 
     /// <summary>The task that runs PostgreSQL on a volume in one version of a job, or null.</summary>
-    public static VolumeServer? ServerIn(Job job, HostVolume volume) => (
-        from taskGroup in job.TaskGroups
-        from write in PostgresTasks.WritesOf(taskGroup)
-        where write.Request.Source == volume.Name
-        select new VolumeServer(job, taskGroup.Name, write.Task, write.Folder)).FirstOrDefault();
+    public static VolumeServer? ServerIn(Job job, HostVolume volume) => job.TaskGroups.SelectMany(group => ServersIn(job, group, volume)).FirstOrDefault();
 
     /// <summary>The task whose image applies the archive. An undo takes that of the version to which it returns.</summary>
     public static VolumeServer? ServerForReplay(this RegionState region, HostVolume source, VolumeOperation operation)
@@ -239,4 +231,9 @@ public static class ArchiveRules
         var kept = archive is { Spans.Count: 0, Problem: null } ? null : archive;
         return kept == volume.Data?.Archive ? volume : volume with { Data = (volume.Data ?? new VolumeData()) with { Archive = kept } };
     }
+
+    private static IEnumerable<VolumeServer> ServersIn(Job job, TaskGroup taskGroup, HostVolume volume) =>
+        from write in PostgresTasks.WritesOf(taskGroup)
+        where write.Request.Source == volume.Name
+        select new VolumeServer(job, taskGroup.Name, write.Task, write.Folder);
 }

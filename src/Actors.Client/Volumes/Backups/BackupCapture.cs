@@ -29,7 +29,7 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
         var began = Context.Time.GetTimestamp();
         _database = await BaseBackup.TryBeginAsync(Context, Volume, cancellationToken).ConfigureAwait(false);
         BeginCopy(_database is null ? null : _database.Files.IsSkipped, cancellationToken);
-        if (lastBackup is null || !HollowCopy.IsPossibleIn(Folder)) return;
+        if (lastBackup is null || !await BlockingWork.RunAsync(() => HollowCopy.IsPossibleIn(Folder)).ConfigureAwait(false)) return;
 
         var parent = await BlockingWork.RunAsync(() => SnapshotIndex.Take(Directories.IndexOf(Volume), lastBackup)).ConfigureAwait(false);
         var needed = await BlockingWork.RunAsync(ListFilesOfBase).ConfigureAwait(false);

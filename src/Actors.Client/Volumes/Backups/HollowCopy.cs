@@ -53,7 +53,6 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
         await Task.WhenAll(halves.Select(half => BlockingWork.RunAsync(() => Create(half, cancellationToken)))).ConfigureAwait(false);
     }
 
-    /// <summary>Saves the finished copy.</summary>
     /// <returns>The index of the snapshot, and the room that its files need.</returns>
     public async Task<(SnapshotIndex Index, long Bytes)> SaveAsync(TreeBackup backup)
     {

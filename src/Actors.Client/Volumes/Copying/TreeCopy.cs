@@ -63,7 +63,7 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
     public bool Skips(string path) => IsSkipped?.Invoke(path) == true;
 
     /// <summary>Whether every later change of a file shows in its inode, once its pages are flushed.</summary>
-    public bool IsSettled(Inode inode) => !_isInMemory && DateTimeOffset.UnixEpoch.AddTicks(inode.Changed / 100) < time.GetUtcNow() - ClockTick;
+    public bool IsSettled(Inode inode) => !_isInMemory && inode.ChangedAt < time.GetUtcNow() - ClockTick;
 
     /// <summary>Copies while tasks write.</summary>
     /// <returns>How long it would have taken as the last pass.</returns>

@@ -6,17 +6,15 @@ using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
+using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
 
 /// <summary>Answers <see cref="VolumeMethods.CollectWal"/>. A segment is deleted only when the leader says that the target has it.</summary>
 internal sealed class WalHandover(ClientContext context)
 {
-    // The commit has the present time, so that a restore to any earlier moment finds its end.
-    public const string FlushScript = "sql -d template1 -c 'SELECT txid_current()' -c 'SELECT pg_switch_wal()'";
-
-    // After the commit, the open segment is not empty.
-    private const string CloseScript = """sql -d template1 -c 'SELECT txid_current()' -c "SELECT pg_switch_wal() - '0/0'" """;
+    // The commit has the present time, so that a restore to any earlier moment finds its end. The last line is the end of the closed segment.
+    public const string FlushScript = """sql -d template1 -c 'SELECT txid_current()' -c "SELECT pg_switch_wal() - '0/0'" """;
 
     private static readonly TimeSpan FlushWithin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan LookAgain = TimeSpan.FromMilliseconds(100);
@@ -42,18 +40,26 @@ internal sealed class WalHandover(ClientContext context)
     {
         var isArchived = context.Volumes.Directories.SpoolOf(volume.Id, volume.Generation).Exists;
         if (!isArchived || FindServer(volume) is not { } server) throw new StreamException(409, "No database that archives its log is running");
-        var segment = await BlockingWork.RunAsync(() => FindSegmentOfWholeVolume(context.Volumes.CurrentPathOf(volume))).ConfigureAwait(false)
-            ?? throw new StreamException(409, "The log of the database does not cover all files of the volume");
+        var segment = await BlockingWork.RunAsync(() => FindSegmentOfWholeVolume(volume)).ConfigureAwait(false);
 
-        var result = await TaskScripts.RunAsync(server.Running, PostgresTasks.Command(CloseScript), "", FlushWithin, cancellationToken).ConfigureAwait(false);
+        var result = await TaskScripts.RunAsync(server.Running, PostgresTasks.Command(FlushScript), "", FlushWithin, cancellationToken).ConfigureAwait(false);
         if (result.Problem is not null || !long.TryParse(result.Output.Trim().Split('\n')[^1], CultureInfo.InvariantCulture, out var end))
             throw new StreamException(409, $"PostgreSQL has not closed its segment: {result.Problem}");
         var report = new WalReport { IsOn = true, Line = segment.LineIn(volume.Generation), Number = (end - 1) / segment.Size };
         await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.WalReport), cancellationToken).ConfigureAwait(false);
     }
 
-    private static WalSegment? FindSegmentOfWholeVolume(string root) =>
-        DatabaseFiles.FindPostgres(root) is { } data && !new BaseBackupFiles(root, data).HasOtherFiles() ? DatabaseFiles.FindLastSegment(root) : null;
+    private WalSegment FindSegmentOfWholeVolume(HostVolume volume)
+    {
+        var root = context.Volumes.CurrentPathOf(volume);
+        var files = DatabaseFiles.FindPostgres(root) is { } data ? new BaseBackupFiles(root, data) : null;
+        if (files is null || files.HasOtherFiles() || DatabaseFiles.FindLastSegment(root) is not { } segment)
+            throw new StreamException(409, "The log of the database does not cover all files of the volume");
+        var savedAt = volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing)?.At ?? DateTimeOffset.MinValue;
+        return files.FindChangedFile(savedAt) is { } changed
+            ? throw new StreamException(409, $"The file {FileNames.Display(changed)} has changed since the last backup")
+            : segment;
+    }
 
     private (WalReport Report, SpooledSegment? Oldest) Look(HostVolume volume, WalSpool spool, WalCollection collection)
     {
