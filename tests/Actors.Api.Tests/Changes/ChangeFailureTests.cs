@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
 using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;
@@ -51,7 +52,8 @@ public sealed class ChangeFailureTests(ChangeHost host) : IClassFixture<ChangeHo
         var shop = await ChangingShop.StartAsync(host);
         var calls = 0;
         var answer = shop.Region.Client;
-        shop.Region.Client = (node, method, arguments) => Interlocked.Increment(ref calls) == 1 ? new FakeCall() : answer(node, method, arguments);
+        shop.Region.Client = (node, method, arguments) =>
+            method == StreamMethods.Exec && Interlocked.Increment(ref calls) == 1 ? new FakeCall() : answer(node, method, arguments);
         var runner = shop.Get<ChangeRunner>();
         runner.Patience = TimeSpan.Zero;
         using var term = new CancellationTokenSource();
