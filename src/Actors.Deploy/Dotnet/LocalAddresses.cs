@@ -39,13 +39,14 @@ internal static partial class LocalAddresses
         var callees = app.Services.Where(other => other.Name != service.Name && other.Main.Dotnet?.IsAspNet == true).ToList();
         var lines = new Dictionary<string, string>();
         var names = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var (key, url) in FindSettings(service.Main))
+        foreach (var setting in FindSettings(service.Main))
         {
-            if (FindCallee(callees, key, url) is not { } callee || AddressOf(callee) is not { } address)
+            if (FindCallee(callees, setting) is not { } callee || AddressOf(callee) is not { } address)
                 continue;
-            if (url.Port == callee.MainPort!.LocalPort || IsConfiguredFor(service.Main, address))
+            if (setting.Url.Port == callee.MainPort!.LocalPort || IsConfiguredFor(service.Main, address))
                 continue;
-            lines[DotnetProgram.VariableOf(key)] = address + Origin().Replace(url.OriginalString, "");
+            foreach (var (key, value) in setting.PointTo(address))
+                lines[DotnetProgram.VariableOf(key)] = value;
             names.Add(callee.Name);
         }
 
@@ -77,21 +78,22 @@ internal static partial class LocalAddresses
     private static IEnumerable<int> PortsOf(AppService service) =>
         service.Main.Dotnet!.LaunchPorts.Concat(service.Main.Dotnet.ListenCalls.Select(call => Parse(call.Url)?.Port).OfType<int>());
 
-    private static IEnumerable<(string Key, Uri Url)> FindSettings(AppProgram program) =>
-        from setting in program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), [])
+    private static IEnumerable<LocalSetting> FindSettings(AppProgram program) =>
+        from setting in LocalSetting.FindAll(program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), []))
         where program.Dotnet.HasHttpClient && !program.Sets(setting.Key) && !UncalledKey().IsMatch(setting.Key)
-        let url = Parse(setting.Value)
-        where url is not null && !program.Dotnet.LaunchPorts.Contains(url.Port)
-        select (setting.Key, url);
+        where !program.Dotnet.LaunchPorts.Contains(setting.Url.Port)
+        select setting;
 
     // The port may be one that a compose file publishes. Then the key tells the service, as ProductEndpoint does for products.
-    private static AppService? FindCallee(List<AppService> callees, string key, Uri url)
+    private static AppService? FindCallee(List<AppService> callees, LocalSetting setting)
     {
-        var byPort = callees.FindAll(callee => PortsOf(callee).Contains(url.Port));
+        var byPort = callees.FindAll(callee => PortsOf(callee).Contains(setting.Url.Port));
         if (byPort.Count == 1)
             return byPort[0];
-        var letters = string.Concat(key.Where(char.IsLetterOrDigit));
-        return callees.Where(IsNamed).MaxBy(callee => callee.Name.Length);
+        var letters = string.Concat(setting.Key.Where(char.IsLetterOrDigit));
+
+        // ProductsCache=localhost:6379 is not the project.
+        return setting.HasScheme ? callees.Where(IsNamed).MaxBy(callee => callee.Name.Length) : null;
 
         bool IsNamed(AppService callee)
         {
@@ -125,7 +127,4 @@ internal static partial class LocalAddresses
 
     [GeneratedRegex("s?(-api|-service)?$")]
     private static partial Regex NameEnding();
-
-    [GeneratedRegex("^[^/]*//[^/?]*")]
-    private static partial Regex Origin();
 }

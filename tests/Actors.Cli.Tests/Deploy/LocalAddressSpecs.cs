@@ -84,6 +84,9 @@ public sealed class LocalAddressSpecs : TestSource
     [Theory]
     [InlineData("Backend:Url=https://localhost:7130/v1/", "Backend__Url", "http://products:8080/v1/")]
     [InlineData("ProductEndpoint=http://127.0.0.1:32001", "ProductEndpoint", "http://products:8080")]
+    [InlineData("Backend=localhost:7130/v1", "Backend", "products:8080/v1")]
+    [InlineData("Backend:Host=localhost Backend:Port=7130", "Backend__Host", "products")]
+    [InlineData("Backend:Host=localhost Backend:Port=7130", "Backend__Port", "8080")]
     public void A_setting_that_expects_another_project_on_localhost_gets_a_line_and_no_tick(string setting, string variable, string expected)
     {
         MapShop(setting, "");
@@ -94,6 +97,8 @@ public sealed class LocalAddressSpecs : TestSource
 
     [Theory]
     [InlineData("Cors:Allowed=https://localhost:7130", "")]
+    [InlineData("ProductsCache=localhost:6379", "")]
+    [InlineData("Products:Host=localhost", "")]
     [InlineData("Seq=http://localhost:5341", "")]
     [InlineData("Products=https://products.example.com", "")]
     [InlineData("Products=https://localhost:7130", "secrets = [\"Products\"]")]
@@ -154,9 +159,9 @@ public sealed class LocalAddressSpecs : TestSource
 
     private static string? EndpointOf(Job job) => job.TaskGroups[0].Tasks[0].Env.GetValueOrDefault("Kestrel__Endpoints__Http__Url");
 
-    private Job MapShop(string setting, string line) => Map(
+    private Job MapShop(string settings, string line) => Map(
         Target($"service \"web\" {{\n{line}\n}}"),
-        Web(dotnet: Configured(setting) with { HasHttpClient = true }),
+        Web(dotnet: Configured(settings.Split(' ')) with { HasHttpClient = true }),
         Web("products", new() { LaunchPorts = [7130] }));
 
     internal static class Sample
