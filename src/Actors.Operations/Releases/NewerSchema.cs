@@ -28,11 +28,13 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
     public static NewerSchema Than(Job version, ReleaseRecord record, JobState job)
     {
         var known = JobSchema.Of(version).Select(change => change.Id).ToHashSet();
+        var own = FindReleasesOf(version, record, job);
         var outstanding = (
             from release in record.Releases.Reverse()
             where release.Data == DataChoice.None || (release.Data == DataChoice.Keep && release.Version == record.Latest!.Version)
             from change in release.Migrations
             where !known.Contains(change.Id) && release.Applied.GetValueOrDefault(change.Id, !IsOvercome(release))
+            where !IsBuiltUpon(release, change)
             select (Release: release, Change: change)).ToList();
 
         // The record keeps only the latest releases.
@@ -43,6 +45,11 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
         var origin = outstanding.Find(found => found.Change.Breaking is not null).Release ?? outstanding.LastOrDefault().Release;
         var isCertain = outstanding.TrueForAll(found => found.Release.Applied.ContainsKey(found.Change.Id));
         return new NewerSchema([.. earlier.Concat(outstanding.Select(found => found.Change)).DistinctBy(change => change.Id)], isCertain, origin);
+
+        // A version names neither earlier builds nor squashed migrations. An undo must not take away the data on which it has worked.
+        bool IsBuiltUpon(JobRelease release, SchemaChange change) =>
+            (change.IsBuild() && own.Count > 0 && own.TrueForAll(later => later.Version > release.Version))
+            || own.Exists(later => later.Version > release.Version && later.Version < record.Latest!.Version && WasHealthy(later));
 
         // Nobody knows what a failed program has applied. Once a later release is healthy, that doubt must not cost more data.
         bool IsOvercome(JobRelease release) => !WasHealthy(release) && record.Releases.Any(later => later.Version > release.Version && WasHealthy(later));
@@ -63,4 +70,15 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
             ? $"{found} This version may fail on it. To return the data too: pbm undo -data {ShellWord.InNamespace(job.Id.Namespace, job.Id.Id)}"
             : $"{found} This version may fail on it. No backup was made for that release: deploy a version that fits, or restore the database.";
     }
+
+    /// <summary>The releases that have brought the code of a version. A return to it is none of them.</summary>
+    private static List<JobRelease> FindReleasesOf(Job version, ReleaseRecord record, JobState job) =>
+    [
+        .. from same in job.Versions
+           where same.Version <= version.Version && JobDecisions.IsSameRelease(same, version)
+           let entry = record.Timeline.FirstOrDefault(candidate => candidate.Version <= same.Version)
+           from release in record.Releases
+           where release.Version == entry?.Version
+           select release,
+    ];
 }

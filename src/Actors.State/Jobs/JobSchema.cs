@@ -8,6 +8,9 @@ namespace Actors.State.Jobs;
 /// <param name="Breaking">Why an earlier version may fail afterwards, such as <c>drops the column Orders.Note</c>; null: it only adds.</param>
 public sealed record SchemaChange(string Id, string? Breaking)
 {
+    /// <summary>Whether it stands for one build of a program, such as <c>migrate@5ea9de7f1d46</c>. The next build does not name it again.</summary>
+    public bool IsBuild() => Id.Contains('@', StringComparison.Ordinal);
+
     /// <summary>Its line in a plan.</summary>
     public string Describe() => Breaking is null ? $"{Id}: additive" : $"{Id}: breaking, because it {Breaking}";
 

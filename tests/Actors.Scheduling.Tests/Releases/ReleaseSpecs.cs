@@ -255,6 +255,28 @@ public sealed class ReleaseSpecs
         Assert.Null(NewerSchema.Describe(Job.Job, _record, Job));
     }
 
+    [Theory]
+    [InlineData("migrate@")]
+    [InlineData("Squashed")]
+    public void An_undo_returns_the_data_no_further_than_the_code(string prefix)
+    {
+        foreach (var build in (string[])["a", "b", "c"]) Deploy(build, Breaking with { Id = prefix + build });
+
+        Assert.Equal($"{prefix}c", Assert.Single(Plan().Schema.Changes).Id);
+        Assert.Equal(Job.Job.Version, Plan().Schema.Origin!.Version);
+    }
+
+    [Fact]
+    public void Only_a_later_build_of_a_migrating_program_makes_the_database_newer()
+    {
+        foreach (var build in (string[])["a", "b", "c"]) Deploy(build, Breaking with { Id = $"migrate@{build}" });
+        Assert.Null(NewerSchema.Describe(Job.Job, _record, Job));
+
+        Deploy("b", Breaking with { Id = "migrate@b" });
+
+        Assert.Equal("migrate@c", Assert.Single(NewerSchema.Than(Job.Job, _record, Job).Changes).Id);
+    }
+
     [Fact]
     public void Secrets_return_only_on_request_and_key_rings_never()
     {
