@@ -1,4 +1,5 @@
 using Actors.Machine;
+using Xunit;
 
 namespace Actors.Drivers.Tests;
 

@@ -49,7 +49,8 @@ internal sealed partial class OperationRun
         var made = new Dictionary<string, VolumeBackup>();
         try
         {
-            var work = WorkWithRepositories() with { LastBackups = [.. _volumes.Select(volume => volume.LastBackup()?.Id ?? "")] };
+            var parents = _volumes.Zip(earlier, (volume, stored) => volume.LastBackup() is { } last && BackupInventory.Has(stored, last.Id) ? last.Id : "");
+            var work = WorkWithRepositories() with { LastBackups = [.. parents] };
             var answer = await _region.AskAsync(Worker, VolumeMethods.Backup, work, cancellationToken).ConfigureAwait(false);
             return made = _volumes.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
         }

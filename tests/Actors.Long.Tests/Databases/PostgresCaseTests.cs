@@ -34,6 +34,9 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     public Task A_migration_needs_only_a_restore_point_if_the_log_covers_the_volume() => RunAsync("migrations");
 
     [Fact]
+    public Task A_backup_succeeds_after_the_target_has_lost_the_last_one() => RunAsync("lost_backup");
+
+    [Fact]
     public Task A_dropped_database_returns() => RunAsync("dropped_database");
 
     [Fact]

@@ -55,7 +55,7 @@ internal sealed class WalHandover(ClientContext context)
         var files = DatabaseFiles.FindPostgres(root) is { } data ? new BaseBackupFiles(root, data) : null;
         if (files is null || files.HasOtherFiles() || DatabaseFiles.FindLastSegment(root) is not { } segment)
             throw new StreamException(409, "The log of the database does not cover all files of the volume");
-        var savedAt = volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing)?.At ?? DateTimeOffset.MinValue;
+        var savedAt = volume.Data?.Backups is [var last] ? last.At : throw new StreamException(400, "Backups: expected the last one");
         return files.FindChangedFile(savedAt) is { } changed
             ? throw new StreamException(409, $"The file {FileNames.Display(changed)} has changed since the last backup")
             : segment;
