@@ -29,6 +29,9 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
     {
         var known = JobSchema.Of(version).Select(change => change.Id).ToHashSet();
         var own = FindReleasesOf(version, record, job);
+
+        // A job keeps fewer versions than the record has releases. Then the last one whose migrations the version names stands for it.
+        if (own.Count == 0) own.AddRange(record.Releases.Where(IsNamed).Take(1));
         var outstanding = (
             from release in record.Releases.Reverse()
             where release.Data == DataChoice.None || (release.Data == DataChoice.Keep && release.Version == record.Latest!.Version)
@@ -45,6 +48,9 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
         var origin = outstanding.Find(found => found.Change.Breaking is not null).Release ?? outstanding.LastOrDefault().Release;
         var isCertain = outstanding.TrueForAll(found => found.Release.Applied.ContainsKey(found.Change.Id));
         return new NewerSchema([.. earlier.Concat(outstanding.Select(found => found.Change)).DistinctBy(change => change.Id)], isCertain, origin);
+
+        bool IsNamed(JobRelease release) =>
+            release.Version <= version.Version && release.Migrations.Count > 0 && release.Migrations.All(change => known.Contains(change.Id));
 
         // A version names neither earlier builds nor squashed migrations. An undo must not take away the data on which it has worked.
         bool IsBuiltUpon(JobRelease release, SchemaChange change) =>

@@ -267,6 +267,15 @@ public sealed class ReleaseSpecs
     }
 
     [Fact]
+    public void Earlier_builds_do_not_count_when_the_job_has_only_returns_to_a_version_left()
+    {
+        foreach (var build in "abcbdbebfbg") Deploy($"{build}", Breaking with { Id = $"migrate@{build}" });
+
+        Assert.Null(Job.FindVersion(2));
+        Assert.Equal("cdefg", string.Concat(Plan().Schema.Changes.Select(change => change.Id[^1])));
+    }
+
+    [Fact]
     public void Only_a_later_build_of_a_migrating_program_makes_the_database_newer()
     {
         foreach (var build in (string[])["a", "b", "c"]) Deploy(build, Breaking with { Id = $"migrate@{build}" });
