@@ -269,7 +269,11 @@ public sealed class ReleaseSpecs
     [Fact]
     public void Earlier_builds_do_not_count_when_the_job_has_only_returns_to_a_version_left()
     {
-        foreach (var build in "abcbdbebfbg") Deploy($"{build}", Breaking with { Id = $"migrate@{build}" });
+        foreach (var build in "abcbdbebfbg")
+        {
+            Deploy($"{build}", Breaking with { Id = $"migrate@{build}" });
+            Watch(Calm, Calm);
+        }
 
         Assert.Null(Job.FindVersion(2));
         Assert.Equal("cdefg", string.Concat(Plan().Schema.Changes.Select(change => change.Id[^1])));
