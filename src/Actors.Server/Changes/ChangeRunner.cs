@@ -17,8 +17,7 @@ internal sealed class ChangeRunner(
     /// <summary>Well beyond the deadline of the command that begins a change.</summary>
     private static readonly TimeSpan BeginTimeout = TimeSpan.FromMinutes(2);
 
-    /// <summary>By the ID of their change.</summary>
-    private readonly Dictionary<string, Task> _steps = [];
+    private readonly Dictionary<string, Task> _stepsByChange = [];
 
     /// <summary>A step that takes longer, such as one that waits for a node, goes on beside the next steps of the other changes.</summary>
     public TimeSpan Patience { get; set; } = LeaderDuties.Tick;
@@ -32,20 +31,20 @@ internal sealed class ChangeRunner(
     {
         // A server that only believes that it leads must not act on what it knew.
         var state = await region.Replica.ReadConsistentAsync(cancellationToken).ConfigureAwait(false);
-        foreach (var id in RegionRecords.NamesIn(state, StoredOrder.Prefix).Where(id => !_steps.ContainsKey(id)))
-            _steps[id] = StepAsync(state, id, cancellationToken);
-        await Task.WhenAll(_steps.Values).WaitAsync(Patience, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        foreach (var id in RegionRecords.NamesIn(state, StoredOrder.Prefix).Where(id => !_stepsByChange.ContainsKey(id)))
+            _stepsByChange[id] = StepAsync(state, id, cancellationToken);
+        await Task.WhenAll(_stepsByChange.Values).WaitAsync(Patience, time, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         // Only here, so that the next step of a change sees all that the last one has written.
-        var ended = _steps.Where(step => step.Value.IsCompleted).ToList();
-        foreach (var step in ended) _steps.Remove(step.Key);
+        var ended = _stepsByChange.Where(step => step.Value.IsCompleted).ToList();
+        foreach (var step in ended) _stepsByChange.Remove(step.Key);
         await Task.WhenAll(ended.Select(step => step.Value)).ConfigureAwait(false);
     }
 
     public async Task ResignAsync()
     {
-        await Task.WhenAll(_steps.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        _steps.Clear();
+        await Task.WhenAll(_stepsByChange.Values).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _stepsByChange.Clear();
     }
 
     private async Task StepAsync(RegionState state, string id, CancellationToken cancellationToken)
