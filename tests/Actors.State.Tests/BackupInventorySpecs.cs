@@ -51,5 +51,24 @@ public sealed class BackupInventorySpecs
         Assert.Equal(1, BackupInventory.Compare(volume, volume, ["aaaa0000", "dddd0000", "eeee0000"]).Data!.UnlistedBackups);
     }
 
+    [Fact]
+    public void A_backup_builds_only_on_a_last_one_that_exists_and_is_not_suspect()
+    {
+        Assert.Equal("bbbb", BackupInventory.FindParent(Volume, ["aaaa0000", "bbbb0000"])?.Id);
+        Assert.Null(BackupInventory.FindParent(Volume, ["aaaa0000"]));
+        Assert.Null(BackupInventory.FindParent(FailVerification(), ["aaaa0000", "bbbb0000"]));
+    }
+
+    [Fact]
+    public void A_missing_backup_does_not_hide_a_damaged_one()
+    {
+        var volume = BackupInventory.Compare(FailVerification(), Volume, ["bbbb0000"]);
+
+        Assert.Matches("^The target lacks 1 of 2 .* The last verification failed. A pack is gone$", BackupRules.Problem(volume, hasTarget: true, Now));
+    }
+
+    private static HostVolume FailVerification() =>
+        Volume.With(VolumeOperations.New(Guid.Empty, VolumeOperationKind.Verify, [Volume], Now)).End("A pack is gone", Now);
+
     private static VolumeBackup Backup(string id, int hours) => new(id, Now.AddHours(hours), 1, default, IsDump: false);
 }

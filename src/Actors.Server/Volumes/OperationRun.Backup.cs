@@ -49,7 +49,7 @@ internal sealed partial class OperationRun
         var made = new Dictionary<string, VolumeBackup>();
         try
         {
-            var parents = _volumes.Zip(earlier, (volume, stored) => volume.LastBackup() is { } last && BackupInventory.Has(stored, last.Id) ? last.Id : "");
+            var parents = _volumes.Zip(earlier, (volume, stored) => BackupInventory.FindParent(volume, stored)?.Id ?? "");
             var work = WorkWithRepositories() with { LastBackups = [.. parents] };
             var answer = await _region.AskAsync(Worker, VolumeMethods.Backup, work, cancellationToken).ConfigureAwait(false);
             return made = _volumes.Select(volume => volume.Id).Zip(JsonSerializer.Deserialize(answer, StreamJson.Default.VolumeBackupArray)!).ToDictionary();
@@ -96,7 +96,11 @@ internal sealed partial class OperationRun
     private async Task<Restic> OpenAsync(HostVolume volume)
     {
         var mustExist = volume.Data!.Backups.Count > 0 || await services.Audit.LacksRegionAsync(cancellationToken).ConfigureAwait(false);
-        return await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
+        var restic = await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
+
+        // Restic never uploads a chunk that its index lists, even if the target has lost the file with that chunk.
+        if (volume.HasSuspectBackups() && MayDelete(_region.State, volume)) await restic.RunAsync(["rebuild-index"], cancellationToken).ConfigureAwait(false);
+        return restic;
     }
 
     private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete && _region.Supports(VolumeCopy.Feature)

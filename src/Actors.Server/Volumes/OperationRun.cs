@@ -153,7 +153,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         }
 
         var work = WorkWithRepositories() with { MayOnlyRead = Operation.Kind == VolumeOperationKind.Verify && _region.Supports(RestorePoint.Feature) };
-        var answer = await _region.AskAsync(Worker, VolumeMethods.Restore, work, cancellationToken).ConfigureAwait(false);
+        var answer = await DownloadAsync(work).ConfigureAwait(false);
         if (work.MayOnlyRead && answer.Length > 0)
         {
             foreach (var (_, source, files) in replays) await services.Archiver.CheckAsync(source, files, cancellationToken).ConfigureAwait(false);
@@ -163,6 +163,18 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
 
         foreach (var (volume, source, files) in replays.Where(replay => replay.Files.Count > 0))
             await services.Archiver.ReplayAsync(Worker, volume, source, files, cancellationToken).ConfigureAwait(false);
+    }
+
+    private async Task<byte[]> DownloadAsync(VolumeWork work)
+    {
+        try
+        {
+            return await _region.AskAsync(Worker, VolumeMethods.Restore, work, cancellationToken).ConfigureAwait(false);
+        }
+        catch (ClientCallException e) when (Operation.Kind == VolumeOperationKind.Verify)
+        {
+            throw new VolumeException($"{e.Message.TrimEnd('.')}. {BackupRules.WhenDamaged(_volumes[0])}", e);
+        }
     }
 
     private async Task WaitWhileHeldAsync()

@@ -34,8 +34,8 @@ internal sealed class RestorePointWriter(
     private async Task CreateAsync(HostVolume volume, VolumeBackup backup, string changeId, CancellationToken cancellationToken)
     {
         var at = time.GetUtcNow();
-        var answer = await region.AskAsync(NodeId.Parse(volume.NodeId), VolumeMethods.CloseSegment, new VolumeWork([volume]), cancellationToken)
-            .ConfigureAwait(false);
+        var work = new VolumeWork([volume]) { BackedUpAt = backup.At };
+        var answer = await region.AskAsync(NodeId.Parse(volume.NodeId), VolumeMethods.CloseSegment, work, cancellationToken).ConfigureAwait(false);
         var closed = JsonSerializer.Deserialize(answer, StreamJson.Default.WalReport)!;
         var point = new RestorePoint(changeId, closed.Line, closed.Number, at);
         await CollectAsync(volume, point, cancellationToken).ConfigureAwait(false);

@@ -14,15 +14,9 @@ public static class VolumeCalls
 
     public static Task<IClientCall> OpenAsync(this IRegion region, NodeId node, string method, VolumeWork work, CancellationToken cancellationToken)
     {
-        var brief = work with { Volumes = [.. work.Volumes.Select(volume => volume with { Data = Shorten(volume) })] };
+        // A node needs neither the owners nor the list of backups.
+        var brief = work with { Volumes = [.. work.Volumes.Select(volume => volume with { Data = new VolumeData { Operation = volume.Data?.Operation } })] };
         return region.CallClientAsync(node, method, JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeWork), cancellationToken);
-
-        // A node needs neither the owners nor the list of backups. For a restore point, it compares its files with the time of the last one.
-        VolumeData Shorten(HostVolume volume) => new()
-        {
-            Operation = volume.Data?.Operation,
-            Backups = method == VolumeMethods.CloseSegment && volume.LastBackup() is { } last ? [last] : [],
-        };
     }
 
     public static async Task<byte[]> AskAsync(this IRegion region, NodeId node, string method, VolumeWork work, CancellationToken cancellationToken)

@@ -21,6 +21,10 @@ public static class BackupInventory
 
     public static bool Has(IEnumerable<string> snapshots, string id) => snapshots.Any(name => name.StartsWith(id, StringComparison.Ordinal));
 
+    /// <summary>The backup from which the next one may take unchanged files; null: it must read all.</summary>
+    public static VolumeBackup? FindParent(HostVolume volume, IEnumerable<string> snapshots) =>
+        !volume.HasSuspectBackups() && volume.LastBackup() is { } last && Has(snapshots, last.Id) ? last : null;
+
     /// <summary>The snapshots that are none of the backups.</summary>
     public static IEnumerable<string> Except(IEnumerable<string> snapshots, IEnumerable<string> ids) =>
         snapshots.Where(name => !ids.Any(id => name.StartsWith(id, StringComparison.Ordinal)));

@@ -49,6 +49,14 @@ public static class BackupRules
     /// <summary>The newest backup that the target has.</summary>
     public static VolumeBackup? LastBackup(this HostVolume volume) => volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing);
 
+    /// <summary>Whether the last verification has failed. Until one succeeds, nothing may rely on the data of earlier backups.</summary>
+    public static bool HasSuspectBackups(this HostVolume volume) => volume.Last(VolumeOperationKind.Verify)?.Problem is not null;
+
+    /// <summary>What to do about a backup that restic cannot read.</summary>
+    public static string WhenDamaged(HostVolume volume) =>
+        $"If the target has lost data, \"pbm volume backup {VolumeTexts.Argument(volume)}\" uploads it again. "
+        + $"If that backup is damaged too, move the folder volumes/{volume.Id} out of the target, and run: pbm operator reset-backups";
+
     /// <summary>The interval and retention that apply, with their defaults.</summary>
     public static string DescribeSchedule(HostVolume volume) => $"Every {GoDuration.Format(volume.Backup?.Interval ?? Day)}, "
         + $"keeping {volume.Backup?.KeepDaily ?? DaysKept} daily and {volume.Backup?.KeepWeekly ?? WeeksKept} weekly backups";
@@ -94,11 +102,12 @@ public static class BackupRules
     /// <summary>Why the data of a volume might not survive its node; null: nothing is wrong, or it needs no backups.</summary>
     public static string? Problem(HostVolume volume, bool hasTarget, DateTimeOffset now)
     {
-        if (hasTarget && BackupInventory.Problem(volume) is { } missing) return missing;
+        var damage = volume.Last(VolumeOperationKind.Verify)?.Problem is { } found ? $"The last verification failed. {found}" : null;
+        if (hasTarget && BackupInventory.Problem(volume) is { } missing) return damage is null ? missing : $"{missing}. {damage}";
         if (!volume.WantsBackups()) return null;
         if (!hasTarget) return "No backups are made. Set server.backups.target in the configuration of the servers";
         if (volume.Last(VolumeOperationKind.Backup)?.Problem is { } failure) return $"The last backup failed. {failure}";
-        if (volume.Last(VolumeOperationKind.Verify)?.Problem is { } damage) return $"The last verification failed. {damage}";
+        if (damage is not null) return damage;
         if (ArchiveRules.Problem(volume, now) is { } behind) return behind;
         return now > DueAt(volume, now) + Grace ? $"A backup is overdue. {VolumeTexts.LastBackup(volume, now)}" : null;
     }

@@ -14,7 +14,7 @@ public static class RestorePoints
         if (volume.LastBackup() is not { Wal: { } start } last || volume.LacksBase()) return null;
         var data = volume.Data!;
         if (data.Operation?.Kind.OnlyReads() == false) return null;
-        if (data.Archive?.Problem is not null || volume.Last(VolumeOperationKind.Verify)?.Problem is not null) return null;
+        if (data.Archive?.Problem is not null || volume.HasSuspectBackups()) return null;
 
         // The log has no settings. After a takeover, the backup may have changes that never reached the standby.
         return last.At < data.Setup?.ChangedAt || !WalSegment.IsOfGeneration(start.Line, volume.Generation) ? null : last;

@@ -37,6 +37,9 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     public Task A_backup_succeeds_after_the_target_has_lost_the_last_one() => RunAsync("lost_backup");
 
     [Fact]
+    public Task A_backup_after_a_failed_verification_uploads_what_the_target_has_lost() => RunAsync("lost_data");
+
+    [Fact]
     public Task A_dropped_database_returns() => RunAsync("dropped_database");
 
     [Fact]
@@ -81,6 +84,7 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
             ["PBM"] = string.Join('\n', PbmProcess.CommandLineOf(["up"])[..^1]),
             ["ENGINES"] = string.Join(' ', machines.Select(region.Socket)),
             ["AGENTS"] = string.Join(' ', machines.Select(region.Data)),
+            ["TARGETS"] = string.Join(' ', machines.Select(region.BackupTarget)),
             ["MAJOR"] = ReleaseRegion.PostgresVersion,
             ["LATER"] = ReleaseRegion.LaterVersion,
         };
