@@ -30,7 +30,7 @@ public sealed partial class Restic(string repository, string password)
         new($"rest:{agent.Scheme}://{credentials}@{agent.Authority}{path}", password) { IsOfOwnAgent = true };
 
     /// <param name="version">Such as 0.12.1.</param>
-    public static bool IsTooOld(string version) => Version.TryParse(version.Split('-', '+')[0], out var number) && number < new Version(0, 14);
+    public static bool IsTooOld(string version) => IsBefore(version, new Version(0, 14));
 
     /// <returns>Null: it is not installed.</returns>
     public static async Task<string?> FindVersionAsync(CancellationToken cancellationToken)
@@ -76,6 +76,13 @@ public sealed partial class Restic(string repository, string password)
     {
         await RunAsync(["cat", "--no-lock", "--", "snapshot", snapshot], cancellationToken).ConfigureAwait(false);
         await RunAsync(["check", "--no-lock", "--read-data"], cancellationToken).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes the chunks of lost files from the index. Restic never uploads a chunk that its index lists.</summary>
+    public async Task RepairIndexAsync(CancellationToken cancellationToken)
+    {
+        var hasOldName = IsBefore(await FindVersionAsync(cancellationToken).ConfigureAwait(false), new Version(0, 16));
+        await RunAsync(hasOldName ? ["rebuild-index"] : ["repair", "index"], cancellationToken).ConfigureAwait(false);
     }
 
     /// <summary>The option that leaves out exactly one absolute path, or all paths that end with a relative one.</summary>
@@ -140,6 +147,8 @@ public sealed partial class Restic(string repository, string password)
         if (IsOfOwnAgent) environment["NO_PROXY"] = "*";
         return restic.Start();
     }
+
+    private static bool IsBefore(string? version, Version other) => Version.TryParse(version?.Split('-', '+')[0], out var number) && number < other;
 
     private static async Task<Queue<string>> ReadLastLinesAsync(StreamReader reader)
     {

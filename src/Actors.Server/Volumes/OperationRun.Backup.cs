@@ -97,9 +97,7 @@ internal sealed partial class OperationRun
     {
         var mustExist = volume.Data!.Backups.Count > 0 || await services.Audit.LacksRegionAsync(cancellationToken).ConfigureAwait(false);
         var restic = await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
-
-        // Restic never uploads a chunk that its index lists, even if the target has lost the file with that chunk.
-        if (volume.HasSuspectBackups() && MayDelete(_region.State, volume)) await restic.RunAsync(["rebuild-index"], cancellationToken).ConfigureAwait(false);
+        if (volume.HasSuspectBackups() && MayDelete(_region.State, volume)) await restic.RepairIndexAsync(cancellationToken).ConfigureAwait(false);
         return restic;
     }
 
