@@ -11,12 +11,12 @@ namespace Actors.Long.Tests.Databases;
 [Collection(Collections.Databases)]
 public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log) : StandbyCase(dotnet, log)
 {
-    private const int FewestSteps = 4;
+    private const int FewestSteps = 5;
     private const double FaultShare = 0.5;
     private const string FirstName = "db";
 
-    /// <summary>Every run begins with so many of <see cref="Steps"/>, because no other test takes them with a real database.</summary>
-    private const int OpeningSteps = 2;
+    /// <summary>Every run begins with so many of <see cref="Steps"/>, because a draw of half an hour can miss any step.</summary>
+    private const int OpeningSteps = 3;
 
     private Random _random = null!;
     private JsonNode _volume = null!;
@@ -29,6 +29,7 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
     [
         ("rename", false, RenameAsync),
         ("deploy with the last release", false, DeployWithLastReleaseAsync),
+        ("migrate and undo", false, MigrateAndUndoAsync),
         ("rest", true, () => Task.Delay(TimeSpan.FromSeconds(5))),
         ("backup", true, BackUpAsync),
         ("move", true, () => TryAsync($"volume move -node node-{ContainerRegion.Others(MachineOf(_volume)).ElementAt(_random.Next(2))} desk--db")),
@@ -37,7 +38,6 @@ public sealed class DatabaseLedgerTests(BaseImage dotnet, ITestOutputHelper log)
         ("password", false, () => TryAsync("db password -yes")),
         ("stop", false, StopAndStartAsync),
         ("restore to a second", false, RestoreAsync),
-        ("migrate and undo", false, MigrateAndUndoAsync),
         ("upgrade or undo", false, () => _beforeUpgrade is null ? UpgradeAsync() : UndoAsync()),
     ];
 
