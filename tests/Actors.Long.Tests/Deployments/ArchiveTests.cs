@@ -87,6 +87,8 @@ public sealed class ArchiveTests(BaseImage dotnet, ReleaseRegion region, ITestOu
         }
 
         await Eventually.DespiteHttpErrors.BecomesAsync(() => app.ListAsync("/tickets"), tickets => tickets is [-1, -2, -3], "all rows are back", Patience);
+        await Eventually.DespiteHttpErrors.BecomesAsync(
+            () => Region.GetAsync($"/v1/node/{volume["NodeID"]}"), found => (string?)found["Status"] == "ready", "the node is back", Patience);
         await app.PbmAsync("stop power");
     }
 
