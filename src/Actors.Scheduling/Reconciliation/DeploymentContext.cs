@@ -205,9 +205,10 @@ internal sealed class DeploymentContext
     };
 
     /// <summary>How many canaries are missing.</summary>
-    public int CanariesToPlace(TaskGroup group, int existing, int destructive)
+    /// <param name="places">How many allocations are to take the version.</param>
+    public int CanariesToPlace(TaskGroup group, int existing, int places)
     {
-        if (IsHeld || destructive == 0 || GroupOf(group.Name) is not { DesiredCanaries: > 0, Promoted: false } state) return 0;
+        if (IsHeld || places == 0 || GroupOf(group.Name) is not { DesiredCanaries: > 0, Promoted: false } state) return 0;
         return Math.Max(state.DesiredCanaries - existing, 0);
     }
 

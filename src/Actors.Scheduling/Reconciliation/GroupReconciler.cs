@@ -20,6 +20,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     // The latest of each name that is being stopped: what takes the name starts when it has ended.
     private readonly Dictionary<int, AllocationId> _ending = [];
     private DeploymentId? _deployment;
+    private bool _waitsForOthers;
 
     // The version that works until the job's own does, and how many are kept meanwhile.
     private Job? _working;
@@ -62,16 +63,19 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var sleeping = _count > 0 && Filled(sets) + lost.Count == 0 ? deployments.SleepingVersionOf(group) : null;
 
         // An instance of the old version may start before the new one does. Canaries keep it from being stopped first.
-        var startsOld = sleeping is not null || (_working is not null && GroupOrder.NamesOf(job, group).Count > 0);
+        var hasOld = _working is not null || Leaving(sets, lost).Any(IsOutdated);
+        var startsOld = sleeping is not null || (hasOld && GroupOrder.NamesOf(job, group).Count > 0);
         var outdated = Math.Max(_destructive.Count, startsOld ? 1 : 0);
         canarying = deployments.Begin(group, allocations, outdated, _inPlace, _count - sets.Keep.Count(a => a.JobVersion == job.Version)) || canarying;
         if (canarying && sleeping is not null) Wake(sleeping);
         _deployment = deployments.IdFor(group.Name);
         var running = canaries is null ? 0 : KeepCanaries(canaries);
-        var waits = deployments.WaitsForOthers(group);
-        if (!waits && deployments.CanariesToPlace(group, running, outdated) is > 0 and var wanted) PlaceCanaries(wanted, names);
+        _waitsForOthers = deployments.WaitsForOthers(group);
 
-        PlaceMissing(sets, lost, names, isHeld: canarying || waits);
+        // The promotion needs its canaries, even if no old instance is left for them to replace.
+        if (!_waitsForOthers && deployments.CanariesToPlace(group, running, _count) is > 0 and var wanted) PlaceCanaries(wanted, names);
+
+        PlaceMissing(sets, lost, names, isHeld: canarying || _waitsForOthers);
         draft.RescheduleLater(sets.RescheduleLater);
         Finish(sets);
     }
@@ -136,6 +140,9 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var gone = sets.Lost.Concat(sets.Disconnecting.Where(_ => group.Disconnect?.Replace != false).Select(a => (Allocation: a, Reason: StopReasons.Disconnected)));
         return [.. gone.OrderBy(l => l.Allocation.NameIndex).Take(Math.Max(room, 0))];
     }
+
+    private static IEnumerable<Allocation> Leaving(AllocationSets sets, List<(Allocation Allocation, string Reason)> lost) =>
+        sets.RescheduleNow.Concat(sets.Migrate).Concat(lost.Select(gone => gone.Allocation));
 
     private int Filled(AllocationSets sets)
     {
@@ -333,10 +340,7 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
         var missing = Math.Max(_count - Filled(sets) - lost.Count, 0);
         var changing = _destructive.Count + sets.Migrate.Count + sets.RescheduleNow.Count + lost.Count + missing + vacant;
         _steps = deployments.Limit(group, _destructive.Count == 0 ? sets.Keep : sets.Keep.Where(a => !IsOutdated(a)), changing, isHeld);
-        foreach (var gone in sets.RescheduleNow.Concat(sets.Migrate).Concat(lost.Select(l => l.Allocation)))
-        {
-            if (!IsOutdated(gone)) _steps--;
-        }
+        _steps -= Leaving(sets, lost).Count(gone => !IsOutdated(gone));
 
         _current = sets.Keep.Count - _destructive.Count + sets.Waiting.Count;
         foreach (var failed in sets.RescheduleNow.OrderBy(a => a.NameIndex))
@@ -440,7 +444,10 @@ internal sealed class GroupReconciler(ReconcileInput input, Job job, TaskGroup g
     // What replaces an allocation has the job's version if that may take one more place now, or else the one that works; null: the job's.
     private ulong? VersionFor(Allocation gone)
     {
-        if (_working is null || !IsOutdated(gone)) return null;
+        if (!IsOutdated(gone)) return null;
+
+        // The start order holds for the job's version even where no other has worked.
+        if (_working is null) return _waitsForOthers ? input.FindVersion(gone.JobVersion)?.Version : null;
         if (_steps > 0)
         {
             _steps--;

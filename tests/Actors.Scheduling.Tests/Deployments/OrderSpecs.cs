@@ -86,6 +86,44 @@ public class OrderSpecs
         Assert.Equal(3, Live(job, "web").Count);
     }
 
+    [Theory]
+    [InlineData(0, 1)]
+    [InlineData(0, 2)]
+    [InlineData(1, 1)]
+    [InlineData(1, 2)]
+    public void Replacing_instances_that_never_were_healthy_does_not_start_the_new_version_early(int canaries, int replaced)
+    {
+        var job = _region.Register(JobOf(Group("web")));
+        _region.Settle(clients: false);
+        job = _region.Register(JobOf(Group("web", after: "db", version: "2", canaries), Group("db")));
+        _region.Settle(clients: false);
+
+        _region.Migrate([.. Live(job, "web").Take(replaced)]);
+        _region.Settle(clients: false);
+        Assert.Equal([0ul, 0ul], Live(job, "web").Select(allocation => allocation.JobVersion));
+
+        _region.Settle();
+        Assert.Equal([job.Version, job.Version], Live(job, "web").Select(allocation => allocation.JobVersion));
+        Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
+    }
+
+    [Fact]
+    public void Canaries_start_although_the_old_instances_ended_while_they_waited()
+    {
+        _region.Register(JobOf(Group("web")));
+        _region.Settle();
+        var job = _region.Register(JobOf(Group("web", after: "db", version: "2", canaries: 1), Group("db")));
+        _region.Settle(clients: false);
+
+        _region.Scale(job, 0);
+        _region.Settle(clients: false);
+        _region.Scale(job, 2);
+        _region.Settle();
+
+        Assert.Equal([0, 1], Live(job, "web").Select(allocation => allocation.NameIndex));
+        Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
+    }
+
     [Fact]
     public void A_job_is_pending_without_a_deadline_until_the_service_of_another_job_is_ready()
     {

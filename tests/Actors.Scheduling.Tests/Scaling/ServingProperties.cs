@@ -28,6 +28,9 @@ public class ServingProperties
     [Fact]
     public void A_healthy_canary_of_a_failed_deployment_stays_while_nothing_else_serves() => PlayHistories(seed: "b1kqWy-Q7aY1", count: 1);
 
+    [Fact]
+    public void An_update_replaces_instances_that_were_sick_through_a_failed_deployment() => PlayHistories(seed: "64mTagWPSZr5", count: 1);
+
     private static void PlayHistories(string? seed, int count) =>
         Gen.Select(ScenarioGen, Gen.Select(Gen.Enum<Happening>(), Gen.Int[0, 500]).Array[1, 25]).Sample(
             (scenario, steps) =>
