@@ -30,7 +30,7 @@ public static class FileNames
 
     public static byte[] Encode(string name)
     {
-        if (!name.AsSpan().ContainsAnyInRange('\uDC80', '\uDCFF')) return Encoding.UTF8.GetBytes(name);
+        if (!MayHaveEscapes(name)) return Encoding.UTF8.GetBytes(name);
         var bytes = new List<byte>();
         for (var rest = name.AsSpan(); !rest.IsEmpty;)
         {
@@ -51,6 +51,8 @@ public static class FileNames
         if (IsUtf8(name) && !name.Any(char.IsControl)) return name;
         return string.Concat(Encode(name).Select(code => code is >= 0x20 and < 0x7F ? $"{(char)code}" : $"\\{Convert.ToString(code, 8).PadLeft(3, '0')}"));
     }
+
+    internal static bool MayHaveEscapes(string name) => name.AsSpan().ContainsAnyInRange('\uDC80', '\uDCFF');
 }
 
 [CustomMarshaller(typeof(string), MarshalMode.ManagedToUnmanagedIn, typeof(FileNameMarshaller))]
@@ -58,12 +60,13 @@ internal static class FileNameMarshaller
 {
     public static nint ConvertToUnmanaged(string name)
     {
+        if (!FileNames.MayHaveEscapes(name)) return Marshal.StringToCoTaskMemUTF8(name);
         var bytes = FileNames.Encode(name);
-        var memory = Marshal.AllocHGlobal(bytes.Length + 1);
+        var memory = Marshal.AllocCoTaskMem(bytes.Length + 1);
         Marshal.Copy(bytes, 0, memory, bytes.Length);
         Marshal.WriteByte(memory, bytes.Length, 0);
         return memory;
     }
 
-    public static void Free(nint memory) => Marshal.FreeHGlobal(memory);
+    public static void Free(nint memory) => Marshal.FreeCoTaskMem(memory);
 }

@@ -1,3 +1,5 @@
+using System.Buffers;
+using System.Collections.ObjectModel;
 using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
@@ -42,28 +44,34 @@ public static partial class Inodes
     public static Inode? Read(string path)
     {
         // struct statx has the same layout on all architectures.
-        var data = new byte[256];
+        Span<byte> data = stackalloc byte[256];
         if (Stat(WorkingDirectory, path, DontFollow, BasicStats, data) != 0)
             return Marshal.GetLastPInvokeError() == NotFound ? null : throw Failure("read", path);
-        return new Inode(Long(32), BitConverter.ToUInt16(data, 28), Int(20), Int(24), Long(40), Time(112), Time(96)) { Links = Int(16), Device = Long(136) };
+        var mode = BitConverter.ToUInt16(data[28..]);
+        return new Inode(Long(data[32..]), mode, Int(data[20..]), Int(data[24..]), Long(data[40..]), Time(data[112..]), Time(data[96..]))
+        {
+            Links = Int(data[16..]),
+            Device = Long(data[136..]),
+        };
 
-        int Int(int offset) => BitConverter.ToInt32(data, offset);
-        long Long(int offset) => BitConverter.ToInt64(data, offset);
-        long Time(int offset) => (Long(offset) * Second) + Int(offset + 8);
+        static int Int(ReadOnlySpan<byte> field) => BitConverter.ToInt32(field);
+        static long Long(ReadOnlySpan<byte> field) => BitConverter.ToInt64(field);
+        static long Time(ReadOnlySpan<byte> field) => (Long(field) * Second) + Int(field[8..]);
     }
 
     /// <summary>The extended attributes of a file, which include its access lists and capabilities. Labels of SELinux belong to the machine.</summary>
     public static IReadOnlyDictionary<string, byte[]> ReadAttributes(string path)
     {
+        if (ListAttributes(path, null, 0) <= 0) return ReadOnlyDictionary<string, byte[]>.Empty;
         var found = new Dictionary<string, byte[]>();
-        if (ListAttributes(path, null, 0) <= 0) return found;
-        var buffer = new byte[1 << 16];
+        var buffer = ArrayPool<byte>.Shared.Rent(1 << 16);
         var names = FileNames.Decode(buffer.AsSpan(0, (int)Math.Max(ListAttributes(path, buffer, buffer.Length), 0)));
         foreach (var name in names.Split('\0').Where(name => name is not ("" or "security.selinux")))
         {
             if (GetAttribute(path, name, buffer, buffer.Length) is >= 0 and var length) found[name] = buffer[..(int)length];
         }
 
+        ArrayPool<byte>.Shared.Return(buffer);
         return found;
     }
 
@@ -71,9 +79,9 @@ public static partial class Inodes
     public static void Apply(string path, Inode like, IReadOnlyDictionary<string, byte[]> attributes)
     {
         if (ChangeOwner(path, like.Owner, like.Group) != 0) throw Failure("set the owner of", path);
-        foreach (var name in ReadAttributes(path).Keys.Except(attributes.Keys))
+        foreach (var name in ReadAttributes(path).Keys)
         {
-            if (RemoveAttribute(path, name) != 0) throw Failure($"remove the attribute {name} of", path);
+            if (!attributes.ContainsKey(name) && RemoveAttribute(path, name) != 0) throw Failure($"remove the attribute {name} of", path);
         }
 
         foreach (var (name, value) in attributes)
@@ -153,7 +161,7 @@ public static partial class Inodes
     private static partial long Seek(SafeFileHandle file, long offset, int whence);
 
     [LibraryImport("libc", EntryPoint = "statx", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
-    private static partial int Stat(int directory, string path, int flags, uint mask, [Out] byte[] result);
+    private static partial int Stat(int directory, string path, int flags, uint mask, Span<byte> result);
 
     [LibraryImport("libc", EntryPoint = "lchown", SetLastError = true, StringMarshallingCustomType = typeof(FileNameMarshaller))]
     private static partial int ChangeOwner(string path, int user, int group);

@@ -134,13 +134,14 @@ internal sealed class HollowCopy(TreeCopy copy, string folder, SnapshotIndex par
             file with { Inode = file.Inode with { Size = read.Size, Modified = read.Modified }, IsSettled = false, Holes = 0 };
     }
 
-    private void Create(IEnumerable<Placeholder> placeholders, CancellationToken cancellationToken)
+    private void Create(Placeholder[] placeholders, CancellationToken cancellationToken)
     {
         using var writer = new TreeWriter(Content);
+        foreach (var directory in placeholders.Select(placeholder => placeholder.File).GroupBy(file => Path.GetDirectoryName(file.Path)))
+            writer.CreateWithoutBlocks([.. directory], cancellationToken);
         foreach (var (file, others) in placeholders)
         {
             cancellationToken.ThrowIfCancellationRequested();
-            writer.CreateWithoutBlocks(file.Path, file.Inode, file.Attributes);
             foreach (var name in others) writer.Link(name, file.Path);
         }
     }

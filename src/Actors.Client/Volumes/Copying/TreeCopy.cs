@@ -157,15 +157,15 @@ internal sealed class TreeCopy(string root, ITreeSink sink, TimeProvider time, C
 
     private bool TryCopy(HeldDirectory parent, string name, string path, Inode inode, CopiedEntry known)
     {
-        var source = parent.At(name);
         if (inode.Type == Inode.Directory)
         {
-            using var directory = Open(parent.Path, source);
+            using var directory = Open(parent.Path, parent.At(name));
             if (directory is not null) CopyDirectory(directory, path, known);
             return directory is not null;
         }
 
         if (known.IsSettled && known.Inode == inode) return true;
+        var source = parent.At(name);
         known.IsSettled = !_isLast && IsSettled(inode);
         known.HolesOfPlaceholder = null;
         Remember(known, inode);

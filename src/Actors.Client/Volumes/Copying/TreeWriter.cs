@@ -42,14 +42,20 @@ internal sealed class TreeWriter(string root) : ITreeSink, IDisposable
         }
     }
 
-    /// <summary>Creates and finishes a new file that is one hole, with half of the system calls.</summary>
-    public void CreateWithoutBlocks(string path, Inode inode, IReadOnlyDictionary<string, byte[]> attributes)
+    /// <summary>Creates and finishes new files that are one hole each, with few system calls.</summary>
+    /// <param name="files">They are from the listing of one directory on this machine.</param>
+    public void CreateWithoutBlocks(IReadOnlyList<FileOutline> files, CancellationToken cancellationToken)
     {
-        Count(Environment.SystemPageSize);
-        using var parent = OpenParent(path, out var place);
-        using var file = ThisMachine.Files.OpenPlain(place, FileAccess.Write);
-        RandomAccess.SetLength(file, inode.Size);
-        Inodes.Apply(place, inode, attributes);
+        using var parent = OpenParent(files[0].Path, out _);
+        foreach (var outline in files)
+        {
+            cancellationToken.ThrowIfCancellationRequested();
+            Count(Environment.SystemPageSize);
+            var place = parent.At(Path.GetFileName(outline.Path));
+            using var file = ThisMachine.Files.OpenPlain(place, FileAccess.Write);
+            RandomAccess.SetLength(file, outline.Inode.Size);
+            Inodes.Apply(place, outline.Inode, outline.Attributes);
+        }
     }
 
     public bool TryClone(SafeFileHandle source)

@@ -1,7 +1,6 @@
-using Actors.Client.Volumes.Copying;
 using Actors.Machine;
 
-namespace Actors.Client.Volumes.Backups;
+namespace Actors.Client.Volumes.Copying;
 
 /// <summary>The metadata of a file in a volume.</summary>
 /// <param name="IsSettled">See <see cref="CopiedEntry.IsSettled"/>.</param>
