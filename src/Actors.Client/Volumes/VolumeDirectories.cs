@@ -57,6 +57,9 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
     /// <summary>The file that says what the last backup has of a volume.</summary>
     public string IndexOf(HostVolume volume) => Path.Combine(Indexes, NameOf(volume.Id, volume.Generation), "index");
 
+    /// <summary>The record of <see cref="Databases.TopLevelFiles"/> for the last backup.</summary>
+    public string TopLevelFilesOf(HostVolume volume) => Path.Combine(Indexes, NameOf(volume.Id, volume.Generation), "top-level");
+
     public StandbyFiles StandbyOf(string id, long generation) => new(Path.Combine(Standbys, NameOf(id, generation)));
 
     public IEnumerable<string> FindStandbys() => Folders(Standbys).Select(path => Path.GetFileName(path));

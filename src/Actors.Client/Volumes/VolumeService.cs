@@ -47,7 +47,7 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
             VolumeMethods.Describe => DescribeAsync(volumes[0], write, cancellationToken),
             VolumeMethods.CollectWal when work.Collection is { } collection =>
                 new WalHandover(context).AnswerAsync(volumes[0], collection, write, cancellationToken),
-            VolumeMethods.CloseSegment when work.BackedUpAt is { } at => new WalHandover(context).CloseSegmentAsync(volumes[0], at, write, cancellationToken),
+            VolumeMethods.CloseSegment when work.BaseBackup is { } id => new WalHandover(context).CloseSegmentAsync(volumes[0], id, write, cancellationToken),
             VolumeMethods.Replay when work.Delivery is { } delivery =>
                 new WalReplayer(images.Of(delivery.Image), StageOf(volumes[0]), volumes[0], delivery, cancellationToken).RunAsync(input),
             VolumeMethods.DescribeSetup => DescribeSetupAsync(volumes[0], write, cancellationToken),

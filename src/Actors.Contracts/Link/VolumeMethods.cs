@@ -101,8 +101,8 @@ public sealed record VolumeWork(IReadOnlyList<HostVolume> Volumes, IReadOnlyList
     /// <summary>For <see cref="VolumeMethods.Restore"/>: a node without room may check the backup in the target, and then answers with one byte.</summary>
     public bool MayOnlyRead { get; init; }
 
-    /// <summary>For <see cref="VolumeMethods.CloseSegment"/>: the time of the backup from which the log would be applied.</summary>
-    public DateTimeOffset? BackedUpAt { get; init; }
+    /// <summary>For <see cref="VolumeMethods.CloseSegment"/>: the ID of the backup from which the log would be applied.</summary>
+    public string? BaseBackup { get; init; }
 
     /// <summary>For <see cref="VolumeMethods.CollectWal"/>.</summary>
     public WalCollection? Collection { get; init; }

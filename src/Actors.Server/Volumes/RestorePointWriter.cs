@@ -34,7 +34,7 @@ internal sealed class RestorePointWriter(
     private async Task CreateAsync(HostVolume volume, VolumeBackup backup, string changeId, CancellationToken cancellationToken)
     {
         var at = time.GetUtcNow();
-        var work = new VolumeWork([volume]) { BackedUpAt = backup.At };
+        var work = new VolumeWork([volume]) { BaseBackup = backup.Id };
         var answer = await region.AskAsync(NodeId.Parse(volume.NodeId), VolumeMethods.CloseSegment, work, cancellationToken).ConfigureAwait(false);
         var closed = JsonSerializer.Deserialize(answer, StreamJson.Default.WalReport)!;
         var point = new RestorePoint(changeId, closed.Line, closed.Number, at);

@@ -11,6 +11,7 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
 {
     private BaseBackup? _database;
     private HollowCopy? _hollow;
+    private TopLevelFiles? _topLevel;
 
     /// <summary>By how much a draft has delayed the moment that the backup shows.</summary>
     public TimeSpan Delay { get; private set; }
@@ -42,6 +43,7 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
 
     public override async Task CopyWhileRunningAsync()
     {
+        if (IsArchived) _topLevel = await BlockingWork.RunAsync(() => TopLevelFiles.Read(Copy.Root)).ConfigureAwait(false);
         await base.CopyWhileRunningAsync().ConfigureAwait(false);
         if (_database is null) return;
         await _database.StopAsync().ConfigureAwait(false);
@@ -61,6 +63,7 @@ internal sealed class BackupCapture(ClientContext context, HostVolume volume, Re
     public async Task<VolumeBackup> UploadAsync(DateTimeOffset at, TimeSpan pause, DateTimeOffset thawedAt, CancellationToken cancellationToken)
     {
         var (id, bytes) = await SaveAsync(new TreeBackup(Restic, Folder, cancellationToken)).ConfigureAwait(false);
+        if (_topLevel is not null) await BlockingWork.RunAsync(() => _topLevel.Write(Directories.TopLevelFilesOf(Volume), id)).ConfigureAwait(false);
         return new VolumeBackup(id, at, bytes, pause, IsDumped) { Wal = FindBase(thawedAt) };
     }
 

@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Actors.Contracts.Databases;
-using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
 
@@ -21,9 +20,6 @@ internal sealed partial class BaseBackupFiles(string volume, string data)
         "pg_xact",
     ];
 
-    /// <summary>They are written anew when a server starts.</summary>
-    private static readonly string[] StartFiles = ["postmaster.", "current_logfiles", PostgresTasks.SetupFile];
-
     private readonly string _prefix = data == volume ? "" : $"{Path.GetRelativePath(volume, data)}/";
 
     private (long First, long Last)? _segments;
@@ -38,15 +34,6 @@ internal sealed partial class BaseBackupFiles(string volume, string data)
     /// <summary>Whether a volume has files that its log does not cover, such as the folder of an extension. It blocks.</summary>
     public bool HasOtherFiles() => DatabaseFiles.FindOtherFile(volume, data) is not null
         || DatabaseFiles.NamesIn(volume, data).Except(OwnFolders).Any(name => DatabaseFiles.NamesIn(volume, Path.Combine(data, name)).Count > 0);
-
-    /// <summary>A file beside the folders of the data directory, such as <c>pg_hba.conf</c>, that has changed since a time; or null. It blocks.</summary>
-    public string? FindChangedFile(DateTimeOffset since)
-    {
-        using var folder = HeldDirectory.Open(volume, data, out _);
-        return folder is null ? null : FileTrees.List(folder).FirstOrDefault(name =>
-            !StartFiles.Any(start => name.StartsWith(start, StringComparison.Ordinal))
-            && Inodes.Read(folder.At(name)) is { Type: not Inode.Directory } inode && inode.ChangedAt >= since);
-    }
 
     public string PathOf(string name) => _prefix + name;
 

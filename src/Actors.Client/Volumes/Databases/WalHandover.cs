@@ -36,11 +36,11 @@ internal sealed class WalHandover(ClientContext context)
     }
 
     /// <inheritdoc cref="VolumeMethods.CloseSegment"/>
-    public async Task CloseSegmentAsync(HostVolume volume, DateTimeOffset backedUpAt, AnswerWriter write, CancellationToken cancellationToken)
+    public async Task CloseSegmentAsync(HostVolume volume, string backupId, AnswerWriter write, CancellationToken cancellationToken)
     {
         var isArchived = context.Volumes.Directories.SpoolOf(volume.Id, volume.Generation).Exists;
         if (!isArchived || FindServer(volume) is not { } server) throw new StreamException(409, "No database that archives its log is running");
-        var segment = await BlockingWork.RunAsync(() => FindSegmentOfWholeVolume(volume, backedUpAt)).ConfigureAwait(false);
+        var segment = await BlockingWork.RunAsync(() => FindSegmentOfWholeVolume(volume, backupId)).ConfigureAwait(false);
 
         var result = await TaskScripts.RunAsync(server.Running, PostgresTasks.Command(FlushScript), "", FlushWithin, cancellationToken).ConfigureAwait(false);
         if (result.Problem is not null || !long.TryParse(result.Output.Trim().Split('\n')[^1], CultureInfo.InvariantCulture, out var end))
@@ -49,15 +49,14 @@ internal sealed class WalHandover(ClientContext context)
         await write(JsonSerializer.SerializeToUtf8Bytes(report, StreamJson.Default.WalReport), cancellationToken).ConfigureAwait(false);
     }
 
-    private WalSegment FindSegmentOfWholeVolume(HostVolume volume, DateTimeOffset backedUpAt)
+    private WalSegment FindSegmentOfWholeVolume(HostVolume volume, string backupId)
     {
         var root = context.Volumes.CurrentPathOf(volume);
         var files = DatabaseFiles.FindPostgres(root) is { } data ? new BaseBackupFiles(root, data) : null;
         if (files is null || files.HasOtherFiles() || DatabaseFiles.FindLastSegment(root) is not { } segment)
             throw new StreamException(409, "The log of the database does not cover all files of the volume");
-        return files.FindChangedFile(backedUpAt) is { } changed
-            ? throw new StreamException(409, $"The file {FileNames.Display(changed)} has changed since the last backup")
-            : segment;
+        var difference = TopLevelFiles.Read(root).FindDifference(context.Volumes.Directories.TopLevelFilesOf(volume), backupId);
+        return difference is null ? segment : throw new StreamException(409, difference);
     }
 
     private (WalReport Report, SpooledSegment? Oldest) Look(HostVolume volume, WalSpool spool, WalCollection collection)
