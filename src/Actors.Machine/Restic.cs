@@ -14,6 +14,7 @@ public sealed partial class Restic(string repository, string password)
     public const string HowToUpdate = "Backups need restic 0.14 or later. Run there: restic self-update";
 
     private const int KeptLines = 3;
+    private const string FailurePrefix = "The command restic";
     private const int MaxLineLength = 300;
 
     private static readonly string[] Backup = ["backup", "--json", "--host", "actors"];
@@ -31,6 +32,9 @@ public sealed partial class Restic(string repository, string password)
 
     /// <param name="version">Such as 0.12.1.</param>
     public static bool IsTooOld(string version) => IsBefore(version, new Version(0, 14));
+
+    /// <summary>Whether a message, which may come from another machine, says that restic has run and failed.</summary>
+    public static bool IsFailure(string message) => message.Contains(FailurePrefix, StringComparison.Ordinal);
 
     /// <returns>Null: it is not installed.</returns>
     public static async Task<string?> FindVersionAsync(CancellationToken cancellationToken)
@@ -77,6 +81,9 @@ public sealed partial class Restic(string repository, string password)
         await RunAsync(["cat", "--no-lock", "--", "snapshot", snapshot], cancellationToken).ConfigureAwait(false);
         await RunAsync(["check", "--no-lock", "--read-data"], cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Checks that the target has the files which the snapshots need, without reading their data.</summary>
+    public Task CheckStructureAsync(CancellationToken cancellationToken) => RunAsync(["check", "--no-lock"], cancellationToken);
 
     /// <summary>Removes the chunks of lost files from the index. Restic never uploads a chunk that its index lists.</summary>
     public async Task RepairIndexAsync(CancellationToken cancellationToken)
@@ -129,7 +136,7 @@ public sealed partial class Restic(string repository, string password)
 
         var said = (await errors.ConfigureAwait(false)).Select(line => line.Replace(repository, "the repository", StringComparison.Ordinal));
         var reason = string.Join("; ", said.Select(line => line[..Math.Min(line.Length, MaxLineLength)]));
-        throw new IOException($"The command restic {arguments[0]} ended with code {process.ExitCode}{(reason.Length > 0 ? ": " : "")}{reason}");
+        throw new IOException($"{FailurePrefix} {arguments[0]} ended with code {process.ExitCode}{(reason.Length > 0 ? ": " : "")}{reason}");
     }
 
     private Process Start(IReadOnlyList<string> arguments, string directory)

@@ -67,6 +67,19 @@ public sealed class BackupInventorySpecs
         Assert.Matches("^The target lacks 1 of 2 .* The last verification failed. A pack is gone$", BackupRules.Problem(volume, hasTarget: true, Now));
     }
 
+    [Fact]
+    public void An_unreadable_backup_is_a_problem_until_the_newest_one_was_read()
+    {
+        var volume = BackupInventory.AfterReading(Volume, "bbbb", hasSucceeded: false);
+
+        volume = BackupInventory.AfterReading(volume, "aaaa", hasSucceeded: true);
+
+        Assert.StartsWith("Backup bbbb could not be read", BackupRules.Problem(volume, hasTarget: true, Now));
+        Assert.Null(BackupInventory.FindParent(volume, ["aaaa0000", "bbbb0000"]));
+        Assert.Equal(Volume, BackupInventory.AfterReading(volume, "bbbb", hasSucceeded: true));
+        Assert.False(BackupInventory.WithoutMissing(BackupInventory.Compare(volume, volume, [])).HasSuspectBackups());
+    }
+
     private static HostVolume FailVerification() =>
         Volume.With(VolumeOperations.New(Guid.Empty, VolumeOperationKind.Verify, [Volume], Now)).End("A pack is gone", Now);
 

@@ -37,6 +37,10 @@ public sealed record VolumeData
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int UnlistedBackups { get; init; }
 
+    /// <summary>The ID of a backup that a node could not read, until the newest one was read or the target was repaired; or null.</summary>
+    [Feature(RestorePoint.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? UnreadableBackup { get; init; }
+
     /// <summary>A later generation that another node has shown. Nothing runs on the volume until a person chooses one of the two; 0: none.</summary>
     [Feature(VolumeCopy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long LaterGeneration { get; init; }

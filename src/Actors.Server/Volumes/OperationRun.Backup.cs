@@ -20,10 +20,27 @@ internal sealed partial class OperationRun
         var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
 
+        string? damage = null;
+        var repaired = new HashSet<string>();
+        foreach (var (volume, restic) in before.Zip(opened))
+        {
+            if (!volume.HasSuspectBackups()) continue;
+            if (await RepairAsync(volume, restic).ConfigureAwait(false) is { } problem) damage = problem;
+            else repaired.Add(volume.Id);
+        }
+
+        // A backup with gaps still saves the new files, but no release may rely on it.
+        if (damage is not null && Operation.ChangeId is not null) throw new VolumeException(damage);
+
         await WaitForSleepersAsync().ConfigureAwait(false);
         _volumes = [.. _volumes.Select(volume => BackupRules.AsCaptured(_region.State, volume))];
         var made = await CaptureAsync(opened).ConfigureAwait(false);
-        await ChangeAsync((state, volume, _) => BackupInventory.Add(volume, made[volume.Id], MayDelete(state, volume))).ConfigureAwait(false);
+        await ChangeAsync((state, volume, _) =>
+        {
+            var listed = BackupInventory.Add(volume, made[volume.Id], mayExpire: damage is null && MayDelete(state, volume));
+            return repaired.Contains(volume.Id) ? BackupInventory.WithoutUnreadable(listed) : listed;
+        }).ConfigureAwait(false);
+        if (damage is not null) throw new VolumeException($"It is stored, but may lack data. {damage}");
 
         var pruned = new HashSet<string>();
         foreach (var (volume, restic) in _volumes.Zip(opened))
@@ -96,9 +113,7 @@ internal sealed partial class OperationRun
     private async Task<Restic> OpenAsync(HostVolume volume)
     {
         var mustExist = volume.Data!.Backups.Count > 0 || await services.Audit.LacksRegionAsync(cancellationToken).ConfigureAwait(false);
-        var restic = await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
-        if (volume.HasSuspectBackups() && MayDelete(_region.State, volume)) await restic.RepairIndexAsync(cancellationToken).ConfigureAwait(false);
-        return restic;
+        return await services.Repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), term, mustExist, cancellationToken).ConfigureAwait(false);
     }
 
     private bool MayDelete(RegionState state, HostVolume volume) => services.Repositories.Store.IsComplete && _region.Supports(VolumeCopy.Feature)

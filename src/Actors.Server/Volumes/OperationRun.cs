@@ -165,18 +165,6 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
             await services.Archiver.ReplayAsync(Worker, volume, source, files, cancellationToken).ConfigureAwait(false);
     }
 
-    private async Task<byte[]> DownloadAsync(VolumeWork work)
-    {
-        try
-        {
-            return await _region.AskAsync(Worker, VolumeMethods.Restore, work, cancellationToken).ConfigureAwait(false);
-        }
-        catch (ClientCallException e) when (Operation.Kind == VolumeOperationKind.Verify)
-        {
-            throw new VolumeException($"{e.Message.TrimEnd('.')}. {BackupRules.WhenDamaged(_volumes[0])}", e);
-        }
-    }
-
     private async Task WaitWhileHeldAsync()
     {
         await ChangeAsync((_, volume, operation) => volume.With(operation with { IsStaged = true })).ConfigureAwait(false);

@@ -42,6 +42,15 @@ public static class BackupInventory
         return volume with { Data = data with { Backups = kept, Expired = expired.Count > 0 ? [.. expired] : null } };
     }
 
+    /// <summary>Records an attempt to read a backup, for whatever purpose. An older one says nothing about the data that new ones build on.</summary>
+    public static HostVolume AfterReading(HostVolume volume, string backupId, bool hasSucceeded)
+    {
+        if (!hasSucceeded) return volume with { Data = volume.Data! with { UnreadableBackup = backupId } };
+        return backupId == volume.LastBackup()?.Id ? WithoutUnreadable(volume) : volume;
+    }
+
+    public static HostVolume WithoutUnreadable(HostVolume volume) => volume with { Data = volume.Data! with { UnreadableBackup = null } };
+
     public static HostVolume WithoutExpired(HostVolume volume) => volume with { Data = volume.Data! with { Expired = null } };
 
     /// <summary>Forgets the missing backups. If none is left, the next one is due at once, whatever failed before.</summary>
@@ -49,8 +58,8 @@ public static class BackupInventory
     {
         if (volume.Data is not { } data) return volume;
         var failed = data.Ended.Where(ended => ended is { Kind: VolumeOperationKind.Backup or VolumeOperationKind.Verify, Problem: not null });
-        var ended = volume.LastBackup() is null ? [.. data.Ended.Except(failed)] : data.Ended;
-        return volume with { Data = data with { Backups = [.. data.Backups.Where(backup => !backup.IsMissing)], Ended = ended } };
+        if (volume.LastBackup() is null) data = data with { Ended = [.. data.Ended.Except(failed)], UnreadableBackup = null };
+        return volume with { Data = data with { Backups = [.. data.Backups.Where(backup => !backup.IsMissing)] } };
     }
 
     public static int CountMissing(HostVolume volume) => volume.Data?.Backups.Count(backup => backup.IsMissing) ?? 0;

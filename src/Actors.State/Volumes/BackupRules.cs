@@ -49,8 +49,9 @@ public static class BackupRules
     /// <summary>The newest backup that the target has.</summary>
     public static VolumeBackup? LastBackup(this HostVolume volume) => volume.Data?.Backups.FirstOrDefault(backup => !backup.IsMissing);
 
-    /// <summary>Whether the last verification has failed. Until one succeeds, nothing may rely on the data of earlier backups.</summary>
-    public static bool HasSuspectBackups(this HostVolume volume) => volume.Last(VolumeOperationKind.Verify)?.Problem is not null;
+    /// <summary>Whether nothing may rely on the data of earlier backups.</summary>
+    public static bool HasSuspectBackups(this HostVolume volume) =>
+        volume.Data?.UnreadableBackup is not null || volume.Last(VolumeOperationKind.Verify)?.Problem is not null;
 
     /// <summary>What to do about a backup that restic cannot read.</summary>
     public static string WhenDamaged(HostVolume volume) =>
@@ -102,7 +103,7 @@ public static class BackupRules
     /// <summary>Why the data of a volume might not survive its node; null: nothing is wrong, or it needs no backups.</summary>
     public static string? Problem(HostVolume volume, bool hasTarget, DateTimeOffset now)
     {
-        var damage = volume.Last(VolumeOperationKind.Verify)?.Problem is { } found ? $"The last verification failed. {found}" : null;
+        var damage = DescribeDamage(volume);
         if (hasTarget && BackupInventory.Problem(volume) is { } missing) return damage is null ? missing : $"{missing}. {damage}";
         if (!volume.WantsBackups()) return null;
         if (!hasTarget) return "No backups are made. Set server.backups.target in the configuration of the servers";
@@ -110,6 +111,13 @@ public static class BackupRules
         if (damage is not null) return damage;
         if (ArchiveRules.Problem(volume, now) is { } behind) return behind;
         return now > DueAt(volume, now) + Grace ? $"A backup is overdue. {VolumeTexts.LastBackup(volume, now)}" : null;
+    }
+
+    private static string? DescribeDamage(HostVolume volume)
+    {
+        if (volume.Last(VolumeOperationKind.Verify)?.Problem is { } found) return $"The last verification failed. {found}";
+        if (volume.Data?.UnreadableBackup is not { } id) return null;
+        return $"Backup {id} could not be read. Check the newest one with: pbm volume verify {VolumeTexts.Argument(volume)}";
     }
 
     /// <summary>The first backup of a database with its archive, version and settings of today, unless it or a later one was verified.</summary>

@@ -30,14 +30,16 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     [Fact]
     public Task A_backup_that_loses_its_session_begins_again() => RunAsync("interrupted_backup");
 
-    [Fact]
-    public Task A_migration_needs_only_a_restore_point_if_the_log_covers_the_volume() => RunAsync("migrations");
+    [Theory]
+    [InlineData("false")]
+    [InlineData("true")]
+    public Task A_migration_needs_only_a_restore_point_if_the_log_covers_the_volume(string hasStandby) => RunAsync("migrations", hasStandby);
 
     [Fact]
     public Task A_backup_succeeds_after_the_target_has_lost_the_last_one() => RunAsync("lost_backup");
 
     [Fact]
-    public Task A_backup_after_a_failed_verification_uploads_what_the_target_has_lost() => RunAsync("lost_data");
+    public Task A_backup_after_a_failed_verification_or_restore_uploads_what_the_target_has_lost() => RunAsync("lost_data");
 
     [Fact]
     public Task A_dropped_database_returns() => RunAsync("dropped_database");

@@ -45,6 +45,30 @@ public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output
         await Steps.RecoverRegionAsync(saved);
     }
 
+    [Fact]
+    public async Task A_backup_fails_while_the_absence_of_a_server_prevents_the_repair_of_lost_data()
+    {
+        await Bank.OpenAsync(scale: 1);
+        await Region.PbmAsync("volume backup bank");
+        foreach (var target in Enumerable.Range(0, 3).Select(server => Region.At($"backups-n{server}")))
+            await VolumeRegion.ShellAsync($"rm $(ls -S {target}/volumes/*/data/*/* | sed -n 1p)");
+        await Region.PbmAsync("volume verify bank", exitCode: 1);
+
+        var holder = (string?)(await Bank.ReadVolumeAsync())["NodeName"];
+        var absent = holder == "n1" ? 2 : 1;
+        await Region.Agent(absent).StopAsync();
+        await VolumeRegion.DespiteRestarts.BecomesAsync(
+            () => Region.GetAsync("/v1/agent/members"),
+            found => found["Members"]!.AsArray().Count(member => (string?)member!["Status"] == "alive") == 2,
+            "the server is away",
+            VolumeRegion.Patience);
+        Assert.Contains("It is stored, but may lack data", await Region.PbmAsync("volume backup bank", exitCode: 1));
+
+        await RestartAsync(absent);
+        await Region.PbmAsync("volume backup bank");
+        await Region.PbmAsync("volume verify bank");
+    }
+
     /// <summary>The leader stands still for longer than an election takes, as on an overloaded machine.</summary>
     private async Task ChangeLeaderDuringBackupAsync()
     {
