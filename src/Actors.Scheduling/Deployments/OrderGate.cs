@@ -4,6 +4,7 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Scheduling.Reconciliation;
 using Actors.State;
+using Actors.State.Jobs;
 
 namespace Actors.Scheduling.Deployments;
 
@@ -60,12 +61,16 @@ internal sealed class OrderGate(Job job, Deployment? deployment, IEnumerable<All
             else
             {
                 var wanted = isCanary && CanariesOf(other) is > 0 and var canaries ? canaries : other.Count ?? 1;
-                var healthy = Current(other).Count(a => WorkingVersion.Works(a) || (a is { DeploymentId: null, ClientStatus: AllocationClientStatus.Running }));
+                var healthy = Current(other).Count(IsHealthy);
                 if (!isCanary && CanariesOf(other) > 0) yield return $"group {other.Name} is promoted";
                 else if (healthy < wanted) yield return $"group {other.Name} is healthy ({healthy} of {wanted} allocations are)";
             }
         }
     }
+
+    // The verdict of an earlier deployment may be months old.
+    private bool IsHealthy(Allocation allocation) => (allocation.JobVersion == job.Version || allocation.Serves())
+        && (WorkingVersion.Works(allocation) || allocation is { DeploymentId: null, ClientStatus: AllocationClientStatus.Running });
 
     private bool IsUnstarted(TaskGroup group) => GroupOrder.NamesOf(job, group).Count > 0 && !Current(group).Any();
 

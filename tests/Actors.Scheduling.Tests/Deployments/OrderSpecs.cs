@@ -73,6 +73,21 @@ public class OrderSpecs
     }
 
     [Fact]
+    public void An_unchanged_group_that_fails_its_checks_is_waited_for()
+    {
+        var job = _region.Register(JobOf(Group("web", after: "db"), Group("db")));
+        _region.Settle();
+        Offer(Live(job, "db")[0], isReady: false);
+
+        job = _region.Register(JobOf(Group("web", after: "db", version: "2"), Group("db")));
+        _region.Settle(clients: false);
+        Assert.DoesNotContain(Live(job, "web"), allocation => allocation.JobVersion == job.Version);
+
+        Offer(Live(job, "db")[0], isReady: true);
+        Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
+    }
+
+    [Fact]
     public void Replacements_and_a_higher_count_do_not_wait()
     {
         var job = _region.Register(JobOf(Group("web", after: "db"), Group("db")));
