@@ -83,7 +83,25 @@ public sealed partial class Restic(string repository, string password)
     }
 
     /// <summary>Checks that the target has the files which the snapshots need, without reading their data.</summary>
-    public Task CheckStructureAsync(CancellationToken cancellationToken) => RunAsync(["check", "--no-lock"], cancellationToken);
+    /// <returns>What restic has found, or null if nothing is missing.</returns>
+    public async Task<string?> FindDamageAsync(CancellationToken cancellationToken)
+    {
+        // Without a cache, restic asks the target for each directory of each snapshot.
+        var cache = Directory.CreateTempSubdirectory("actors-check-");
+        try
+        {
+            await WithCache(cache.FullName).RunAsync(["check", "--no-lock"], cancellationToken).ConfigureAwait(false);
+            return null;
+        }
+        catch (IOException e) when (IsFailure(e.Message))
+        {
+            return e.Message;
+        }
+        finally
+        {
+            cache.Delete(recursive: true);
+        }
+    }
 
     /// <summary>Removes the chunks of lost files from the index. Restic never uploads a chunk that its index lists.</summary>
     public async Task RepairIndexAsync(CancellationToken cancellationToken)

@@ -158,7 +158,14 @@ internal sealed class VolumeService(ClientContext context, TaskImages images, Mi
         {
             var backup = OperationOf(volume).Backup!;
             var tree = new TreeBackup(ResticOf(work, i), StageOf(volume), cancellationToken);
-            await tree.RestoreAsync(backup.Id, backup.Bytes, verifies: OperationOf(volume).Kind == VolumeOperationKind.Verify).ConfigureAwait(false);
+            try
+            {
+                await tree.RestoreAsync(backup.Id, backup.Bytes, verifies: OperationOf(volume).Kind == VolumeOperationKind.Verify).ConfigureAwait(false);
+            }
+            catch (IOException e) when (Restic.IsFailure(e.Message))
+            {
+                throw new IOException($"Cannot read backup {backup.Id} for volume {volume.Name}. {e.Message}", e);
+            }
         }
 
         if (OperationOf(work.Volumes[0]).Kind is VolumeOperationKind.Verify or VolumeOperationKind.Open) return;

@@ -20,9 +20,10 @@ internal sealed partial class OperationRun
         var options = new ParallelOptions { MaxDegreeOfParallelism = Restic.MostAtOnce, CancellationToken = cancellationToken };
         await Parallel.ForAsync(0, opened.Length, options, async (i, _) => opened[i] = await OpenAsync(before[i]).ConfigureAwait(false)).ConfigureAwait(false);
 
+        if (Operation.ChangeId is not null) await LookForDamageAsync(opened).ConfigureAwait(false);
         string? damage = null;
         var repaired = new HashSet<string>();
-        foreach (var (volume, restic) in before.Zip(opened))
+        foreach (var (volume, restic) in _volumes.Zip(opened))
         {
             if (!volume.HasSuspectBackups()) continue;
             if (await RepairAsync(volume, restic).ConfigureAwait(false) is { } problem) damage = problem;
@@ -128,7 +129,8 @@ internal sealed partial class OperationRun
         }
         catch (Exception e) when (e is IOException or HttpRequestException)
         {
-            throw new VolumeException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message}", e);
+            var advice = Restic.IsFailure(e.Message) ? $". If a kept backup is damaged, wait until it expires, or {BackupRules.HowToBeginAnew(volume)}" : "";
+            throw new VolumeException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message.TrimEnd('.')}{advice}", e);
         }
     }
 

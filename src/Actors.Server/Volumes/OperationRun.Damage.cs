@@ -8,32 +8,49 @@ namespace Actors.Server.Volumes;
 /// <summary>Damage in the target. Each operation that reads a backup reports it, and the next backup repairs it.</summary>
 internal sealed partial class OperationRun
 {
+    private const string WhenUnreadable = "If the target has lost data, try \"pbm volume restore\" with an earlier backup, or a time before this one";
+
     private async Task<byte[]> DownloadAsync(VolumeWork work)
     {
         try
         {
             var answer = await _region.AskAsync(Worker, VolumeMethods.Restore, work, cancellationToken).ConfigureAwait(false);
-            await RecordReadingAsync(hasSucceeded: true).ConfigureAwait(false);
+            await RecordReadingAsync(_volumes, hasSucceeded: true).ConfigureAwait(false);
             return answer;
         }
         catch (ClientCallException e) when (Restic.IsFailure(e.Message))
         {
-            await RecordReadingAsync(hasSucceeded: false).ConfigureAwait(false);
+            // A node of an earlier release does not name the backup.
+            var named = _volumes.Where(volume => e.Message.Contains(volume.Data!.Operation!.Backup!.Id, StringComparison.Ordinal)).ToList();
+            await RecordReadingAsync(named.Count > 0 ? named : _volumes, hasSucceeded: false).ConfigureAwait(false);
 
-            // Who restores does not want a backup of the present data.
-            if (Operation.Kind != VolumeOperationKind.Verify) throw;
-            throw new VolumeException($"{e.Message.TrimEnd('.')}. {BackupRules.WhenDamaged(_volumes[0])}", e);
+            // A person who restores does not want a backup of the present data.
+            var advice = Operation.Kind == VolumeOperationKind.Verify ? BackupRules.WhenDamaged(_volumes[0]) : WhenUnreadable;
+            throw new VolumeException($"{e.Message.TrimEnd('.')}. {advice}", e);
         }
     }
 
-    private async Task RecordReadingAsync(bool hasSucceeded)
+    private async Task RecordReadingAsync(IReadOnlyList<HostVolume> volumes, bool hasSucceeded)
     {
         if (!_region.Supports(RestorePoint.Feature)) return;
-        foreach (var volume in _volumes)
+        foreach (var volume in volumes)
         {
             var operation = volume.Data!.Operation!;
             if (!_region.State.Operator.HostVolumes.TryGetValue(operation.SourceId ?? volume.Id, out var source)) continue;
             await services.Records.UpdateAsync(source, known => BackupInventory.AfterReading(known, operation.Backup!.Id, hasSucceeded), cancellationToken)
+                .ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>A change is about to alter the data, so its backup cannot wait for a verification to find damage.</summary>
+    private async Task LookForDamageAsync(IReadOnlyList<Restic> opened)
+    {
+        if (!_region.Supports(RestorePoint.Feature)) return;
+        foreach (var (volume, restic) in _volumes.Zip(opened))
+        {
+            if (volume.HasSuspectBackups() || volume.LastBackup() is not { } last) continue;
+            if (await restic.FindDamageAsync(cancellationToken).ConfigureAwait(false) is null) continue;
+            await ChangeAsync((_, known, _) => known.Id == volume.Id ? BackupInventory.AfterReading(known, last.Id, hasSucceeded: false) : known)
                 .ConfigureAwait(false);
         }
     }
@@ -47,15 +64,9 @@ internal sealed partial class OperationRun
             return null;
         }
 
-        try
-        {
-            // The loss of a server may be all that has caused the suspicion.
-            await restic.CheckStructureAsync(cancellationToken).ConfigureAwait(false);
-            return null;
-        }
-        catch (IOException e)
-        {
-            return $"The repository of volume {volume.Name} cannot be repaired while a server is away, or another volume is restored from it. {e.Message}";
-        }
+        // The loss of a server may be all that has caused the suspicion.
+        return await restic.FindDamageAsync(cancellationToken).ConfigureAwait(false) is { } damage
+            ? $"The repository of volume {volume.Name} cannot be repaired while a server is away, or another volume is restored from it. {damage}"
+            : null;
     }
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using Actors.Contracts;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
+using Actors.Server.Backups.Repositories;
 using Actors.State.Volumes;
 using Microsoft.Extensions.Logging;
 
@@ -9,7 +10,13 @@ namespace Actors.Server.Volumes;
 
 /// <summary>Creates restore points. That is no operation of the volume, so it does not wait for a backup or a verification that is running.</summary>
 internal sealed class RestorePointWriter(
-    IRegion region, VolumeRecords records, WalArchiver archiver, BackupAudit audit, TimeProvider time, ILogger<RestorePointWriter> log)
+    IRegion region,
+    VolumeRecords records,
+    WalArchiver archiver,
+    BackupAudit audit,
+    BackupRepositories repositories,
+    TimeProvider time,
+    ILogger<RestorePointWriter> log)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(100);
@@ -33,6 +40,11 @@ internal sealed class RestorePointWriter(
 
     private async Task CreateAsync(HostVolume volume, VolumeBackup backup, string changeId, CancellationToken cancellationToken)
     {
+        // This comes first, because an undo loses what is written between the point and the migration.
+        var restic = await repositories.OpenAsync(RepositoryPath.OfVolume(volume.Id), region.State.Term, hadBackups: true, cancellationToken)
+            .ConfigureAwait(false);
+        if (await restic.FindDamageAsync(cancellationToken).ConfigureAwait(false) is { } damage) throw new VolumeException(damage);
+
         var at = time.GetUtcNow();
         var work = new VolumeWork([volume]) { BaseBackup = backup.Id };
         var answer = await region.AskAsync(NodeId.Parse(volume.NodeId), VolumeMethods.CloseSegment, work, cancellationToken).ConfigureAwait(false);

@@ -56,7 +56,9 @@ public static class BackupRules
     /// <summary>What to do about a backup that restic cannot read.</summary>
     public static string WhenDamaged(HostVolume volume) =>
         $"If the target has lost data, \"pbm volume backup {VolumeTexts.Argument(volume)}\" uploads it again. "
-        + $"If that backup is damaged too, move the folder volumes/{volume.Id} out of the target, and run: pbm operator reset-backups";
+        + $"If that backup is damaged too, {HowToBeginAnew(volume)}";
+
+    public static string HowToBeginAnew(HostVolume volume) => $"move the folder volumes/{volume.Id} out of the target, and run: pbm operator reset-backups";
 
     /// <summary>The interval and retention that apply, with their defaults.</summary>
     public static string DescribeSchedule(HostVolume volume) => $"Every {GoDuration.Format(volume.Backup?.Interval ?? Day)}, "

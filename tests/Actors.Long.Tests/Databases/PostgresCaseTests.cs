@@ -36,6 +36,9 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
     public Task A_migration_needs_only_a_restore_point_if_the_log_covers_the_volume(string hasStandby) => RunAsync("migrations", hasStandby);
 
     [Fact]
+    public Task A_migration_can_be_undone_although_the_target_had_lost_data_unnoticed() => RunAsync("migration_on_lost_data");
+
+    [Fact]
     public Task A_backup_succeeds_after_the_target_has_lost_the_last_one() => RunAsync("lost_backup");
 
     [Fact]
