@@ -6,7 +6,6 @@ using Actors.Contracts.Databases;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
-using Actors.Machine;
 
 namespace Actors.Client.Volumes.Databases;
 
