@@ -184,7 +184,11 @@ public sealed class UndoPlan
     private IReadOnlyList<SecretValues> EarlierSecrets()
     {
         bool IsOfTarget(JobRelease release) => _job.FindVersion(release.Version) is { } version && JobDecisions.IsSameRelease(version, Target!);
-        return Target is null ? [] : _record.Releases.FirstOrDefault(IsOfTarget)?.Secrets ?? [];
+        if (Target is null) return [];
+
+        // The history may have dropped the release's own version, and kept one that a revert or a start has made of it.
+        var origin = _record.Releases.FirstOrDefault(IsOfTarget) ?? NewerSchema.FindReleasesOf(Target, _record, _job).FirstOrDefault();
+        return origin?.Secrets ?? [];
     }
 
     // A password belongs to the files of its database: it returns with them, and only with them. So do the connection strings that have it.

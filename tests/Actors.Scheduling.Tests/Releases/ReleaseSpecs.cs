@@ -315,6 +315,20 @@ public sealed class ReleaseSpecs
         Assert.Equal([new("key", "old")], Assert.Single(Plan().ToOrder(Plain with { Secrets = true }).Secrets).Items);
     }
 
+    [Fact]
+    public void Secrets_return_after_reverts_have_displaced_the_version_that_brought_them()
+    {
+        _key = "typo";
+        for (var attempt = 0; attempt < 4; attempt++)
+        {
+            Deploy($"attempt {attempt}");
+            Deploy("first");
+        }
+
+        Assert.Null(Job.FindVersion(0));
+        Assert.Equal([new("key", "old")], Assert.Single(Plan().ToOrder(Plain with { Secrets = true }).Secrets).Items);
+    }
+
     [Theory]
     [InlineData("node-2", 0, 0, ReleaseVerdict.Pending)]
     [InlineData("node-2", 61, 14, ReleaseVerdict.Failing)]
