@@ -1,6 +1,7 @@
 using Actors.Connection;
 using Actors.Connection.Answers;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Text;
 
 namespace Actors.Setup;
 
@@ -49,6 +50,13 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         return Moves(first) ? $"{name} pauses while it moves" : $"{name} pauses until the machine is back";
     }
 
+    /// <summary>Names the services that would not start again, because only the running agent knows their working secret.</summary>
+    internal static IEnumerable<string> FindObstacles(IEnumerable<ApiLostAllocation> instances) =>
+        from instance in instances
+        where instance.UsesPreviousVariables
+        select $"{instance.Job}/{instance.Group} failed with a changed variable, and a reboot would lose the previous value. "
+            + $"Correct the variable first. See: pbm why {ShellWord.InNamespace(instance.Namespace, instance.Job)}";
+
     private static bool Moves(ApiLostAllocation instance) => instance is { IsReplaced: true, IsBatch: false, HasData: false, HasStandby: false };
 
     private static (string, string, string) KeyOf(ApiLostAllocation instance) => (instance.Namespace, instance.Job, instance.Group);
@@ -60,6 +68,7 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         var turns = new List<Turn>();
         foreach (var node in names.Select(name => nodes.First(node => node.Name == name)))
             turns.Add(new Turn(node, await ListInstancesAsync(node).ConfigureAwait(false)));
+        SetupException.ThrowIfAny(FindObstacles(turns.SelectMany(turn => turn.Instances)));
         return turns;
     }
 
@@ -85,6 +94,12 @@ public sealed class MachineReboot(SetupSession session, RegionClient region, Reg
         var node = turn.Node;
         var boot = await _proof.ReadAsync(() => ReadBootAsync(node)).ConfigureAwait(false);
         await _proof.WaitAsync(() => FindLateStandbyAsync(turn), ServiceWatch.WorkWithin).ConfigureAwait(false);
+
+        // A variable may have changed since the plan.
+        var instances = await _proof.ReadAsync(() => ListInstancesAsync(node)).ConfigureAwait(false);
+        if (FindObstacles(instances).FirstOrDefault() is { } obstacle)
+            throw new SetupException($"{node.Name} was not restarted. {obstacle}");
+
         await SetEligibilityAsync(node, isEligible: false).ConfigureAwait(false);
         try
         {

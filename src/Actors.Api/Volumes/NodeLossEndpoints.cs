@@ -9,6 +9,7 @@ using Actors.Operations.Volumes;
 using Actors.Server;
 using Actors.Server.Volumes;
 using Actors.State;
+using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Api.Volumes;
@@ -69,7 +70,8 @@ internal static class NodeLossEndpoints
 
     private static LostAllocationModel ToModel(LostAllocation lost) => new(
         lost.Allocation.Id.ToString(), lost.Allocation.JobId.Namespace, lost.Allocation.JobId.Id, lost.Allocation.TaskGroup,
-        lost.Others, IsReplaced: lost.Obstacle is null, lost.IsBatch, lost.HasData, lost.HasStandby, lost.HandsOver);
+        lost.Others, IsReplaced: lost.Obstacle is null, lost.IsBatch, lost.HasData, lost.HasStandby, lost.HandsOver,
+        lost.Allocation.UsesPreviousVariables());
 
     private static string Describe(LostAllocation lost, bool hasMajority)
     {

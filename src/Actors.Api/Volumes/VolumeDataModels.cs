@@ -119,6 +119,7 @@ internal sealed record NodeLossModel(bool Survives, IReadOnlyList<string> Text, 
 /// <param name="IsReplaced">Another node could run it.</param>
 /// <param name="HasData">It keeps files on this node.</param>
 /// <param name="HasStandby">The standby of its volumes would take over.</param>
+/// <param name="UsesPreviousVariables">It has failed with a changed variable, which a replacement would get.</param>
 internal sealed record LostAllocationModel(
     [property: JsonPropertyName("ID")] string Id,
     string Namespace,
@@ -129,4 +130,5 @@ internal sealed record LostAllocationModel(
     bool IsBatch,
     bool HasData,
     bool HasStandby,
-    bool HandsOver);
+    bool HandsOver,
+    bool UsesPreviousVariables);

@@ -142,6 +142,7 @@ public sealed class ApiLostAllocation : ApiObject
     public string Job => Json.Text("Job");
     public string Namespace => Json.Text("Namespace");
     public long Others => Json.Number("Others");
+    public bool UsesPreviousVariables => Json.Flag("UsesPreviousVariables");
 }
 
 public sealed class ApiWakeAnswer : ApiObject

@@ -20,20 +20,27 @@ internal static class SecretProblems
 
     private static Problem? OfRollback(ProblemFacts facts, JobState job, TaskGroup group)
     {
-        const string Reason = "It runs with the previous value. Correct the variable soon, because "
-            + "a failover, reboot or deployment would use the new value. Meanwhile, a drain waits until its deadline.";
-        if ((group.Count ?? 1) != 1) return null;
+        // Only a single instance is rolled back, but its application may have been scaled since.
+        if (group.Count == 0 || (group.Count > 1 && !job.IsApplication)) return null;
         var instances = facts.State.AllocationsOfJob(job.Id).Where(allocation => allocation.TaskGroup == group.Name).ToList();
         var incident = $"variables {job.Id} {group.Name}";
         var title = $"Service {group.Name} of job {job.Id.Name()} failed with a changed variable";
         if (instances.Exists(Serving.UsesPreviousVariables))
         {
             var alert = AlertPolicy.Lasting(incident) with { Settle = StartTime };
-            return Of(job, Severity.Warning, title, Reason) with { Logs = new LogHint(group.Name), Alert = alert };
+            return Of(job, Severity.Warning, title, DescribeRollback(group)) with { Logs = new LogHint(group.Name), Alert = alert };
         }
 
         if (instances.Exists(Serving.Serves) || !facts.OpenIncidents.ContainsKey(AlertLedger.Hash(incident))) return null;
         return Of(job, Severity.Unlisted, title, "If the new value is wrong, correct it.") with { Alert = AlertPolicy.Holding(incident) };
+    }
+
+    private static string DescribeRollback(TaskGroup group)
+    {
+        const string Advice = "It runs with the previous value. Correct the variable soon, because";
+        return group.Volumes.Values.Any(volume => volume.IsHost())
+            ? $"{Advice} a failover, reboot or deployment would use the new value. Meanwhile, a drain waits until its deadline."
+            : $"{Advice} every new instance gets the new value, also after a drain, reboot or deployment.";
     }
 
     // A version of a Compose project names the modify indexes of its variables. A revert leaves the variables as they are.
@@ -49,7 +56,8 @@ internal static class SecretProblems
             variable.Namespace == job.Id.Namespace && variable.Path.StartsWith($"nomad/jobs/{job.Id.Id}/", StringComparison.Ordinal));
         if (variables.FirstOrDefault(variable => unproven.Contains(variable.ModifyIndex)) is not { } kept) return null;
 
-        var reason = $"Variable {kept.Path} was not rolled back, and the service gets it at its next start. Deploy the correct values.";
+        var reason = $"Variable {kept.Path} was not rolled back, and the service gets it at its next start. Deploy the correct values. "
+            + $"To restore those of the last 7 days instead, except database passwords, run: {job.Id.Command("undo -secrets")}";
         var problem = Of(job, Severity.Warning, $"Job {job.Id.Name()} still has the secrets of a failed deployment", reason);
         return problem with { Alert = AlertPolicy.Lasting($"secrets {job.Id}") };
     }

@@ -236,6 +236,25 @@ public sealed class IncidentTests
         Assert.StartsWith("Service app of job shop failed with a changed variable", Assert.Single(Messages), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(1, false)]
+    [InlineData(2, false)]
+    public void Previous_variables_stay_a_problem_after_scaling_and_hold_a_drain_only_with_a_volume(int count, bool hasVolume)
+    {
+        var shop = new RunningShop(_region, count);
+        ChangeTask(task => task with { Templates = [new Template()] });
+        var job = _region.State.FindJob(RunningShop.Id)!.Job;
+        var group = hasVolume ? job.TaskGroups[0] : job.TaskGroups[0] with { Volumes = new TaskGroup().Volumes };
+        job = job with { Version = job.Version + 1, Application = ApplicationKinds.Source, TaskGroups = [group] };
+        _region.Append(Samples.Registered(job, new EvaluationId(_region.NewId())));
+
+        ReportEvent(shop.Instances[0], new TaskEvent(TaskEvent.VariablesRolledBack, _now, ""));
+
+        var rollback = Assert.Single(ProblemRules.List(Facts), problem => problem.Kind == ProblemKind.ChangeFailed);
+        Assert.Equal(hasVolume, rollback.Reason.Contains("a drain waits", StringComparison.Ordinal));
+    }
+
     [Fact]
     public void The_secrets_of_a_reverted_deployment_are_a_problem_until_they_change()
     {

@@ -127,6 +127,12 @@ public sealed class LayoutSpecs
     }
 
     [Theory]
+    [InlineData("""{"Job":"shop","UsesPreviousVariables":true}""", true)]
+    [InlineData("""{"Job":"shop"}""", false)]
+    public void A_reboot_is_refused_while_a_service_runs_with_its_previous_secret(string instance, bool isRefused) =>
+        Assert.Equal(isRefused, MachineReboot.FindObstacles([new ApiLostAllocation { Json = JsonElement.Parse(instance) }]).Any());
+
+    [Theory]
     [InlineData("100.101.102.103", "203.0.113.10", "203.0.113.10")]
     [InlineData("100.101.102.103", "10.0.0.5", "100.101.102.103")]
     [InlineData("198.51.100.7", "203.0.113.10", "198.51.100.7")]
