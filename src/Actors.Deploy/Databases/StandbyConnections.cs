@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Connection.Answers;
 using Actors.Contracts.Jobs;
+using Actors.State.Jobs;
 
 namespace Actors.Deploy.Databases;
 
@@ -23,14 +25,57 @@ public static partial class StandbyConnections
     {
         // The pool of a dead or replaced instance exists beside that of its successor.
         var poolSize = Math.Max(AvailableConnections / 2 / Math.Max(instances, 1), MinPoolSize);
-        var templates = running?.Tasks.SelectMany(task => task.Templates) ?? [];
-        var deployed = DeployedOptions().Match(string.Concat(templates.Select(template => template.Data)));
 
-        // A new default must neither restart nor throttle what runs, and fewer instances need no restart either.
-        var deployedSize = deployed.Groups["size"];
-        if (deployed.Success && !deployedSize.Success) return FailoverOptions;
+        // Fewer instances need no restart.
+        var deployedSize = FindOptions(running).Groups["size"];
         if (deployedSize.Success) poolSize = Math.Min(poolSize, int.Parse(deployedSize.Value, CultureInfo.InvariantCulture));
         return string.Create(CultureInfo.InvariantCulture, $"{FailoverOptions};Maximum Pool Size={poolSize}");
+    }
+
+    /// <summary>Services that 0.3 has deployed have no pool size. They get it only from a deployment that replaces their instances anyway.</summary>
+    /// <param name="running">The job that the region has, or null.</param>
+    internal static async Task<Job> DeferPoolSizesAsync(Job job, Job? running, Func<Job, Task<ApiPlan>> plan, Action<string> showNote)
+    {
+        var limited = job.TaskGroups.Where(group => HasPoolSize(group) && LacksPoolSize(running?.GroupNamed(group.Name))).ToList();
+        if (limited.Count == 0) return job;
+
+        var changes = await plan(WithoutPoolSizes(job, limited)).ConfigureAwait(false);
+        var deferred = limited.FindAll(group => !IsReplaced(group, changes));
+        foreach (var group in limited)
+        {
+            var setting = $"Maximum Pool Size={FindOptions(group).Groups["size"].Value}";
+            showNote(deferred.Contains(group)
+                ? $"{group.Name} may run out of database connections after a failover. The next deployment that replaces it sets {setting}."
+                : $"{group.Name} gets {setting}, so that the database has enough connections after a failover.");
+        }
+
+        return WithoutPoolSizes(job, deferred);
+    }
+
+    private static bool IsReplaced(TaskGroup group, ApiPlan changes)
+    {
+        if (changes.Annotations?.GroupUpdates.Find(group.Name) is not { } updates) return false;
+        var startsAllInstances = updates.Place > 0 && updates.Place >= (group.Count ?? 1);
+        return startsAllInstances || updates.DestructiveUpdate + updates.Canary > 0;
+    }
+
+    private static Job WithoutPoolSizes(Job job, List<TaskGroup> groups)
+    {
+        return job with { TaskGroups = job.TaskGroups.Map(OfGroup) };
+
+        TaskGroup OfGroup(TaskGroup group) => groups.Contains(group) ? group with { Tasks = group.Tasks.Map(OfTask) } : group;
+        static JobTask OfTask(JobTask task) => task with { Templates = task.Templates.Map(OfTemplate) };
+        static Template OfTemplate(Template template) => template with { Data = DeployedOptions().Replace(template.Data, FailoverOptions) };
+    }
+
+    private static bool HasPoolSize(TaskGroup? group) => FindOptions(group).Groups["size"].Success;
+
+    private static bool LacksPoolSize(TaskGroup? group) => FindOptions(group).Success && !HasPoolSize(group);
+
+    private static Match FindOptions(TaskGroup? group)
+    {
+        var templates = group?.Tasks.SelectMany(task => task.Templates) ?? [];
+        return DeployedOptions().Match(string.Concat(templates.Select(template => template.Data)));
     }
 
     [GeneratedRegex(FailoverOptions + "(;Maximum Pool Size=(?<size>[0-9]{1,4}))?")]

@@ -1,4 +1,5 @@
 using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
@@ -93,7 +94,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
         job = await _target.Volumes.GuardDataAsync(job, _guard.Known, user).ConfigureAwait(false);
         job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
-        var changes = await _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation).ConfigureAwait(false);
+        if (input.Kind is ApplicationKinds.Source or ApplicationKinds.Aspire)
+            job = await StandbyConnections.DeferPoolSizesAsync(job, _target.JobBefore, PlanChangesAsync, user.ShowNote).ConfigureAwait(false);
+        var changes = await PlanChangesAsync(job).ConfigureAwait(false);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
         volumes = VolumePlan.NearFiles(volumes, [.. sources]);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
@@ -104,6 +107,8 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             Upgrade = _upgrade is null ? null : await _upgrade.RehearseAsync().ConfigureAwait(false),
         };
     }
+
+    private Task<ApiPlan> PlanChangesAsync(Job job) => _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation);
 
     private async Task<DeploymentResult> DeclineAsync(DeploymentPlan plan)
     {
@@ -154,8 +159,15 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     {
         var isFailedUpdate = end == RolloutEnd.Failed && !plan.IsNewJob;
         var running = isFailedUpdate ? await _target.FindJobAsync(_target.JobId).ConfigureAwait(false) : null;
-        var remains = running?.JobModifyIndex > (ulong)registration.Change.JobModifyIndex
-            ? await new JobVerification(_target, running).WaitForRemainsAsync().ConfigureAwait(false)
+        var reverted = running?.JobModifyIndex > (ulong)registration.Change.JobModifyIndex ? running : null;
+        if (reverted is not null)
+        {
+            var secrets = new SecretRevert(_target.Variables, _target.Secrets, reverted, user.ShowNote);
+            await secrets.RunAsync(registration.Document.Job, plan.Secrets.Replacing).ConfigureAwait(false);
+        }
+
+        var remains = reverted is not null
+            ? await new JobVerification(_target, reverted).WaitForRemainsAsync().ConfigureAwait(false)
             : await new JobVerification(_target, registration.Document.Job).ReadRemainsAsync().ConfigureAwait(false);
         var isRunning = remains.Count > 0 && remains.All(group => group.HasHealthyInstance || group.Reach is null);
         return new DeploymentResult(end, remains) { IsPreviousRunning = isFailedUpdate && isRunning };
