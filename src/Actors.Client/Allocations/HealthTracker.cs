@@ -11,6 +11,9 @@ namespace Actors.Client.Allocations;
 /// <param name="UseChecks">Checks count too.</param>
 internal sealed record HealthRules(TimeSpan MinHealthyTime, TimeSpan Deadline, bool UseChecks)
 {
+    public static readonly TimeSpan DefaultMinHealthyTime = TimeSpan.FromSeconds(10);
+    public static readonly TimeSpan DefaultDeadline = TimeSpan.FromMinutes(5);
+
     private const string Checks = "checks";
 
     /// <summary>The deployment returns to an earlier version if it fails.</summary>
@@ -32,7 +35,7 @@ internal sealed record HealthRules(TimeSpan MinHealthyTime, TimeSpan Deadline, b
     }
 
     private static HealthRules Of(TimeSpan? minHealthyTime, TimeSpan? healthyDeadline, string? check) =>
-        new(minHealthyTime ?? TimeSpan.FromSeconds(10), healthyDeadline ?? TimeSpan.FromMinutes(5), (check is { Length: > 0 } said ? said : Checks) == Checks);
+        new(minHealthyTime ?? DefaultMinHealthyTime, healthyDeadline ?? DefaultDeadline, (check is { Length: > 0 } said ? said : Checks) == Checks);
 }
 
 /// <summary>What is known of an allocation's health so far.</summary>

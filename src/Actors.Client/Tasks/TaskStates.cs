@@ -18,7 +18,7 @@ internal static class TaskStates
     };
 
     /// <summary>It runs.</summary>
-    public static TaskState Started(this TaskState state, TaskEvent happened) => WithoutRollback(state).With(happened) with
+    public static TaskState Started(this TaskState state, TaskEvent happened) => state.With(happened) with
     {
         State = TaskRunState.Running,
         StartedAt = happened.At,
@@ -68,17 +68,15 @@ internal static class TaskStates
         _ => "All tasks have completed",
     };
 
-    private static TaskState WithoutRollback(TaskState state) =>
-        state with { Events = [.. state.Events.Where(earlier => earlier.Type != TaskEvent.VariablesRolledBack)] };
-
     private static bool DescribesRun(TaskEvent report) => report.Type is UnsavedFiles.EventType or TaskEvent.VariablesRolledBack;
 
     // A report of unsaved files holds until the next report or the next container. An empty one only withdraws the last.
     private static List<TaskEvent> Append(IReadOnlyList<TaskEvent> events, TaskEvent happened)
     {
-        if (happened.Type is not (UnsavedFiles.EventType or TaskEventTypes.Started)) return [.. events, happened];
+        if (happened.Type == TaskEventTypes.Started) return [.. events.Where(earlier => !DescribesRun(earlier)), happened];
+        if (happened.Type != UnsavedFiles.EventType) return [.. events, happened];
         var others = events.Where(earlier => earlier.Type != UnsavedFiles.EventType);
-        return happened is { Type: UnsavedFiles.EventType, Details.Count: 0 } ? [.. others] : [.. others, happened];
+        return happened.Details?.Count == 0 ? [.. others] : [.. others, happened];
     }
 
     // The region knows the last result of a scheduled command only from its event, so the events of a few restarts must not displace that.

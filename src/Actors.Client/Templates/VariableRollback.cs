@@ -18,8 +18,6 @@ internal sealed class VariableRollback
     private const int Attempts = 2;
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan DefaultMinHealthyTime = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan DefaultHealthyDeadline = TimeSpan.FromMinutes(5);
 
     private readonly Lock _gate = new();
     private readonly Dictionary<string, string?> _lastRendered = [];
@@ -72,8 +70,8 @@ internal sealed class VariableRollback
         var time = start.Client.Time;
         var update = start.Origin.Group.Update;
         var startedAt = time.GetUtcNow();
-        var deadline = startedAt + (update?.HealthyDeadline ?? DefaultHealthyDeadline);
-        await Task.Delay(update?.MinHealthyTime ?? DefaultMinHealthyTime, time, runEnded).ConfigureAwait(false);
+        var deadline = startedAt + (update?.HealthyDeadline ?? HealthRules.DefaultDeadline);
+        await Task.Delay(update?.MinHealthyTime ?? HealthRules.DefaultMinHealthyTime, time, runEnded).ConfigureAwait(false);
         while (!PassesChecks(start, startedAt))
         {
             if (time.GetUtcNow() > deadline && RecordFailures(Attempts))
