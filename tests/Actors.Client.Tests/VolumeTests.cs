@@ -317,6 +317,31 @@ public sealed class VolumeTests
         Assert.Equal((200, ""), await AskAsync(client, StreamMethods.ReserveVolumeCopy, found));
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task An_expired_lease_is_reported_as_a_stop_unless_the_machine_has_rebooted(bool hasRebooted)
+    {
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var (allocation, job) = Uses(Volume.Name, script: "exec sleep 600");
+        client.Server.Want(allocation, job);
+        await client.Until(allocation.Id, AllocationClientStatus.Running);
+        await client.DropAsync();
+        var primary = Directory.CreateDirectory(Path.Combine(client.Data, "host_volumes", "primaries", Volume.Id));
+        File.WriteAllText(Path.Combine(primary.FullName, "lease"), "0 5 another\n");
+
+        // The process stays, so that its exit cannot overtake the check of the lease.
+        if (hasRebooted) File.WriteAllText(Path.Combine(client.Data, "alloc", allocation.Id.ToString(), ".control", "boot"), "another");
+        await client.StartAgainAsync();
+
+        var waiting = await client.UntilReport(allocation.Id, report => HasEvent(report, "Waiting for Volume"), "the task waits for a lease");
+        Assert.Equal(!hasRebooted, HasEvent(waiting, TaskEventTypes.LeaseExpired));
+
+        static bool HasEvent(AllocationReport report, string type) => report.TaskStates["main"].Events.Any(happened => happened.Type == type);
+    }
+
     private static (Allocation Allocation, Job Job) Uses(string volume, bool perAllocation = false, string script = "echo kept >srv/x; sleep 600")
     {
         var job = Given.Batch(Given.Shell("main", script) with { VolumeMounts = [new VolumeMount { Volume = "data", Destination = "/srv" }] });

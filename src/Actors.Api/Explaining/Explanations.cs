@@ -14,6 +14,7 @@ using Actors.Scheduling.Reconciliation;
 using Actors.Server.Problems;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Volumes;
 
 namespace Actors.Api.Explaining;
 
@@ -85,6 +86,12 @@ internal static class Explanations
 
         List<string> problems = [.. Problems(state, id)];
         List<string> overview = [.. Lines(state, job, id, known, now)];
+        foreach (var restore in VolumeTexts.DescribePendingRestores(state, id))
+        {
+            var isNamed = overview.Exists(line => line.Contains(restore, StringComparison.Ordinal));
+            if (!isNamed) overview.Add($"{restore}. It will replace the present data.");
+        }
+
         return new JobExplanation
         {
             JobId = job.Id,

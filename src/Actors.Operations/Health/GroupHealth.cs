@@ -38,6 +38,9 @@ public sealed record HealthCause(CauseKind Kind, string Text)
 
     /// <summary>Null: it explains only the group that has it.</summary>
     public CauseOrigin? Origin { get; init; }
+
+    /// <summary>The group waits for a switchover, and no machine is known to have failed.</summary>
+    public bool IsSwitchover { get; init; }
 }
 
 /// <summary>A cause that explains the failures of the job's other groups too.</summary>

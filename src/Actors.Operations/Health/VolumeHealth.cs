@@ -1,7 +1,9 @@
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Contracts.Volumes;
 using Actors.State;
+using Actors.State.Nodes;
 using Actors.State.Volumes;
 
 namespace Actors.Operations.Health;
@@ -38,7 +40,19 @@ public static class VolumeHealth
         if (reasons.Count == 0 && home is not null) reasons.Add(WhyElsewhere(state, ns, name, NodeId.Parse(home), now));
         if (reasons is not [{ } first, ..] || reasons.Contains(null)) return null;
         var holder = recorded.Count > 0 ? state.NodeOf(recorded[0]) : configured.FirstOrDefault();
-        return new HealthCause(CauseKind.Node, first) { Origin = InstanceHealth.OriginOf(holder) };
+        var cause = new HealthCause(CauseKind.Node, first) { Origin = InstanceHealth.OriginOf(holder) };
+        var isSwitchover = recorded.FirstOrDefault()?.Data?.Operation?.IsSwitchover() == true;
+        return isSwitchover && cause.Origin is null ? ExplainSwitchover(state, recorded[0], cause) : cause;
+    }
+
+    private static HealthCause ExplainSwitchover(RegionState state, HostVolume volume, HealthCause cause)
+    {
+        var move = volume.Data!.Operation!;
+        string?[] needed = move.Phase == VolumeOperationPhase.Promoting ? [move.NodeId] : [move.NodeId, volume.NodeId];
+        var silent = SilentNodes.Of(state).FirstOrDefault(node => needed.Contains(node.Id.ToString()));
+        if (silent is null) return cause with { IsSwitchover = true };
+        var origin = new CauseOrigin(SilentNodes.Describe(silent), silent.Name) { IsSuspected = true };
+        return cause with { Text = $"{origin.Summary}, and the move of volume {volume.Name} waits for it", Origin = origin };
     }
 
     // A restore of a dead node's volumes leaves behind those without a backup.

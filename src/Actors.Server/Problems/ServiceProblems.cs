@@ -81,6 +81,9 @@ internal static class ServiceProblems
         var isWatched = facts.Releases.GetValueOrDefault(job.Id)?.Current?.Verdict is ReleaseVerdict.Pending or ReleaseVerdict.RolledBack;
         if (isWatched && !isDown && cause == CauseKind.Ingress) return VerdictDelay;
 
+        // A switchover takes seconds, unless one of its machines has just failed.
+        if (health.Causes[0].IsSwitchover) return SymptomDelay;
+
         // A crash loop changes its status so often that it would never last long enough.
         var mayNeedData = job.Job.TaskGroups.Any(group => group.Name != health.Group && group.Volumes.Count > 0);
         if (mayNeedData && cause is CauseKind.Check or CauseKind.Ingress) return SymptomDelay;

@@ -2,6 +2,7 @@ using Actors.Contracts;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Volumes;
+using Actors.Server.Alerts;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Volumes;
@@ -17,24 +18,28 @@ internal static class VolumeProblems
     public static IEnumerable<Problem> Find(ProblemFacts facts) =>
         from volume in facts.State.Operator.HostVolumes.Values
         where facts.Only is null || facts.Only.Id.Namespace == volume.Namespace
-        from problem in new[] { OfCopies(facts.State, volume), OfStandby(facts, volume), OfBackups(facts, volume), OfUse(facts.State, volume) }.OfType<Problem>()
+        from problem in new[] { OfCopies(facts, volume), OfStandby(facts, volume), OfBackups(facts, volume), OfUse(facts.State, volume) }.OfType<Problem>()
         select problem;
 
-    private static Problem? OfCopies(RegionState state, HostVolume volume)
+    private static Problem? OfCopies(ProblemFacts facts, HostVolume volume)
     {
-        if (VolumeCopies.Problem(state, volume) is not { } reason) return OfUnreachableCopy(state, volume);
+        var state = facts.State;
+        if (VolumeCopies.Problem(state, volume) is not { } reason) return OfUnreachableCopy(facts, volume);
         var problem = Of(state, volume, Severity.Error, $"The data of volume {NameOf(volume)} needs a decision", $"{reason}.");
         problem = problem with { Alert = AlertPolicy.Lasting($"data {volume.Id}") };
         return reason == SetupRules.Problem(state, volume) ? ForReadersOfJobs(problem) : problem;
     }
 
     // An open decision is not resolved by the absence of the copy's node.
-    private static Problem? OfUnreachableCopy(RegionState state, HostVolume volume)
+    private static Problem? OfUnreachableCopy(ProblemFacts facts, HostVolume volume)
     {
+        var incident = $"data {volume.Id}";
+        if (!facts.OpenIncidents.ContainsKey(AlertLedger.Hash(incident))) return null;
+        var state = facts.State;
         var absent = state.Nodes.Where(node => node.Status != NodeStatus.Ready);
         if (!absent.SelectMany(node => node.VolumeCopies ?? []).Any(copy => copy.VolumeId == volume.Id)) return null;
         var problem = Of(state, volume, Severity.Unlisted, $"A copy of volume {NameOf(volume)} is unreachable", "A node with a copy of its data is away.");
-        return problem with { Alert = AlertPolicy.Holding($"data {volume.Id}") };
+        return problem with { Alert = AlertPolicy.Holding(incident) };
     }
 
     // The incident lasts until a standby is in sync, also through a takeover.

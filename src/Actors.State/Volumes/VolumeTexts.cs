@@ -111,6 +111,13 @@ public static class VolumeTexts
         return $"The {operation.Kind.Word()} of volume {volume.Name}{place} {step}{pause}";
     }
 
+    /// <summary>The progress of the restores and imports of a job's volumes.</summary>
+    public static IEnumerable<string> DescribePendingRestores(RegionState region, JobId job) =>
+        from volume in region.Operator.HostVolumes.Values
+        where volume.Data?.Operation is { Kind: VolumeOperationKind.Restore or VolumeOperationKind.Import }
+        where volume.Namespace == job.Namespace && region.UsersOf(volume).Any(user => user.Job.Id == job.Id)
+        select Progress(region, volume)!;
+
     /// <summary>Why no allocation can start on a volume, and what helps; null: one can.</summary>
     public static string? WhyUnusable(RegionState region, HostVolume volume, DateTimeOffset? now)
     {
