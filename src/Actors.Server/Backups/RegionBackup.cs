@@ -79,8 +79,7 @@ internal sealed class RegionBackup(
         var paths = authority.Concat(hasImages ? [images.BlobsFolder] : []).Where(Path.Exists).Select(path => Path.GetRelativePath(root, path));
         var backups = new RegionRepository(restic, ListIdsAsync, time);
         await backups.AddAsync(root, [StateFile, .. paths], cancellationToken).ConfigureAwait(false);
-        await repositories.Store.RepairAsync(repository, cancellationToken).ConfigureAwait(false);
-        if (repositories.Store.IsComplete) await backups.RemoveOldAsync(cancellationToken).ConfigureAwait(false);
+        await backups.MaintainAsync(repositories.Store, repository, cancellationToken).ConfigureAwait(false);
 
         async Task<IReadOnlyList<string>> ListIdsAsync(CancellationToken token) =>
             RegionRepository.IdsOf(await repositories.Store.ListAsync(repository + "snapshots/", token).ConfigureAwait(false));

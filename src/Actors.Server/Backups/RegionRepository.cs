@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Actors.Machine;
 using Actors.Server.Backups.Repositories;
+using Actors.Server.Images;
 
 namespace Actors.Server.Backups;
 
@@ -20,8 +21,24 @@ internal sealed class RegionRepository(Restic restic, Func<CancellationToken, Ta
         await restic.BackUpAsync(directory, [.. tags, .. paths], cancellationToken).ConfigureAwait(false);
     }
 
+    /// <summary>Gives every server its copy of a new backup, and deletes old backups.</summary>
+    public async Task MaintainAsync(IRepositoryStore store, string folder, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await store.RepairAsync(folder, cancellationToken).ConfigureAwait(false);
+            if (store.IsComplete) await RemoveOldAsync(cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception e) when (FileTransfers.IsOutage(e) && !cancellationToken.IsCancellationRequested)
+        {
+            // A lost server has its own alert, and the first backup after its return repeats both steps.
+            if (!store.IsComplete) return;
+            throw new IOException($"It is stored, but old backups could not be deleted, or a server lacks its copy. {e.Message}", e);
+        }
+    }
+
     /// <summary>Deletes all but the latest backups. Pruning is slow, so it waits until there are more than twice as many.</summary>
-    public async Task RemoveOldAsync(CancellationToken cancellationToken)
+    private async Task RemoveOldAsync(CancellationToken cancellationToken)
     {
         if ((await listIds(cancellationToken).ConfigureAwait(false)).Count <= 2 * Kept) return;
         var old = (await ListAsync(cancellationToken).ConfigureAwait(false)).Skip(Kept).Select(snapshot => snapshot.Id);
