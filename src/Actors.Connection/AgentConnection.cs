@@ -125,6 +125,24 @@ public sealed class AgentConnection : IDisposable
         return true;
     }
 
+    /// <summary>Whether a new connection leads to another server than the one that was left.</summary>
+    internal async Task<bool> ReachesOtherServerAsync(CancellationToken cancellation)
+    {
+        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        deadline.CancelAfter(ConnectWithin);
+        try
+        {
+            var probe = await ConnectToAnyAsync(deadline.Token).ConfigureAwait(false);
+            await probe.DisposeAsync().ConfigureAwait(false);
+            return Address != _left;
+        }
+        catch (Exception e) when (e is SocketException or OperationCanceledException)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            return false;
+        }
+    }
+
     private async ValueTask<Stream> ConnectToAnyAsync(CancellationToken cancellation)
     {
         using var decided = CancellationTokenSource.CreateLinkedTokenSource(cancellation);

@@ -96,6 +96,9 @@ public abstract class RegionClient : IDisposable
     /// <summary>A server responds from its own state, without asking the leader.</summary>
     protected bool AcceptsStale { get; init; }
 
+    /// <summary>The caller can do without a leader, so it does not wait for one twice at the same server. Each wait takes 10 to 20 s.</summary>
+    protected bool WorksWithoutLeader { get; init; }
+
     protected AgentConnection Connection { get; }
 
     /// <summary>Reads something.</summary>
@@ -227,6 +230,7 @@ public abstract class RegionClient : IDisposable
             catch (ApiException e) when (e.LacksLeader && method == HttpMethod.Get)
             {
                 if (!Connection.TryLeaveServer()) throw;
+                if (WorksWithoutLeader && !await Connection.ReachesOtherServerAsync(cancellation).ConfigureAwait(false)) throw;
             }
         }
     }

@@ -29,6 +29,7 @@ internal sealed class ApiClient : RegionClient
         Namespace = invocation.Setting("namespace");
         (_notices, _context) = (invocation.Cli.Error, ContextOf(invocation));
         AcceptsStale = invocation.AcceptsStale;
+        WorksWithoutLeader = invocation.Command.WorksWithoutLeader;
         JobOfFolder = invocation.Folder?.Job;
         invocation.Cli.ContextOfHints = CommandHints.FindContext(invocation);
         UseMachineToken(invocation.Cli.TokenFile);

@@ -16,6 +16,8 @@ internal static class StaleFallback
         catch (ApiException e) when (e.LacksLeader || e.Status == HttpStatusCode.GatewayTimeout)
         {
             invocation.Cli.Error.WriteLine($"Warning: {e.Body.TrimEnd('.')}. Showing the last state that one server knows.");
+            if (e.LacksLeader)
+                invocation.Cli.Error.WriteLine("A leader needs a majority of the servers. Start those that are stopped (on Linux: systemctl start actors).");
             await run(invocation with { AcceptsStale = true });
             return 1;
         }

@@ -1,3 +1,4 @@
+using System.Net;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 
@@ -89,7 +90,15 @@ internal static class NodeDrainCommand
                 return 0;
         }
 
-        return await FollowAsync(invocation, api, id, volumes).ConfigureAwait(false);
+        try
+        {
+            return await FollowAsync(invocation, api, id, volumes).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is CommandFailedException or ApiException { Status: >= HttpStatusCode.InternalServerError })
+        {
+            var advice = $"The drain continues without this command. To follow it: pbm node drain -monitor {Output.Id(id, false)}";
+            throw new CommandFailedException($"{e.Message}\n{advice}", inner: e);
+        }
     }
 
     /// <returns>Null: the drain has no limit.</returns>

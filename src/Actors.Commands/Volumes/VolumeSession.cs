@@ -155,12 +155,24 @@ internal sealed record VolumeSession(Invocation Invocation, ApiClient Api, ApiVo
         }
     }
 
+    private string DescribeFailure(ApiVolumeStatus volume, ApiVolumeOperation ended)
+    {
+        var failure = $"{ended.Kind} of volume {Name} failed. {ended.Problem}.";
+        var tellsMore = volume.Obstacle.Length > 0 && !volume.Obstacle.Contains(ended.Problem, StringComparison.Ordinal);
+        if (volume.Standby.Length == 0 || !tellsMore) return failure;
+        return $"{failure} {volume.Obstacle}. For the result: pbm volume status {Name}";
+    }
+
     /// <returns>Null: the node does not offer the new data yet.</returns>
     private string? Result(ApiVolumeStatus volume, string id)
     {
         if (volume.Data.Ended.Where(operation => operation.Id == id).ToList() is not [var ended])
-            throw new CommandFailedException($"Another operation has followed. For its result: pbm volume status {Name}");
-        if (ended.Problem is { Length: > 0 } problem) throw new CommandFailedException($"{ended.Kind} of volume {Name} failed. {problem}.");
+        {
+            var place = volume.NodeId == Volume.NodeId ? "" : $", and the volume is now on node {volume.NodeName}";
+            throw new CommandFailedException($"Another operation has followed{place}. For its result: pbm volume status {Name}");
+        }
+
+        if (ended.Problem.Length > 0) throw new CommandFailedException(DescribeFailure(volume, ended));
         return ended.Kind switch
         {
             "Backup" when volume.Data.Backups[0] is var made =>
