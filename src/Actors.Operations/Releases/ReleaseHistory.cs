@@ -31,7 +31,7 @@ public static class ReleaseHistory
         if (now - record.Next?.At > NextWithin && job.RunningChange is null)
             record = record with { Next = null };
         var releases = record.Releases.Select(release => WithReports(release, state, job))
-            .Select(release => release with { RemovedByRestoreAt = RestoredSchemas.FindRemoval(release, state, job) }).ToList();
+            .Select(release => release with { RemovedByRestoreAt = RestoredSchemas.FindRemoval(release, state, job, now) }).ToList();
         return record with { SeenVersion = job.Job.Version, Releases = [.. WithoutExpired(releases, secrets, now)] };
     }
 

@@ -44,7 +44,7 @@ internal sealed class ReleaseKeeper(
         var state = region.State;
         var now = time.GetUtcNow();
         var looksAtAll = state.Operator.Variables.ModifyIndex != _variablesIndex || now - _lookedAtAll > LookAtAllEvery;
-        var due = ReleaseRecords.All(records, state).Where(record => looksAtAll || IsDue(state, record));
+        var due = ReleaseRecords.All(records, state).Where(record => looksAtAll || IsDue(state, record, now));
         await Task.WhenAll(due.Select(record => StepAsync(state, record, now, cancellationToken))).ConfigureAwait(false);
         if (!looksAtAll) return;
         await _secrets.DeleteOrphansAsync(state, now, cancellationToken).ConfigureAwait(false);
@@ -52,11 +52,11 @@ internal sealed class ReleaseKeeper(
         _lookedAtAll = now;
     }
 
-    private static bool IsDue(RegionState state, ReleaseRecord record)
+    private static bool IsDue(RegionState state, ReleaseRecord record, DateTimeOffset now)
     {
         var job = state.FindJob(record.Job)?.Job;
         if (job?.Version != record.SeenVersion || EarlierChanges.AreIn(record) || KeptDataBackup.IsRunning(record.Next)) return true;
-        if (state.FindJob(record.Job) is { } known && RestoredSchemas.HaveChanged(record, state, known)) return true;
+        if (state.FindJob(record.Job) is { } known && RestoredSchemas.HaveChanged(record, state, known, now)) return true;
 
         // Each deployment that succeeds makes its version stable again, also one that only scales.
         return record.Current?.Verdict is ReleaseVerdict.Pending or ReleaseVerdict.Failing || (record.Current is { HasFailed: true } && job?.Stable == true);
