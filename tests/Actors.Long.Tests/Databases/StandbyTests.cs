@@ -28,6 +28,7 @@ public sealed class StandbyTests(BaseImage dotnet, ITestOutputHelper log) : Stan
             await WaitAsync("the standby takes over", found => MachineOf(found) != dead);
             await CheckOrdersAsync($"power cut {round}{(dead == leader ? " of the leader" : "")}");
             await PowerOnAsync(dead);
+            await WaitAsync("the old primary has set its files aside", HasOnlyRetiredCopies);
             volume = await SettleAsync("its return");
             Assert.Equal("", (string?)volume["DataProblem"]);
         }
@@ -182,6 +183,9 @@ public sealed class StandbyTests(BaseImage dotnet, ITestOutputHelper log) : Stan
             Assert.InRange(counts[1], Math.Max(counts[0] - 2, 1), counts[0]);
         }
     }
+
+    // A copy gets its time when its node retires it. Only then is it known whether the copy has writes of its own.
+    private static bool HasOnlyRetiredCopies(JsonNode volume) => volume["Copies"]!.AsArray().All(copy => copy!["At"] is not null);
 
     private bool HasNoStandby(int machine)
     {
