@@ -69,7 +69,7 @@ internal static class Routes
         ["exec", _, _, var task] => Terminal(visit.Allocation(visit.Query("alloc")), task),
         ["logs"] => await LogsAsync(visit, LogSource.Read(visit)),
         ["deployments"] => Deployments(visit),
-        ["git"] => Page.Of<GitPage>("Git", Sections.Git, GitModel.Of(visit.Records, visit.State, visit.May), WatchTarget.Jobs) with { Every = SecondsBetweenMeasures },
+        ["git"] => Page.Of<GitPage>("GitOps", Sections.Git, GitModel.Of(visit.Records, visit.State, visit.May), WatchTarget.Jobs) with { Every = SecondsBetweenMeasures },
         ["deployments", var deployment, .. var rest] => Deployment(visit, visit.Deployment(deployment), rest),
 
         // Nomad has a page for evaluations. What they led to is among the events.

@@ -156,7 +156,7 @@ internal sealed partial class OperationRun(VolumeServices services, string id, l
         foreach (var volume in _volumes.Where(volume => volume.Data!.Operation!.Replay is not null))
         {
             var source = _region.State.Operator.HostVolumes.GetValueOrDefault(volume.Data!.Operation!.SourceId ?? volume.Id)
-                ?? throw new VolumeException("The volume with the archive was deleted");
+                ?? throw new VolumeException("The volume with the WAL archive was deleted");
             replays.Add((volume, source, await services.Archiver.SelectAsync(source, volume.Data.Operation, cancellationToken).ConfigureAwait(false)));
         }
 

@@ -32,7 +32,7 @@ internal sealed class RestorePointWriter(
         }
         catch (Exception e) when ((WalArchiver.IsFailure(e) || e is OperationCanceledException) && !cancellationToken.IsCancellationRequested)
         {
-            var problem = deadline.Token.IsCancellationRequested ? "Its log has not reached the target in time" : e.Message;
+            var problem = deadline.Token.IsCancellationRequested ? "Its WAL did not reach the backup target in time" : e.Message;
             log.LogInformation("Volume {Volume} gets a backup instead of a restore point: {Problem}", volume.Name, problem);
         }
     }

@@ -32,7 +32,7 @@ public static class SetupRules
         }
 
         return setup is { HasOwnArchive: true, ArchivesToRegion: true }
-            ? $"The archive_command of {task} gets nothing, because the region archives the log of volume {volume.Name}. "
+            ? $"The archive_command of {task} gets nothing, because the region archives the WAL of volume {volume.Name}. "
                 + $"Remove that setting, or restart {task} to let it replace the region's archive"
             : null;
     }

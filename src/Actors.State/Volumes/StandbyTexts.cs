@@ -57,7 +57,7 @@ public static class StandbyTexts
         if (follower is null) return standby.Problem ?? "The standby has no node yet";
         if (follower.Status != NodeStatus.Ready) return $"Node {follower.Name}, which has the standby, {VolumeTexts.Absence(follower)}";
         return standby.Problem is { } problem
-            ? $"The standby on node {follower.Name} does not follow. {problem}"
+            ? $"The standby on node {follower.Name} is not replicating. {problem}"
             : $"The standby on node {follower.Name} is catching up";
     }
 }

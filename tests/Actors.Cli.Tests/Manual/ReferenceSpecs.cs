@@ -27,7 +27,7 @@ public sealed class ReferenceSpecs
         page.Append("\n## General options\n\nAll commands that talk to an agent have these.\n").Append(Table(general));
         foreach (var (name, summary) in HelpTopics.All.SelectMany(topic => topic.Commands))
         {
-            var own = Catalogue.All.FirstOrDefault(entry => entry.Name == name);
+            var own = Catalogue.Find([name]).Entry;
             page.Append($"\n## pbm {name}\n").Append(own is null ? $"\n{summary}.\n" : Describe(own.Make(new AgentCode()), name));
             foreach (var entry in Catalogue.All.Where(entry => entry.Name.StartsWith($"{name} ", StringComparison.Ordinal)))
                 page.Append($"\n### pbm {entry.Name}\n").Append(Describe(entry.Make(new AgentCode()), entry.Name));

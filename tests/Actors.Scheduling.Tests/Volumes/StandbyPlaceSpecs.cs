@@ -203,7 +203,7 @@ public class StandbyPlaceSpecs
         Change(Volume.WithStandby(Standby with { Phase = StandbyPhase.Behind, Problem = "Its disk is full" }));
 
         Assert.Null(StandbyTexts.Problem(_region.State, Volume, _region.Now.AddSeconds(30)));
-        Assert.EndsWith("The standby on node n3 does not follow. Its disk is full", StandbyTexts.Problem(_region.State, Volume, _region.Now.AddMinutes(1)));
+        Assert.EndsWith("The standby on node n3 is not replicating. Its disk is full", StandbyTexts.Problem(_region.State, Volume, _region.Now.AddMinutes(1)));
     }
 
     private static Node NodeOf(int number, params (string Key, string Value)[] more)

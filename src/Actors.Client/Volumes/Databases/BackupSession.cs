@@ -104,7 +104,7 @@ internal sealed class BackupSession : IAsyncDisposable
     private static long ParsePosition(List<string> lines) =>
         long.TryParse(lines.FirstOrDefault(), NumberStyles.None, CultureInfo.InvariantCulture, out var position)
             ? position
-            : throw new IOException("PostgreSQL has answered with no position of its log");
+            : throw new IOException("PostgreSQL returned no WAL position");
 
     private async Task SendHeartbeatsAsync(Action check)
     {

@@ -38,7 +38,7 @@ internal sealed class WalHandover(ClientContext context)
     public async Task CloseSegmentAsync(HostVolume volume, string backupId, AnswerWriter write, CancellationToken cancellationToken)
     {
         var isArchived = context.Volumes.Directories.SpoolOf(volume.Id, volume.Generation).Exists;
-        if (!isArchived || FindServer(volume) is not { } server) throw new StreamException(409, "No database that archives its log is running");
+        if (!isArchived || FindServer(volume) is not { } server) throw new StreamException(409, "No database with a WAL archive is running");
         var segment = await BlockingWork.RunAsync(() => FindSegmentOfWholeVolume(volume, backupId)).ConfigureAwait(false);
 
         var result = await TaskScripts.RunAsync(server.Running, PostgresTasks.Command(FlushScript), "", FlushWithin, cancellationToken).ConfigureAwait(false);
@@ -69,7 +69,7 @@ internal sealed class WalHandover(ClientContext context)
         }
 
         var isStuck = report.IsOn && FindServer(volume) is not null && context.Time.GetUtcNow() - FindBacklog(volume) > LongestBacklog;
-        return (isStuck ? report with { Problem = "PostgreSQL cannot hand over its log. See its output" } : report, null);
+        return (isStuck ? report with { Problem = "PostgreSQL cannot archive its WAL. See its logs" } : report, null);
     }
 
     // What cannot be closed now is closed within a minute anyway. The leader sees how far the archive reaches.

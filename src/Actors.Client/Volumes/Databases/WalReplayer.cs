@@ -63,10 +63,10 @@ internal sealed class WalReplayer(TaskImage image, string stage, HostVolume volu
 
         var problem = await RecoverAsync(target).ConfigureAwait(false);
         if (problem == NoLaterCommit) problem = await RecoverAsync(target = []).ConfigureAwait(false);
-        if (problem is not null) throw new IOException($"PostgreSQL cannot apply its log: {problem}");
+        if (problem is not null) throw new IOException($"PostgreSQL cannot replay its WAL: {problem}");
 
         // PostgreSQL takes a segment that it cannot read for the end of the log.
-        if (target.Length == 0 && !_hasReachedEnd) throw new IOException($"PostgreSQL has stopped in {_segments.Current.Name}, before the end of its log");
+        if (target.Length == 0 && !_hasReachedEnd) throw new IOException($"PostgreSQL has stopped in {_segments.Current.Name}, before the end of its WAL");
         if (Operation.Replay.To is not null && _invalidDatabases > (_database.Setup?.InvalidDatabases ?? 0))
             throw new IOException("At that time, DROP DATABASE had already made a database invalid. Choose an earlier time");
         while (_unread > 0) await ReadNextAsync().ConfigureAwait(false);
