@@ -9,15 +9,18 @@ public sealed class PostgresCaseTests(ReleaseRegion region, ITestOutputHelper lo
 {
     [Theory]
     [InlineData("plain")]
-    [InlineData("logical")]
-    [InlineData("cron")]
-    [InlineData("port")]
-    [InlineData("initdb")]
     [InlineData("password-file")]
     [InlineData("user-file")]
     [InlineData("config archive")]
     [InlineData("logical cron port initdb password-file user-file config rules")]
     public Task Every_command_keeps_rows_roles_grants_and_settings(string setups) => RunAsync("journey", setups);
+
+    [Theory]
+    [InlineData("logical")]
+    [InlineData("cron")]
+    [InlineData("port")]
+    [InlineData("initdb")]
+    public Task Every_command_works_with_options_of_the_server(string setups) => RunAsync("journey", setups);
 
     [Theory]
     [InlineData("false", "no-init")]

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
 using Actors.Testing;
 using Xunit.Abstractions;

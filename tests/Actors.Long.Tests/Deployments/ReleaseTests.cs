@@ -33,7 +33,15 @@ public sealed class ReleaseTests(BaseImage dotnet, ReleaseRegion region, ITestOu
         await app.PbmAsync("up -yes");
         var database = (await Region.GetAsync("/v1/job/outage/allocations")).AsArray().First(allocation => (string?)allocation!["TaskGroup"] == "db");
         await app.PbmAsync($"alloc signal {database!["ID"]}");
-        Assert.Contains("group db was down", await WaitForReleaseAsync("outage", "Finding", finding => finding.Length > 0), StringComparison.Ordinal);
+
+        // Errors that count against a release lead to a verdict in less than a minute.
+        for (var second = 0; second < 90; second++)
+        {
+            Assert.Equal("Pending", await ReadReleaseAsync("outage", "Verdict"));
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+
+        Assert.InRange((await visitors.CountAsync()).Failures.Count, 5, int.MaxValue);
         Assert.Equal("second", await app.ReadAsync("/"));
         await Eventually.DespiteHttpErrors.BecomesAsync(() => app.ListAsync("/tickets"), rows => rows.Count > 0, "the database is back", Patience);
 

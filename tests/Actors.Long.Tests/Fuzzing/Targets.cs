@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Actors.Contracts.Serialization;
+using Actors.Ingress.Dns;
 using Actors.Testing;
 using Actors.Tls;
 
@@ -21,7 +22,6 @@ internal static class Targets
         var certificates = new OwnCertificates(folder, "global", TimeProvider.System);
         certificates.CreateAuthority();
         certificates.SaveAddress("192.0.2.1:4646");
-        var readQuery = FindInternal<Reader>("Actors.Client.Dns.DnsQuery, Actors.Client", "Read");
         var readHello = FindInternal<Reader>("Actors.Proxy.TlsHello, Actors.Proxy", "HostOf");
         var readHeader = FindInternal<HeaderReader>("Actors.Proxy.FirstBytes, Actors.Proxy", "LengthOf");
 
@@ -35,7 +35,7 @@ internal static class Targets
         var token = Encoding.ASCII.GetBytes(certificates.CreateToken("client", TimeSpan.FromHours(1)).Text);
         return
         [
-            FuzzTarget.Of("DNS request", queries, input => readQuery(input)),
+            FuzzTarget.Of("DNS request", queries, input => DnsQuery.Read(input)),
             FuzzTarget.Of("TLS hello of the ingress", hellos, input => readHello(input)),
             FuzzTarget.Of<InvalidDataException>("PROXY protocol", headers, input => readHeader(input, out _)),
             FuzzTarget.Of<TlsException>("join token", [token], input => certificates.Verify(Encoding.UTF8.GetString(input))),

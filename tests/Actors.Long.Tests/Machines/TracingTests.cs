@@ -18,7 +18,11 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
         await ExpectAsync(0, "✓ dashboard", "up", "-yes", "-driver", "exec", "-env", "staging");
 
         await VisitAsync();
-        var logged = await ExpectAsync(0, "/products/tea 401", "logs", "-env", "staging", "-access", "-since", "1d", "-search", "products");
+        var logged = await Eventually.BecomesAsync(
+            () => Laptop.RunAsync("logs", "-env", "staging", "-access", "-since", "1d", "-search", "products"),
+            text => text.Contains("/products/tea 200", StringComparison.Ordinal),
+            "the proxy has flushed its access log");
+        Assert.Contains("/products/tea 401", logged, StringComparison.Ordinal);
         Assert.Matches($@"-shop \w{{8}} \| {Hosts.TestAddress} GET {Machines[1].Address}/products/tea 200 \d+ms", logged);
         Assert.DoesNotContain("coupon", logged, StringComparison.Ordinal);
 
