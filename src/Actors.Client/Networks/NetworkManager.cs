@@ -114,7 +114,11 @@ internal sealed class NetworkManager(NetworkOptions options, NodeId node, IReadO
     /// <summary>The allocations of this node of which something of a network is on the machine.</summary>
     public async Task<IReadOnlySet<AllocationId>> FoundAsync(CancellationToken cancellationToken)
     {
-        var rules = NetworkLeases.All().Count > 0 || NetworkNamespaces.All().Count > 0 ? OwnedRules.Ids(await TableAsync("nat", cancellationToken).ConfigureAwait(false)) : new HashSet<string>();
+        var hasNetworks = NetworkLeases.All().Count > 0 || NetworkNamespaces.All().Count > 0;
+
+        // Only root can read the firewall, and the networks may be those of another program.
+        var mayHaveRules = hasNetworks && Environment.IsPrivilegedProcess;
+        var rules = mayHaveRules ? OwnedRules.Ids(await TableAsync("nat", cancellationToken).ConfigureAwait(false)) : new HashSet<string>();
         return NetworkNamespaces.All().Concat(NetworkLeases.All().Select(lease => lease.Owner)).Concat(rules).Select(_name.Parse).OfType<AllocationId>().ToHashSet();
     }
 
