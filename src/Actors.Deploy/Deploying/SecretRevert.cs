@@ -1,6 +1,6 @@
-using System.Text.RegularExpressions;
 using Actors.Connection.Answers;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
 using Actors.Deploy.Jobs;
 using Actors.State.Jobs;
 using Actors.State.Variables;
@@ -9,7 +9,7 @@ namespace Actors.Deploy.Deploying;
 
 /// <summary>Restores the secrets that a failed Compose deployment has replaced. Otherwise the previous version would get them at its next start.</summary>
 /// <param name="running">The version to which the region has reverted the job.</param>
-internal sealed partial class SecretRevert(IRegionVariables variables, RegionSecrets secrets, Job running, Action<string> showNote)
+internal sealed class SecretRevert(IRegionVariables variables, RegionSecrets secrets, Job running, Action<string> showNote)
 {
     private readonly string _recordPath = DeployedSecrets.PathOf(running.Id);
 
@@ -18,7 +18,8 @@ internal sealed partial class SecretRevert(IRegionVariables variables, RegionSec
         if (!DeployedSecrets.VersionsIn(running).Any()) return;
 
         // A database may have the new password already, also one outside of the job. Other secrets may belong to that password.
-        var isSafe = !ChangesDatabaseSecrets(failed) && !replaced.Any(MayHavePassword);
+        var changesPassword = replaced.Any(secret => SecretRules.MayBePassword(secret.Key, secret.Value));
+        var isSafe = !changesPassword && !ChangesDatabaseSecrets(failed);
         foreach (var items in replaced.GroupBy(secret => secret.Path))
         {
             var keys = string.Join(", ", items.Select(secret => secret.Key));
@@ -26,7 +27,7 @@ internal sealed partial class SecretRevert(IRegionVariables variables, RegionSec
             {
                 var isRestored = isSafe && await TryRestoreAsync(items.Key, [.. items]).ConfigureAwait(false);
                 showNote(isRestored
-                    ? $"{keys}: restored the previous value in the variable {items.Key}."
+                    ? $"{keys}: restored the previous value in the variable {items.Key}. Do not revoke it until a deployment succeeds."
                     : $"{keys}: the variable {items.Key} was not rolled back. If it is wrong, deploy the correct value before the service restarts.");
             }
             catch (ApiException e)
@@ -35,8 +36,6 @@ internal sealed partial class SecretRevert(IRegionVariables variables, RegionSec
             }
         }
     }
-
-    private static bool MayHavePassword(AppSecret secret) => PasswordName().IsMatch(secret.Key) || ConnectionPassword().IsMatch(secret.Value);
 
     private bool ChangesDatabaseSecrets(Job failed)
     {
@@ -74,10 +73,4 @@ internal sealed partial class SecretRevert(IRegionVariables variables, RegionSec
             showNote($"Cannot record the restored secrets in {_recordPath}, so later deployments may not replace them.");
         return true;
     }
-
-    [GeneratedRegex("pass|pwd", RegexOptions.IgnoreCase)]
-    private static partial Regex PasswordName();
-
-    [GeneratedRegex("(password|pwd) *=|://[^/:]*:[^/@]*@", RegexOptions.IgnoreCase)]
-    private static partial Regex ConnectionPassword();
 }

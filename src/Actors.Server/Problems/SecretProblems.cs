@@ -57,7 +57,8 @@ internal static class SecretProblems
         if (variables.FirstOrDefault(variable => unproven.Contains(variable.ModifyIndex)) is not { } kept) return null;
 
         var reason = $"Variable {kept.Path} was not rolled back, and the service gets it at its next start. Deploy the correct values. "
-            + $"To restore those of the last 7 days instead, except database passwords, run: {job.Id.Command("undo -secrets")}";
+            + "If you no longer have them, you can restore those of the last 7 days, except database passwords. "
+            + $"They then override .env: {job.Id.Command("undo -secrets")}";
         var problem = Of(job, Severity.Warning, $"Job {job.Id.Name()} still has the secrets of a failed deployment", reason);
         return problem with { Alert = AlertPolicy.Lasting($"secrets {job.Id}") };
     }

@@ -10,8 +10,8 @@ public sealed class SecretRevertSpecs : TestCompose
     private const string OfWeb = "nomad/jobs/shop/web";
     private const string Project = """
         services:
-          web: { image: web, environment: [API_KEY, MAIL_PASSWORD, STORE_URL] }
-          db: { image: "postgres:17", environment: [DB_SECRET], volumes: ["data:/var/lib/postgresql/data"] }
+          web: { image: web, environment: [API_KEY, MAIL_PASSWORD, STORE_URL, STORE_PW, DB_SECRET] }
+          db: { image: "postgres:17", environment: [ROOT_SECRET], volumes: ["data:/var/lib/postgresql/data"] }
         volumes: { data: {} }
         """;
 
@@ -21,7 +21,7 @@ public sealed class SecretRevertSpecs : TestCompose
 
     public SecretRevertSpecs()
     {
-        foreach (var name in (string[])["API_KEY", "MAIL_PASSWORD", "DB_SECRET"])
+        foreach (var name in (string[])["API_KEY", "MAIL_PASSWORD", "ROOT_SECRET", "STORE_PW", "DB_SECRET"])
             Variables[name] = "first";
         Variables["STORE_URL"] = "postgres://shop:first@db.test/shop";
 
@@ -50,7 +50,9 @@ public sealed class SecretRevertSpecs : TestCompose
     [Theory]
     [InlineData("MAIL_PASSWORD")]
     [InlineData("STORE_URL")]
+    [InlineData("STORE_PW")]
     [InlineData("DB_SECRET")]
+    [InlineData("ROOT_SECRET")]
     public async Task Nothing_returns_if_the_password_of_a_database_may_have_changed(string name)
     {
         await DeployAsync("first");
