@@ -69,7 +69,7 @@ internal static class Routes
         ["exec", _, _, var task] => Terminal(visit.Allocation(visit.Query("alloc")), task),
         ["logs"] => await LogsAsync(visit, LogSource.Read(visit)),
         ["deployments"] => Deployments(visit),
-        ["git"] => Page.Of<GitPage>("GitOps", Sections.Git, GitModel.Of(visit.Records, visit.State, visit.May), WatchTarget.Jobs) with { Every = SecondsBetweenMeasures },
+        ["git"] => GitOps(visit),
         ["deployments", var deployment, .. var rest] => Deployment(visit, visit.Deployment(deployment), rest),
 
         // Nomad has a page for evaluations. What they led to is among the events.
@@ -265,6 +265,12 @@ internal static class Routes
 
     private static async Task<Page> LogsAsync(PageRequest visit, IReadOnlyList<LogSource> sources) =>
         Page.Of<LogsPage>(sources.Count == 0 ? "Logs" : $"Logs of {sources[0].NameIn(visit.State)}", Sections.Logs, await LogsModel.OfAsync(visit, sources));
+
+    private static Page GitOps(PageRequest visit)
+    {
+        var model = GitModel.Of(visit.Records, visit.State, visit.May);
+        return Page.Of<GitPage>("GitOps", Sections.Git, model, WatchTarget.Jobs) with { Every = SecondsBetweenMeasures };
+    }
 
     private static Page Deployments(PageRequest visit)
     {

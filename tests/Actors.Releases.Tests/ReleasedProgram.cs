@@ -25,7 +25,19 @@ internal sealed class ReleasedProgram(string path)
         var schema = _program.GetType("Actors.Cli.Agent.ConfigSchema")
             ?? Load("Actors.Agent").GetType("Actors.Agent.Configuration.SettingsSchema", true)!;
         var keys = (IEnumerable)schema.GetProperty("Keys", Any)!.GetValue(null)!;
-        return [.. commands.Cast<object>().SelectMany(Command), .. keys.Cast<object>().Select(key => $"key {Text(key, "Path")}: {Text(key, "Expected")}")];
+        return [.. commands.Cast<object>().SelectMany(Command), .. keys.Cast<object>().Select(DescribeKey)];
+    }
+
+    // The recordings have the names that releases up to 0.3 used for these types.
+    private static string DescribeKey(object key)
+    {
+        var type = Text(key, "Expected") switch
+        {
+            "a string" => "a text",
+            "a list of strings" => "a list of texts",
+            var other => other,
+        };
+        return $"key {Text(key, "Path")}: {type}";
     }
 
     /// <summary>Runs a command within this process.</summary>

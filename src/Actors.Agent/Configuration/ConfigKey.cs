@@ -26,10 +26,10 @@ internal sealed class ConfigException : Exception
 internal sealed record ConfigKey(string Path, string Expected, Func<AgentSettings, HoconNode, IReadOnlyList<string>, AgentSettings?> Apply)
 {
     public static ConfigKey Text(string path, Func<AgentSettings, string, AgentSettings> apply) =>
-        new(path, "a text", (settings, node, _) => node is HoconScalar { Text.Length: > 0 } text ? apply(settings, text.Text) : null);
+        new(path, "a string", (settings, node, _) => node is HoconScalar { Text.Length: > 0 } text ? apply(settings, text.Text) : null);
 
     public static ConfigKey TextOrEmpty(string path, Func<AgentSettings, string, AgentSettings> apply) =>
-        new(path, "a text", (settings, node, _) => node is HoconScalar text ? apply(settings, text.Text) : null);
+        new(path, "a string", (settings, node, _) => node is HoconScalar text ? apply(settings, text.Text) : null);
 
     /// <summary>true or false.</summary>
     public static ConfigKey Flag(string path, Func<AgentSettings, bool, AgentSettings> apply) =>

@@ -46,7 +46,7 @@ internal static class MachineKeys
             ConfigKey.Whole($"{Pools}.*.changes-per-hour", 1, MaxChangesPerHour, (s, value) => Limits(s, o => o with { ChangesPerHour = value })),
             ConfigKey.Duration($"{Pools}.*.unneeded-time", Second, (s, value) => Limits(s, o => o with { UnneededTime = value })),
             ConfigKey.Duration($"{Pools}.*.timeout", Second, (s, value) => Limits(s, o => o with { Timeout = value })),
-            ConfigKey.List($"{Pools}.*.command", "a list of texts", (s, value) => Pool(s, o => o with { Command = value })),
+            ConfigKey.List($"{Pools}.*.command", "a list of strings", (s, value) => Pool(s, o => o with { Command = value })),
             new($"{Pools}.*.url", "a URL such as https://machines.example.com/hook", (s, node, _) =>
                 node is HoconScalar text && SettingsSchema.IsHttpUrl(text.Text) ? Pool(s, o => o with { Url = new Uri(text.Text) }) : null),
             ConfigKey.Text($"{Pools}.*.token", (s, value) => Pool(s, o => o with { Token = value })),

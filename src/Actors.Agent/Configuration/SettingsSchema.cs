@@ -65,7 +65,7 @@ internal static class SettingsSchema
 
         new("telemetry.otlp.endpoint", "a URL such as http://127.0.0.1:4317", (s, node, _) => node is HoconScalar text && Uri.TryCreate(text.Text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" ? s.WithTelemetry("OTEL_EXPORTER_OTLP_ENDPOINT", text.Text) : null),
         ConfigKey.Choice("telemetry.otlp.protocol", Protocols, (s, value) => s.WithTelemetry("OTEL_EXPORTER_OTLP_PROTOCOL", value)),
-        new("telemetry.otlp.headers.*", "a text", (s, node, path) => node is HoconScalar text ? Header(s, path[3], text.Text) : null),
+        new("telemetry.otlp.headers.*", "a string", (s, node, path) => node is HoconScalar text ? Header(s, path[3], text.Text) : null),
         ConfigKey.Flag("telemetry.otlp.traces", (s, value) => s.WithTelemetry("OTEL_TRACES_EXPORTER", value ? "otlp" : "none")),
         ConfigKey.Flag("telemetry.otlp.metrics", (s, value) => s.WithTelemetry("OTEL_METRICS_EXPORTER", value ? "otlp" : "none")),
         ConfigKey.Flag("telemetry.otlp.logs", (s, value) => s.WithTelemetry("OTEL_LOGS_EXPORTER", value ? "otlp" : "none")),
@@ -149,7 +149,7 @@ internal static class SettingsSchema
         ConfigKey.List("client.servers", "a list of host:port", (s, value) => Client(s, o => o with { Servers = value }), ConfigKey.IsHostAndPort),
         ConfigKey.Text("client.node-class", (s, value) => Client(s, o => o with { NodeClass = value })),
         ConfigKey.Text("client.node-pool", (s, value) => Client(s, o => o with { NodePool = value })),
-        new("client.meta.*", "a text", (s, node, path) => Meta(s, string.Join('.', path.Skip(2)), node)),
+        new("client.meta.*", "a string", (s, node, path) => Meta(s, string.Join('.', path.Skip(2)), node)),
         ConfigKey.Text("client.network-interface", (s, value) => Client(s, o => o with { NetworkInterface = value })),
         ConfigKey.Text("client.network-ip", (s, value) => Client(s, o => o with { NetworkIp = value })),
         new("client.host-networks.*.interface", "an interface's name", (s, node, path) => node is HoconScalar { Text.Length: > 0 } text ? Network(s, path[2], o => o with { Interface = text.Text }) : null),
@@ -237,7 +237,7 @@ internal static class SettingsSchema
         ConfigKey.Flag("client.stop-tasks-on-shutdown", (s, value) => Client(s, o => o with { StopTasksOnShutdown = value })),
         ConfigKey.Duration("client.shutdown-timeout", TimeSpan.Zero, (s, value) => Client(s, o => o with { ShutdownTimeout = value })),
         ConfigKey.Text("client.plugin-dir", (s, value) => Client(s, o => o with { PluginDir = value })),
-        new("client.plugins.*.args", "a list of texts", (s, node, path) => node is HoconArray args && args.Items.All(item => item is HoconScalar)
+        new("client.plugins.*.args", "a list of strings", (s, node, path) => node is HoconArray args && args.Items.All(item => item is HoconScalar)
             ? Client(s, o => o with { PluginArgs = new Dictionary<string, IReadOnlyList<string>>(o.PluginArgs) { [path[2]] = [.. args.Items.Select(item => ((HoconScalar)item).Text)] } })
             : null),
         ConfigKey.List("client.driver-allowlist", "a list of driver names", (s, value) => Client(s, o => o with { DriverAllowList = value })),

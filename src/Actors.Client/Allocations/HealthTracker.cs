@@ -34,8 +34,11 @@ internal sealed record HealthRules(TimeSpan MinHealthyTime, TimeSpan Deadline, b
         return Of(migrate?.MinHealthyTime, migrate?.HealthyDeadline, migrate?.HealthCheck);
     }
 
-    private static HealthRules Of(TimeSpan? minHealthyTime, TimeSpan? healthyDeadline, string? check) =>
-        new(minHealthyTime ?? DefaultMinHealthyTime, healthyDeadline ?? DefaultDeadline, (check is { Length: > 0 } said ? said : Checks) == Checks);
+    private static HealthRules Of(TimeSpan? minHealthyTime, TimeSpan? healthyDeadline, string? check)
+    {
+        var usesChecks = string.IsNullOrEmpty(check) || check == Checks;
+        return new HealthRules(minHealthyTime ?? DefaultMinHealthyTime, healthyDeadline ?? DefaultDeadline, usesChecks);
+    }
 }
 
 /// <summary>What is known of an allocation's health so far.</summary>

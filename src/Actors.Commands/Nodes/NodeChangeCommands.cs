@@ -96,7 +96,7 @@ internal static class NodeDrainCommand
         }
         catch (Exception e) when (e is CommandFailedException or ApiException { Status: >= HttpStatusCode.InternalServerError })
         {
-            var advice = $"The drain continues without this command. To follow it: pbm node drain -monitor {Output.Id(id, false)}";
+            var advice = $"A running drain continues without this command. To follow it: pbm node drain -monitor {Output.Id(id, false)}";
             throw new CommandFailedException($"{e.Message}\n{advice}", inner: e);
         }
     }

@@ -27,7 +27,7 @@ public static class SetupRules
 
         if (setup.RefusedSortOrder is { } order)
         {
-            return $"The image of {task} sorts text differently ({order}) than the indexes in volume {volume.Name} ({setup.SortOrder}), so the earlier "
+            return $"The image of {task} uses a different collation ({order}) than the indexes in volume {volume.Name} ({setup.SortOrder}), so the earlier "
                 + $"image runs instead. Name that one, or convert the files: pbm up -upgrade {task}";
         }
 

@@ -19,7 +19,7 @@ public sealed record FrameModel(string Region, IReadOnlyList<MenuEntry> Menu, To
         (Sections.Jobs, "Jobs"),
         (Sections.Nodes, "Nodes"),
         (Sections.Deployments, "Deployments"),
-        (Sections.Git, "Git"),
+        (Sections.Git, "GitOps"),
         (Sections.Logs, "Logs"),
         (Sections.Events, "Events"),
         (Sections.Services, "Services"),

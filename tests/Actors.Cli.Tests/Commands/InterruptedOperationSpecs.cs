@@ -37,6 +37,6 @@ public sealed class InterruptedOperationSpecs
         var run = await agent.PbmAsync("node", "drain", "-enable", "-yes", "2cd50b94");
 
         Assert.Equal(1, run.ExitCode);
-        Assert.Contains("The drain continues without this command. To follow it: pbm node drain -monitor 2cd50b94", run.Error, StringComparison.Ordinal);
+        Assert.Contains("A running drain continues without this command. To follow it: pbm node drain -monitor 2cd50b94", run.Error, StringComparison.Ordinal);
     }
 }

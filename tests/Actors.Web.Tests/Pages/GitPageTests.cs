@@ -18,10 +18,10 @@ public sealed class GitPageTests
         var followed = await Regions.FollowAsync(host.Records, host.Region);
 
         // The menu counts the cached problems, and the browser loads the page again if these are outdated.
-        var page = await Eventually.BecomesAsync(() => host.GetAsync("git"), read => read.QuerySelector("#to-git .badge") is not null, "the menu counts it");
+        var page = await Eventually.BecomesAsync(() => host.GetAsync("git"), read => read.QuerySelector("#to-gitops .badge") is not null, "the menu counts it");
 
         Assert.Equal(followed.Reason, page.QuerySelector("#follow-prod .reason")!.TextContent);
-        Assert.Equal("1", page.QuerySelector("#to-git .badge")!.TextContent);
+        Assert.Equal("1", page.QuerySelector("#to-gitops .badge")!.TextContent);
         Assert.DoesNotContain(followed.Source.Password, page.DocumentElement.OuterHtml, StringComparison.Ordinal);
         Assert.Contains(followed.Reason, (await host.GetAsync("")).QuerySelector("main")!.TextContent, StringComparison.Ordinal);
         Assert.Empty((await host.GetAsync("variables")).QuerySelectorAll("main td a"));

@@ -50,7 +50,7 @@ internal static partial class SortOrders
     {
         if (await FindOtherAsync(image, setup, cancellationToken).ConfigureAwait(false) is not { } other) return (image, null);
         if (await FindEarlierAsync(image, setup!, cancellationToken).ConfigureAwait(false) is { } earlier) return (earlier, other);
-        throw new StreamException(409, $"The image {image.Name} sorts text differently ({other}) than the indexes of the database ({setup!.SortOrder}), "
+        throw new StreamException(409, $"The image {image.Name} uses a different collation ({other}) than the indexes of the database ({setup!.SortOrder}), "
             + $"and would damage them. Return to the earlier image, or convert the files: pbm up -upgrade {image.Task}");
     }
 
