@@ -61,7 +61,10 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
 
     private string Address => _hosts!.Address(0);
 
-    public async Task InitializeAsync()
+    // xUnit does not dispose a test whose initialization fails, so the test itself boots the machine.
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    private async Task BootAsync()
     {
         _hosts = await TestHosts.CreateAsync(1);
         _laptop = await Laptop.CreateAsync(_folder.At("laptop"));
@@ -98,6 +101,7 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
     [Fact]
     public async Task It_is_set_up_runs_tasks_makes_backups_and_reboots_without_waiting_for_them()
     {
+        await BootAsync();
         await File.WriteAllTextAsync(_laptop.PathOf("servers.hocon"), "actors.server.backups.target = /var/backups/actors");
         string[] options = ["-mesh", "-package", Builds.Package, "-config", _laptop.SiteFile, "-server-config", _laptop.PathOf("servers.hocon")];
         Assert.Contains("✓ The region has a backup", await PbmAsync(["machine", "init", "-yes", .. options, $"admin@{Address}"]), StringComparison.Ordinal);
