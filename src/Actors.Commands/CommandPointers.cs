@@ -18,17 +18,16 @@ internal static class CommandPointers
 
     private static string? AdviceFor(string typed) => typed switch
     {
-        "deploy" or "redeploy" or "publish" or "release" => "To deploy an application, use: pbm up",
-        "rollback" or "revert" or "job rollback" or "deployment rollback" =>
+        "redeploy" or "publish" or "release" => "To deploy an application, use: pbm up",
+        "revert" or "job rollback" or "deployment rollback" =>
             "To bring back the previous release, use: pbm undo. For another version: pbm job revert <job> <version>",
-        "secret" or "secrets" => "To set secrets, use: pbm var import <file>, or pbm var set nomad/jobs/<job> <key>=<value>. To list them: pbm var list",
+        "secret" or "secrets" => "To set secrets, use: pbm var import <file>, or pbm var set <key>=<value>. To list them: pbm var list",
         "log" => "For the logs of a job, use: pbm logs <job>. For those of an agent: pbm log peek, or pbm log tail",
         "destroy" or "uninstall" => "To remove an application with its data, use: pbm remove",
         "ssh" or "console" => "To open a shell in a service, use: pbm exec <job>/<service> sh",
         "psql" or "db psql" or "db connect" => "To open psql, use: pbm db shell",
         "db restore" or "db import" => "To load a dump, use: pbm db load <file>. To return to a backup or a time: pbm volume restore <volume>",
         "db backup" or "db export" => "To save a dump, use: pbm db dump <file>. For a backup in the region: pbm volume backup <volume>",
-        "machine list" or "machine ls" or "machine status" => "Use: pbm node status",
         _ => null,
     };
 

@@ -3,6 +3,14 @@ namespace Actors.Commands;
 /// <summary>Commands and command groups by topic, as <c>pbm help</c> lists them.</summary>
 internal static class HelpTopics
 {
+    private static readonly (string Title, string[] Names)[] CommonTopics =
+    [
+        ("Get started", ["quickstart", "machine", "init"]),
+        ("Deploy", ["up", "plan", "run", "undo", "stop"]),
+        ("Inspect", ["status", "logs", "why", "doctor", "cluster", "ui"]),
+        ("Manage", ["exec", "var", "db", "volume", "context"]),
+    ];
+
     private static readonly (string Title, string[] Names)[] Topics =
     [
         ("Common commands", ["quickstart", "up", "undo", "run", "plan", "status", "top", "logs", "why", "doctor", "exec", "stop", "ui"]),
@@ -49,6 +57,11 @@ internal static class HelpTopics
         ["bench"] = "Simulate clients and jobs",
     };
 
-    public static IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> All =>
-        Topics.Select(topic => (topic.Title, topic.Names.Select(name => (name, Groups.GetValueOrDefault(name) ?? Catalogue.Find([name]).Entry!.Summary))));
+    public static IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> All => Describe(Topics);
+
+    /// <summary>The commands of the first screen.</summary>
+    public static IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> Common => Describe(CommonTopics);
+
+    private static IEnumerable<(string, IEnumerable<(string, string)>)> Describe((string Title, string[] Names)[] topics) =>
+        topics.Select(topic => (topic.Title, topic.Names.Select(name => (name, Groups.GetValueOrDefault(name) ?? Catalogue.Find([name]).Entry!.Summary))));
 }

@@ -59,7 +59,7 @@ internal static class Pbm
     private static async Task<int> DispatchAsync(string? server, IReadOnlyList<string> args, CliContext cli, CancellationToken cancellation)
     {
         if (args.Count == 0 || args[0] is "-h" or "-help" or "--help" or "help")
-            return Help(args.Skip(1).Where(arg => !arg.StartsWith('-')).ToList(), cli);
+            return Help(args.Skip(1).Where(arg => !arg.StartsWith('-')).ToList(), showsAll: args.Any(arg => arg is "-all" or "--all"), cli);
         if (args[0] is "-v" or "-version" or "--version")
             args = ["version"];
         var (entry, words) = Catalogue.Find(args);
@@ -169,18 +169,18 @@ internal static class Pbm
     }
 
     // A plan that finds changes ends with 1, so its errors need another number, as Nomad has it.
-    private static int ErrorCode(Command? command) => command?.Name is "job plan" ? 255 : 1;
+    private static int ErrorCode(Command? command) => command?.Name is "plan" or "job plan" ? 255 : 1;
 
     private static void Complain(CliContext cli, string message) => cli.Error.WriteLine(cli.Paint(Paint.Red, "Error: ") + cli.QualifyHints(message));
 
-    private static int Help(IReadOnlyList<string> words, CliContext cli)
+    private static int Help(IReadOnlyList<string> words, bool showsAll, CliContext cli)
     {
         if (words.Count > 0 && Catalogue.Find(words).Entry is { } entry)
             return ShowHelp(entry.Make(cli.AgentCode), cli);
 
         if (words.Count == 0)
         {
-            cli.Out.Write(HelpWriter.Overview(HelpTopics.All));
+            cli.Out.Write(showsAll ? HelpWriter.Overview(HelpTopics.All) : HelpWriter.FirstScreen(HelpTopics.Common));
             return 0;
         }
 
@@ -222,7 +222,7 @@ internal static class Pbm
             return 1;
         }
 
-        // Docker has no groups, so people write "restart" for "job restart".
+        // Docker has no groups, so people write "history" for "job history".
         if (Catalogue.EndingWith(args[0]) is { Count: > 0 } longer)
         {
             Complain(cli, $"unknown command \"{args[0]}\"; did you mean {string.Join(" or ", longer.Select(name => $"\"{name}\""))}?");
@@ -230,7 +230,7 @@ internal static class Pbm
         }
 
         var nearest = NearestName.Find(args[0], Catalogue.FirstWords);
-        Complain(cli, $"unknown command \"{args[0]}\"" + (nearest is null ? "; pbm help lists the commands" : $"; did you mean \"{nearest}\"?"));
+        Complain(cli, $"unknown command \"{args[0]}\"" + (nearest is null ? "; pbm help -all lists the commands" : $"; did you mean \"{nearest}\"?"));
         return 1;
     }
 }

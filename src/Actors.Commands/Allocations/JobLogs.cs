@@ -10,13 +10,18 @@ namespace Actors.Commands.Allocations;
 /// <summary>The logs of all instances of a job, line by line, each with the name of its instance.</summary>
 internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId, string ns)
 {
-    private const long DefaultLines = 10;
+    private const int DefaultLines = 10;
     private const long BytesPerLine = 1024;
+
+    /// <summary>Room for an exception of ASP.NET Core with its inner exceptions.</summary>
+    private const long EntryBytes = 64 * 1024;
+
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(5);
     private static readonly Paint[] Colors = [Paint.Cyan, Paint.Green, Paint.Yellow, Paint.Bold];
     private readonly ConcurrentDictionary<string, Paint> _colors = new(StringComparer.Ordinal);
     private readonly Lock _output = new();
     private int _width;
+    private bool _omitsLines;
 
     /// <summary>One log: a task's output of one kind.</summary>
     private sealed record Source(string Allocation, string Name, string Task, string Type);
@@ -34,6 +39,8 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
         {
             foreach (var source in sources)
                 await ShowTailAsync(source).ConfigureAwait(false);
+            if (_omitsLines && invocation.Cli.IsInteractive)
+                invocation.Cli.Error.WriteLine("Earlier lines are not shown. To see more, add -n 200 or -search <text>.");
             return 0;
         }
 
@@ -101,21 +108,39 @@ internal sealed class JobLogs(Invocation invocation, ApiClient api, string jobId
 
     private async Task ShowTailAsync(Source source)
     {
-        var lines = invocation.Flags.Number("n") ?? DefaultLines;
         try
         {
-            var range = new TextRange(invocation.Flags.Number("c") ?? lines * BytesPerLine, Follows: false);
-            await using var tail = await OpenAsync(source, range).ConfigureAwait(false);
-            var read = await tail.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
-            var text = Encoding.UTF8.GetString(read.AsSpan(TextStream.LastLines(read, lines)));
             var entries = FilterOf(source);
-            foreach (var line in text.Split('\n').SkipLast(text.EndsWith('\n') || text.Length == 0 ? 1 : 0))
+            foreach (var line in await ReadTailAsync(source).ConfigureAwait(false))
                 entries.Add(line.TrimEnd('\r'), line);
         }
         catch (ApiException e) when (e.IsNotFound)
         {
             // It wrote nothing yet, or the node has removed its files.
         }
+    }
+
+    private async Task<string[]> ReadTailAsync(Source source)
+    {
+        var flags = invocation.Flags;
+        var count = flags.Number("n") ?? DefaultLines;
+        var isExact = flags.Has("n") || flags.Has("c") || flags.IsOn("tail");
+        var bytes = flags.Number("c") ?? (isExact ? count * BytesPerLine : EntryBytes);
+        await using var tail = await OpenAsync(source, new TextRange(bytes, Follows: false)).ConfigureAwait(false);
+        var read = await tail.ReadToEndAsync(invocation.Cancellation).ConfigureAwait(false);
+        if (isExact)
+            return SplitLines(read.AsSpan(TextStream.LastLines(read, count)));
+
+        var lines = SplitLines(read);
+        var start = LogEntries.FindStart(lines, Math.Max(0, lines.Length - DefaultLines));
+        _omitsLines |= start > 0;
+        return lines[start..];
+    }
+
+    private static string[] SplitLines(ReadOnlySpan<byte> text)
+    {
+        var lines = Encoding.UTF8.GetString(text).Split('\n');
+        return lines[^1].Length == 0 ? lines[..^1] : lines;
     }
 
     private Task<AnswerStream> OpenAsync(Source source, TextRange range) =>

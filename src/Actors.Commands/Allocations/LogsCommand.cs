@@ -11,6 +11,7 @@ internal static class LogsCommand
         Name = "logs",
         ArgumentNames = "[job|service|allocation] [task]",
         Help = "Show the latest output of all instances of a job, with the name of the instance on each line. With -f, also show new output and new instances. For a periodic or parameterized job, the latest run is shown.\n\n"
+            + "By default, it shows the last 10 lines of each log, and more if they begin inside an entry, such as an exception.\n\n"
             + "With -since, -until, -search or -timestamps, the lines of all instances and runs are shown in chronological order, including those "
             + "that have ended.\n\n"
             + "In the folder of an application, the default is its job. For an allocation, show the output of a task, like \"pbm alloc logs\".",

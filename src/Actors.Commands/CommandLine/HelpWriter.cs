@@ -31,6 +31,22 @@ internal static class HelpWriter
         return text.ToString();
     }
 
+    public static string FirstScreen(IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> topics)
+    {
+        var list = topics.ToList();
+        var width = list.SelectMany(topic => topic.Commands).Max(command => command.Name.Length);
+        var text = new StringBuilder();
+        text.AppendLine("Usage: pbm <command> [options] [arguments]").AppendLine();
+        foreach (var (title, commands) in list)
+        {
+            text.Append(title).AppendLine(":");
+            AppendCommands(text, commands, width);
+        }
+
+        text.AppendLine().AppendLine("All commands: pbm help -all. Options of a command: pbm <command> -help");
+        return text.ToString();
+    }
+
     public static string Overview(IEnumerable<(string Title, IEnumerable<(string Name, string Summary)> Commands)> topics)
     {
         var list = topics.Select(topic => (topic.Title, Commands: topic.Commands.ToList())).ToList();

@@ -46,9 +46,13 @@ internal static class UpCommand
         ],
         0,
         1,
-        RunAsync);
+        invocation => RunAsync(invocation, isPreview: false));
 
-    private static async Task<int> RunAsync(Invocation invocation)
+    /// <summary>Stops after the plan.</summary>
+    /// <returns>1 if a deployment would change something, otherwise 0.</returns>
+    public static Task<int> PreviewAsync(Invocation invocation) => RunAsync(invocation, isPreview: true);
+
+    private static async Task<int> RunAsync(Invocation invocation, bool isPreview)
     {
         var app = ComposeProject.FindApp(invocation);
         var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
@@ -59,10 +63,16 @@ internal static class UpCommand
         if (invocation.Flags.Has("ci"))
             return await new UpCi(invocation, api, app, settings).RunAsync().ConfigureAwait(false);
 
-        var user = new UpTerminal(invocation, api, app);
+        var user = new UpTerminal(invocation, api, app) { IsPreview = isPreview };
         var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
         using var target = input.Target;
         var result = await new Deployment(input, user).RunAsync().ConfigureAwait(false);
+        if (isPreview)
+        {
+            invocation.Cli.Out.WriteLine("This was a preview. Nothing was deployed.");
+            return user.IsUnchanged && !user.ChangesSecrets ? 0 : 1;
+        }
+
         UpTerminal.ShowResult(invocation.Cli, result);
         if (!invocation.Flags.IsOn("watch") || result is not { End: RolloutEnd.Succeeded, Groups.Count: > 0 })
             return (int)result.End;

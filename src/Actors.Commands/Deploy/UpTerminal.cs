@@ -25,6 +25,11 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     /// <summary>The plan has found nothing to change.</summary>
     public bool IsUnchanged { get; private set; }
 
+    public bool ChangesSecrets { get; private set; }
+
+    /// <summary>Declines every plan without asking.</summary>
+    public bool IsPreview { get; init; }
+
     public ComposeFile ReadCompose(string path) => ComposeProject.Read(invocation, path);
 
     public async Task<JobDocument> ParseJobAsync(string name, string text) =>
@@ -79,6 +84,9 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     {
         UpPlan.Show(invocation, plan);
         IsUnchanged = plan.IsUnchanged;
+        ChangesSecrets = plan.Secrets.Changes.Count > 0;
+        if (IsPreview)
+            return Task.FromResult(false);
         _planWarnings = [.. plan.Changes.Warnings.Select(text => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, text))];
         return Task.FromResult(plan.IsUnchanged || Confirmation.Ask(invocation));
     }

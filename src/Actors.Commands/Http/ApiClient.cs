@@ -16,6 +16,9 @@ internal sealed class ApiClient : RegionClient
 
     private readonly TextWriter? _notices;
     private readonly RegionContext? _context;
+
+    /// <summary>The saved contexts, or null if the command has an address.</summary>
+    private readonly ContextStore? _contexts;
     private bool _hasNamedContext;
     private string? _shownNamespace;
 
@@ -29,6 +32,8 @@ internal sealed class ApiClient : RegionClient
         Namespace = invocation.Setting("namespace");
         (_notices, _context) = (invocation.Cli.Error, ContextOf(invocation));
         AcceptsStale = invocation.AcceptsStale;
+        if (string.IsNullOrEmpty(invocation.Variable(AgentConnection.AddressVariable)))
+            _contexts = new ContextStore(invocation.Cli.Variable);
         WorksWithoutLeader = invocation.Command.WorksWithoutLeader;
         JobOfFolder = invocation.Folder?.Job;
         invocation.Cli.ContextOfHints = CommandHints.FindContext(invocation);
@@ -88,13 +93,28 @@ internal sealed class ApiClient : RegionClient
             $"The agent at {Address} closed the connection. If it requires client certificates, set -client-cert and -client-key.",
         HttpRequestError.ResponseEnded when Address.Scheme == Uri.UriSchemeHttp =>
             $"The agent at {Address} closed the connection. If it uses TLS, set -address or NOMAD_ADDR to https://{Address.Authority}.",
-        _ when _context is { Servers: [var only] } =>
-            $"Server {only} of context \"{_context.Name}\" does not answer ({ReasonOf(e)})",
-        _ when _context is not null =>
-            $"No server of context \"{_context.Name}\" answers ({ReasonOf(e)}): {string.Join(", ", _context.Servers)}",
-        _ =>
-            $"cannot reach an agent at {Address} ({ReasonOf(e)}). Set its address with -address or NOMAD_ADDR, or start one with \"pbm agent -dev\"",
+        _ => DescribeUnreachable(ReasonOf(e)),
     };
+
+    internal string DescribeUnreachable(string reason)
+    {
+        if (_context is { Servers: [var only] })
+            return $"Server {only} of context \"{_context.Name}\" does not answer ({reason})";
+        if (_context is not null)
+            return $"No server of context \"{_context.Name}\" answers ({reason}): {string.Join(", ", _context.Servers)}";
+
+        var problem = $"cannot reach an agent at {Address} ({reason})";
+        if (_contexts is null)
+            return $"{problem}. Set its address with -address or NOMAD_ADDR, or start one with \"pbm agent -dev\"";
+        if (_contexts.Names is [var first, ..])
+            return $"No context is selected, and pbm {problem}. Select one, for example: pbm context use {first}";
+        return $"""
+            No cluster is configured, and pbm {problem}.
+              Set one up:      pbm machine init root@<server>
+              Join one:        pbm context add, or set NOMAD_ADDR
+              Try it locally:  pbm quickstart
+            """;
+    }
 
     private async Task<bool> HasOtherNamespacesAsync(CancellationToken cancellation)
     {

@@ -62,6 +62,10 @@ internal sealed class PetabridgePrompt(string server, IReadOnlyList<string> opti
         if (Catalogue.Find(words) is (not null, var nameLength))
             words.InsertRange(nameLength, options);
 
+        // The first screen lacks most commands of Petabridge.Cmd.
+        if (line == "help")
+            words.Add("-all");
+
         // One line that fails does not end the prompt.
         await Pbm.RunAsync([server, .. words], cli, cancellation);
         if (line == "help")

@@ -1,5 +1,7 @@
 using Actors.Commands.CommandLine;
+using Actors.Commands.Deploy;
 using Actors.Commands.Operators;
+using Actors.Commands.Variables;
 
 namespace Actors.Commands.Targets;
 
@@ -39,11 +41,13 @@ internal static class FolderRules
     /// <param name="name">The name by which the command was called: <c>stop</c> and <c>job stop</c> differ.</param>
     public static FolderRule Of(string name, Invocation invocation) => GroupOf(name) switch
     {
-        "up" => FolderRule.OwnFolder,
+        "up" or "deploy" => FolderRule.OwnFolder,
+        "plan" when PlanCommand.IsForApp(invocation) => FolderRule.OwnFolder,
         "job" or "alloc" or "mcp" => FolderRule.Warn,
         "status" or "why" or "logs" or "doctor" or "ui" or "top" or "exec" or "forward" or "volume" or "db" => FolderRule.Follow,
         _ when invocation.LacksJob || name == "change status" => FolderRule.Follow,
         _ when name == "var import" && invocation.Arguments.Count == 1 => FolderRule.FollowNamespace,
+        _ when name == "var set" && VarSetCommand.LacksPath(invocation) => FolderRule.FollowNamespace,
         _ when IsReadOnly(name, invocation) => FolderRule.ReadOnly,
         _ => FolderRule.Refuse,
     };

@@ -13,8 +13,11 @@ internal static class VarSetCommand
 
     public static Command MakeSet() => new(
         "var set",
-        "<path> [key=value ...]",
-        "Set items of a variable. Other items are kept, and a missing variable is created. A value that starts with @ is read from a file, and \"-\" from standard input.\n\n  pbm var set nomad/jobs/web password=@password.txt",
+        "[path] [key=value ...]",
+        "Set items of a variable. Other items are kept, and a missing variable is created. "
+            + "A value that starts with @ is read from a file, and \"-\" from standard input. "
+            + "Default path: the variable of the job that \"pbm up\" runs from the current directory.\n\n"
+            + "  pbm var set STRIPE_KEY=-\n  pbm var set nomad/jobs/web password=@password.txt",
         [Flag.List("remove", "key", "Item to remove. Can be repeated.")],
         1,
         int.MaxValue,
@@ -29,10 +32,15 @@ internal static class VarSetCommand
         2,
         ImportAsync);
 
+    /// <summary>Whether <c>var set</c> begins with an item. No path contains an equals sign.</summary>
+    public static bool LacksPath(Invocation invocation) => invocation.Arguments[0].Contains('=', StringComparison.Ordinal);
+
     private static async Task<int> SetAsync(Invocation invocation)
     {
+        var lacksPath = LacksPath(invocation);
+        var path = lacksPath ? PathOfFolder(invocation, "items") : invocation.Arguments[0];
         var items = new Dictionary<string, string>(StringComparer.Ordinal);
-        foreach (var argument in invocation.Arguments.Skip(1))
+        foreach (var argument in invocation.Arguments.Skip(lacksPath ? 0 : 1))
         {
             var equals = argument.IndexOf('=', StringComparison.Ordinal);
             if (equals <= 0)
@@ -43,7 +51,7 @@ internal static class VarSetCommand
 
         var removed = invocation.Flags.List("remove");
         return items.Count + removed.Count > 0
-            ? await ChangeAsync(invocation, invocation.Arguments[0], invocation.Setting("namespace"), items, removed).ConfigureAwait(false)
+            ? await ChangeAsync(invocation, path, invocation.Setting("namespace"), items, removed).ConfigureAwait(false)
             : throw new UsageException("found no item, expected key=value");
     }
 
@@ -55,7 +63,7 @@ internal static class VarSetCommand
             var items = EnvFile.Parse(await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false));
             if (items.Count == 0)
                 throw new CommandFailedException($"{file} has no variables");
-            var path = invocation.Arguments.Count == 2 ? invocation.Arguments[0] : PathOfFolder(invocation);
+            var path = invocation.Arguments.Count == 2 ? invocation.Arguments[0] : PathOfFolder(invocation, "file");
             return await ChangeAsync(invocation, path, invocation.Setting("namespace"), items, []).ConfigureAwait(false);
         }
         catch (DeployException e)
@@ -64,9 +72,9 @@ internal static class VarSetCommand
         }
     }
 
-    private static string PathOfFolder(Invocation invocation) => invocation.Folder?.Job is { } job
+    private static string PathOfFolder(Invocation invocation, string next) => invocation.Folder?.Job is { } job
         ? $"nomad/jobs/{job}"
-        : throw new UsageException("This folder has no single application that can be read. Name the variable before the file, such as nomad/jobs/web");
+        : throw new UsageException($"This folder has no single application that can be read. Name the variable before the {next}, such as nomad/jobs/web");
 
     // Whoever changes the variable meanwhile loses nothing: the change is made again from what is there then.
     private static async Task<int> ChangeAsync(

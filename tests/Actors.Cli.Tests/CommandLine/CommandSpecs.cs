@@ -10,7 +10,7 @@ public sealed class CommandSpecs
     [Theory]
     [InlineData("jobb", "unknown command \"jobb\"; did you mean \"job\"?")]
     [InlineData("statsu", "unknown command \"statsu\"; did you mean \"status\"?")]
-    [InlineData("qwertzuiop", "unknown command \"qwertzuiop\"; pbm help lists the commands")]
+    [InlineData("qwertzuiop", "unknown command \"qwertzuiop\"; pbm help -all lists the commands")]
     public async Task An_unknown_command_ends_with_1_and_the_nearest_one(string command, string message)
     {
         var run = await PbmRun.InProcessAsync([command]);
@@ -53,8 +53,8 @@ public sealed class CommandSpecs
     [Fact]
     public async Task A_command_without_its_group_is_found()
     {
-        var run = await PbmRun.InProcessAsync(["restart", "web"]);
-        Assert.Contains("did you mean \"job restart\" or \"alloc restart\"?", run.Error, StringComparison.Ordinal);
+        var run = await PbmRun.InProcessAsync(["promote", "web"]);
+        Assert.Contains("did you mean \"job promote\" or \"deployment promote\"?", run.Error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,26 +1,53 @@
-using System.Diagnostics;
+using System.Management.Automation;
+using System.Management.Automation.Runspaces;
+using Actors.Machine;
 
 namespace Actors.Cli.Tests.CommandLine;
 
 public class CompletionSpecs
 {
+    public static TheoryData<string, string> Lines => new()
+    {
+        { "pbm qui", "quickstart" },
+        { "pbm exe", "exec" },
+        { "pbm exec -ta", "-task" },
+        { "pbm job sca", "scaling-events scale" },
+        { "pbm node pool l", "list" },
+        { "pbm -no-color job run -che", "-check-index" },
+        { "pbm job run web.nomad.hcl -det", "-detach" },
+        { "pbm server-1:4646 actor ", "hierarchy alive" },
+        { "pbm server-1 : 4646 qui", "quickstart" },
+        { "pbm nonsense xyz", "" },
+    };
+
     [Theory]
-    [InlineData("pbm qui", "quickstart")]
-    [InlineData("pbm exe", "exec")]
-    [InlineData("pbm exec -ta", "-task")]
-    [InlineData("pbm job sca", "scaling-events scale")]
-    [InlineData("pbm node pool l", "list")]
-    [InlineData("pbm -no-color job run -che", "-check-index")]
-    [InlineData("pbm job run web.nomad.hcl -det", "-detach")]
+    [MemberData(nameof(Lines))]
     public async Task Bash_completes_commands_and_options(string line, string expected)
     {
         var script = await PbmRun.InProcessAsync(["completion"]);
-        var words = string.Join(' ', line.Split(' ').Select(word => $"'{word}'"));
-        var start = new ProcessStartInfo("bash", ["-c", $"{script.Output}\nCOMP_WORDS=({words}); COMP_CWORD=$((${{#COMP_WORDS[@]}} - 1)); _pbm; echo \"${{COMPREPLY[*]}}\""]) { RedirectStandardOutput = true };
+        var words = line.Split(' ').Select(word => $"'{word}'").ToList();
+        var tab = $"COMP_WORDS=({string.Join(' ', words)}); COMP_CWORD={words.Count - 1}; _pbm; echo \"${{COMPREPLY[*]}}\"";
 
-        using var bash = Process.Start(start)!;
-        var completed = await bash.StandardOutput.ReadToEndAsync();
+        var completed = await new HostCommand("bash").RunAsync(script.Output + tab, CancellationToken.None);
 
-        Assert.Equal(expected, completed.Trim());
+        Assert.Equal(expected, completed.Checked("bash").Trim());
     }
+
+    [Theory]
+    [MemberData(nameof(Lines))]
+    public async Task PowerShell_completes_commands_and_options(string line, string expected)
+    {
+        var script = await PbmRun.InProcessAsync(["completion", "powershell"]);
+        using var shell = PowerShell.Create(InitialSessionState.CreateDefault2());
+        await shell.AddScript(script.Output).InvokeAsync();
+        shell.Commands.Clear();
+
+        var completed = CommandCompletion.CompleteInput(line, line.Length, null, shell);
+
+        Assert.Equal(expected, string.Join(' ', completed.CompletionMatches.Select(match => match.CompletionText)));
+    }
+
+    [Fact]
+    public async Task An_unknown_shell_is_refused() =>
+        Assert.Contains("expected bash, zsh or powershell", (await PbmRun.InProcessAsync(["completion", "fish"])).Error);
 }

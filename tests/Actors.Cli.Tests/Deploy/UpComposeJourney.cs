@@ -59,6 +59,29 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
             Assert.DoesNotContain("refused", await region.Nodes.Api.Http.GetStringAsync(list), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_plan_creates_no_job_secret_or_volume()
+    {
+        using var folder = new TemporaryFolder("pbm-plan-");
+        await File.WriteAllTextAsync(folder.At("compose.yaml"), """
+            name: previewed
+            services:
+              store:
+                image: localhost:4646/default/box
+                environment: { STORE_PASSWORD: firstSecret }
+                volumes: ["data:/data"]
+            volumes:
+              data:
+            """);
+
+        var run = await region.RunAsync(folder.Path, ["plan"]);
+
+        Assert.True(run.ExitCode == 1, run.Output + run.Error);
+        Assert.Contains("+ store: 1 instance", run.Output, StringComparison.Ordinal);
+        foreach (var list in (string[])["/v1/jobs", "/v1/vars", "/v1/volumes?type=host"])
+            Assert.DoesNotContain("previewed", await region.Nodes.Api.Http.GetStringAsync(list), StringComparison.Ordinal);
+    }
+
     private async Task ShopAsync(string folder)
     {
         var unconfirmed = await region.TryUpAsync(folder, []);
