@@ -109,6 +109,13 @@ public static class ActorsExtensions
         return builder.WithAnnotation(new FolderAnnotation(Kept: [], [.. paths]));
     }
 
+    /// <summary>Sets whether <c>aspire deploy</c> applies the EF Core migrations of a resource before its new version starts. Default: detected.</summary>
+    /// <typeparam name="T">The type of the resource.</typeparam>
+    /// <param name="builder">A .NET program with a host and migrations.</param>
+    /// <param name="isOn">False: something else applies them.</param>
+    public static IResourceBuilder<T> WithActorsMigrations<T>(this IResourceBuilder<T> builder, bool isOn = true) where T : IComputeResource =>
+        builder.WithAnnotation(new MigrationAnnotation(isOn));
+
     /// <summary>Keeps a standby of a PostgreSQL server on another node, which takes over when the server's machine dies.</summary>
     /// <typeparam name="T">The type of the resource.</typeparam>
     /// <param name="builder">A server with a data volume, in a region with three servers.</param>

@@ -73,6 +73,8 @@ public sealed partial record App(AppKind Kind, string Path)
             return site;
         if (!onlySource && FindInSourceFolder(path) is { } nested)
             return nested;
+        if (FrontEnd.FindProblem(path) is { } unread)
+            throw new DeployException(unread);
 
         // A front end above a solution is only half of the application.
         var isSite = FrontEnd.Find(path)?.IsApplication == true;
@@ -86,7 +88,25 @@ public sealed partial record App(AppKind Kind, string Path)
     }
 
     /// <summary>The files of the first kind that the folder itself has.</summary>
-    public static List<App> ListIn(string folder, bool onlySource = false)
+    public static List<App> ListIn(string folder, bool onlySource = false) => ListByKind(folder, onlySource).FirstOrDefault() ?? [];
+
+    /// <summary>Whether a folder has something to deploy that is no job file.</summary>
+    public static bool HasSource(string folder)
+    {
+        var source = System.IO.Path.Combine(folder, SourceFolder);
+        return ListByKind(folder, onlySource: false).Any(found => found[0].Kind != AppKind.JobFile)
+            || (Directory.Exists(source) && FilesIn(source, Solutions).Count > 0)
+            || FrontEnd.Find(folder)?.IsApplication == true;
+    }
+
+    /// <summary>The files of other kinds beside it that could be deployed instead. A Dockerfile counts as a part of a compose file.</summary>
+    public List<string> ListAlternatives()
+    {
+        var others = ListByKind(Folder, onlySource: false).Select(found => found[0]).DistinctBy(other => other.Kind).Where(other => other.Kind != Kind);
+        return [.. others.Where(other => Kind != AppKind.Compose || other.Kind != AppKind.Dockerfile).Select(other => other.Path)];
+    }
+
+    private static IEnumerable<List<App>> ListByKind(string folder, bool onlySource)
     {
         string[] compose = [.. ComposeFile.DefaultNames.Where(name => File.Exists(System.IO.Path.Combine(folder, name))).Take(1)];
         (AppKind Kind, string[] Patterns)[] kinds =
@@ -96,7 +116,7 @@ public sealed partial record App(AppKind Kind, string Path)
         ];
         return kinds.Where(entry => !onlySource || entry.Kind is not (AppKind.JobFile or AppKind.Compose))
             .Select(entry => FilesIn(folder, entry.Patterns).ConvertAll(file => new App(entry.Kind, file)))
-            .FirstOrDefault(found => found.Count > 0) ?? [];
+            .Where(found => found.Count > 0);
     }
 
     /// <summary>What the name of a file says that it is, or null.</summary>

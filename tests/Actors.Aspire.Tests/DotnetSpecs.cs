@@ -28,10 +28,11 @@ public sealed class DotnetSpecs : TestApp
     public async Task Projects_get_what_their_images_show_that_they_need()
     {
         Target.Resource.Settings = Target.Resource.Settings with { Environment = "Staging" };
-        var web = AddProject("web").WithAddress("https://shop.example.com");
+        AddProject("web").WithAddress("https://shop.example.com");
 
-        var app = (await MapAsync()).WithPrograms([(web.Resource, new DotnetProgram { HasHubs = true })]);
-        var group = app.Map(new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/app/files"] }, new AppReport()).Job.TaskGroups[0];
+        var app = (await MapAsync()).WithPrograms([Built("web", new DotnetProgram { HasHubs = true })]);
+        var model = app.Complete(new Dictionary<string, IReadOnlyList<string>> { ["web"] = ["/app/files"] }, new AppReport());
+        var group = app.Map(model, new AppReport()).Job.TaskGroups[0];
 
         var task = group.Tasks[0];
         Assert.Equal("cookie", group.Services[0].Meta["ingress_sticky"]);

@@ -1,6 +1,9 @@
 using Actors.Aspire.Mapping;
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
+using Actors.Deploy.Dotnet;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
 using Actors.JobSpec;
 using Actors.Testing;
 
@@ -28,6 +31,12 @@ public abstract class TestApp : IDisposable
     {
         Folder.Dispose();
         GC.SuppressFinalize(this);
+    }
+
+    protected static BuiltService Built(string name, DotnetProgram program)
+    {
+        var digest = "sha256:" + new string('a', 64);
+        return new BuiltService(name, name, new StoredImage($"default/shop-{name}", digest, [digest], 0, 0), null, null, false) { Dotnet = program };
     }
 
     /// <summary>Adds a project. A web project has the launch profile of .NET's templates.</summary>

@@ -48,8 +48,9 @@ internal sealed class AppHostInput(DeployTarget target, AppJob app, IReadOnlyLis
                 _imageVolumes[service.Name] = declared;
         }
 
-        var report = new AppReport();
-        var mapped = app.WithPrograms(uploaded.Select(service => (ResourceOf(service.Name), service.Dotnet))).Map(_imageVolumes, report);
+        var report = new AppReport(Kind);
+        var model = await AddMigrationHookAsync(app.WithPrograms(uploaded).Complete(_imageVolumes, report)).ConfigureAwait(false);
+        var mapped = app.Map(model, report);
         foreach (var service in uploaded)
             mapped = mapped.WithTasksOf(ResourceOf(service.Name), task => ServiceJob.WithImage(task, service.Image, program: null));
         user.ShowReport(report);

@@ -45,6 +45,10 @@ internal sealed class PipelineUser(PipelineStepContext context, RegionApi api, J
     // Whoever runs "aspire deploy" is not asked again.
     public async Task<bool> ConfirmAsync(DeploymentPlan plan)
     {
+        foreach (var addresses in plan.NewAddresses)
+            Show($"Public {addresses}");
+        foreach (var database in plan.PublicDatabases)
+            ShowWarning(database);
         foreach (var migration in plan.Migrations)
             Show($"Migration {migration.Describe()}");
         if (plan.Upgrade is { } upgrade)

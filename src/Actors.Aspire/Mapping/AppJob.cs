@@ -34,24 +34,35 @@ internal sealed record AppJob(
             ? Path.GetFullPath(project.ProjectPath)
             : null;
 
-    /// <summary>Adds to the model what the images tell about their programs.</summary>
-    public AppJob WithPrograms(IEnumerable<(IResource Resource, DotnetProgram? Program)> found)
+    /// <summary>Adds the images to the model, with what they tell about their programs. Migrations need both.</summary>
+    /// <param name="uploaded">Each has the name of its resource.</param>
+    public AppJob WithPrograms(IEnumerable<BuiltService> uploaded)
     {
-        var programs = found.ToDictionary(built => App.NameOf(built.Resource.Name), built => built.Program);
-        AppService WithProgram(AppService service) => programs.GetValueOrDefault(service.Name) is { } program
-            ? service.WithMain(main => main with { Dotnet = program with { IsAspNet = program.IsAspNet || main.Dotnet?.IsAspNet == true } })
-            : service;
+        var builds = uploaded.ToDictionary(built => App.NameOf(built.Name));
         return this with { Model = Model with { Services = [.. Model.Services.Select(WithProgram)] } };
+
+        AppService WithProgram(AppService service)
+        {
+            if (!builds.TryGetValue(service.Name, out var built))
+                return service;
+            var known = service.Main.Dotnet;
+            var program = built.Dotnet is { } read ? read with { IsAspNet = read.IsAspNet || known?.IsAspNet == true } : known;
+            var asked = Built.First(resource => resource.Name == built.Name).Annotations.OfType<MigrationAnnotation>().LastOrDefault();
+            service = service.WithMain(main => main with { Dotnet = program, Build = built.Image });
+            return service with { Settings = service.Settings with { Migrate = asked?.IsOn } };
+        }
     }
 
     /// <summary>Sets <see cref="Job"/> and <see cref="Backups"/>.</summary>
+    /// <param name="complete">The result of <see cref="Complete"/>.</param>
+    public AppJob Map(AppModel complete, AppReport report) => this with { Job = AppMapper.ToJob(complete, report), Backups = BackupPlan.Of(complete) };
+
     /// <param name="imageVolumes">The <c>VOLUME</c> paths of the images whose configuration is known, by group.</param>
-    public AppJob Map(IReadOnlyDictionary<string, IReadOnlyList<string>> imageVolumes, AppReport report)
+    public AppModel Complete(IReadOnlyDictionary<string, IReadOnlyList<string>> imageVolumes, AppReport report)
     {
         AppService WithVolumes(AppService service) => service.WithMain(main => main with { ImageVolumes = imageVolumes.GetValueOrDefault(service.Name) });
         var naming = new ImageVolumeNaming(RequestFor, folder => $"add WithVolume(\"{folder}\")");
-        var complete = AppMapper.Complete(Model with { Services = [.. Model.Services.Select(WithVolumes)] }, naming, report);
-        return this with { Job = AppMapper.ToJob(complete, report), Backups = BackupPlan.Of(complete) };
+        return AppMapper.Complete(Model with { Services = [.. Model.Services.Select(WithVolumes)] }, naming, report);
 
         // The name that WithVolume gives a volume without a name.
         VolumeRequest RequestFor(AppService service, string folder) =>

@@ -16,6 +16,10 @@ internal static class Databases
             .SelectMany(resource => resource.GetConnectionProperties().Where(property => property.Key == "DatabaseName").Select(property => (property.Value.ValueExpression, (IResource)resource))),
     ];
 
+    /// <summary>Whether a resource is a relational database or its server.</summary>
+    public static bool IsRelational(IResource resource) =>
+        ((string[])["Postgres", "SqlServer", "MySql", "Oracle"]).Any(product => resource.GetType().Name.Contains(product, StringComparison.Ordinal));
+
     public static bool IsPostgres(IResource database) => database.GetType().Name == "PostgresDatabaseResource";
 
     /// <summary>A task that runs <c>psql</c> of the server's image each time the server is placed.</summary>

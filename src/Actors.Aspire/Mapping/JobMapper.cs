@@ -72,11 +72,12 @@ internal sealed class JobMapper
             Constraints = Settings.Constraints,
             Environment = Settings.Environment,
             Running = Running,
-            VolumeAdvice = folder => $"Add to its resource: .WithActorsKeptFolders(\"{folder}\")",
+            Kind = ApplicationKinds.Aspire,
         };
         List<VariableItem> items = [.. Items.OrderBy(item => item.Key, StringComparer.Ordinal)];
-        var mapped = new AppJob(Settings, app, items, [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes)
-            .Map(new Dictionary<string, IReadOnlyList<string>>(), new AppReport());
+        var read = new AppJob(Settings, app, items, [.. _resources.Where(resource => resource.RequiresImageBuild())], Notes);
+        var report = new AppReport(app.Kind);
+        var mapped = read.Map(read.Complete(new Dictionary<string, IReadOnlyList<string>>(), report), report);
         var job = mapped.Job;
         Notes.AddRange(job.TaskGroups.Select(group => VolumeWriters.DescribeSharing(job, group)).OfType<string>());
         if (problems.Count == 0)
@@ -97,7 +98,9 @@ internal sealed class JobMapper
         ? throw new DeployException($"It waits for the exit code {failure.ExitCode} of \"{failure.Resource.Name}\". In a region, only 0 means success.")
         : [.. WaitsOf(resource).Select(wait => GroupOf(wait.Resource)).OfType<string>().Distinct()];
 
-    private string? GroupOf(IResource resource) => Ports.GetValueOrDefault(resource)?.Host ?? (resource is IResourceWithParent child ? GroupOf(child.Parent) : null);
+    /// <summary>The group that runs a resource or its server, or null if the job has none.</summary>
+    public string? GroupOf(IResource resource) =>
+        Ports.GetValueOrDefault(resource)?.Host ?? (resource is IResourceWithParent child ? GroupOf(child.Parent) : null);
 
     private static IEnumerable<WaitAnnotation> WaitsOf(IResource resource) => resource.Annotations.OfType<WaitAnnotation>();
 }

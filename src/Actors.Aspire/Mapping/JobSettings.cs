@@ -77,6 +77,8 @@ internal sealed record AddressAnnotation(string Address, string? EndpointName) :
 
 internal sealed record MemoryAnnotation(int Megabytes) : IResourceAnnotation;
 
+internal sealed record MigrationAnnotation(bool IsOn) : IResourceAnnotation;
+
 internal sealed record GroupAnnotation(Func<TaskGroup, TaskGroup> Change) : IResourceAnnotation;
 
 internal sealed record StandbyAnnotation(TimeSpan? MaxLoss) : IResourceAnnotation;

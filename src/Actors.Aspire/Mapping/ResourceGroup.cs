@@ -22,6 +22,8 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private readonly ResourcePorts _ports = job.Ports[resource];
     private readonly TaskValues _values = new(job.Settings.VariablePath);
     private readonly List<ContainerMountAnnotation> _volumes = [.. VolumesOf(resource)];
+    private readonly SortedSet<string> _databases = new(StringComparer.Ordinal);
+    private bool _hasExternalConnection;
 
     /// <exception cref="DeployException">The resource uses something that a job cannot express.</exception>
     public async Task<AppService> ReadAsync(CancellationToken cancellation)
@@ -36,7 +38,8 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
         // The build tells more, but "aspire publish" builds nothing.
         var main = new AppProgram(task)
         {
-            Dotnet = resource is ProjectResource ? new DotnetProgram { IsAspNet = hasHttp } : null,
+            Dotnet = IsProject(resource) ? new DotnetProgram { IsAspNet = hasHttp } : null,
+            HasExternalConnection = _hasExternalConnection,
             HasMemoryLimit = resource.HasAnnotationOfType<MemoryAnnotation>(),
         };
         var helpers = isOneOff ? [] : DatabaseTasks(task).Select(helper => new AppProgram(helper));
@@ -47,6 +50,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
         {
             Count = resource.GetReplicaCount(),
             After = after,
+            OwnDatabases = [.. _databases],
             RunsOnce = isOneOff,
             Network = new NetworkResource { Mode = "bridge" },
             Ports = isOneOff ? [] : _ports.ToModel(job.Settings.Name, job.NextHttpPort),
@@ -89,8 +93,10 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             var renamed = isDiscovery ? name.Replace("__https__", "__http__", StringComparison.Ordinal) : name;
             if (renamed != name && variables.ContainsKey(renamed))
                 continue;
+            if (name.StartsWith("ConnectionStrings__", StringComparison.OrdinalIgnoreCase))
+                RecordConnection(value);
             var parts = await (IsForServers(name) ? job.Values : job.PublicValues).RenderAsync(value).ConfigureAwait(false);
-            _values.Set(renamed, resource is ProjectResource && LeadsToStandby(value) ? [.. parts, new(ChooseStandbyOptions())] : parts);
+            _values.Set(renamed, IsProject(resource) && LeadsToStandby(value) ? [.. parts, new(ChooseStandbyOptions())] : parts);
         }
 
         var arguments = new CommandLineArgsCallbackContext([], resource, cancellation) { ExecutionContext = job.Execution };
@@ -100,9 +106,30 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             _values.AddArgument(await job.PublicValues.RenderAsync(argument).ConfigureAwait(false));
     }
 
+    // The resource of AddDotnetProject, which Aspire 17 recommends, is no ProjectResource.
+    private static bool IsProject(IResource candidate) =>
+        candidate is ProjectResource || (!candidate.IsContainer() && candidate.HasAnnotationOfType<IProjectMetadata>());
+
+    // Earlier releases did not mark the volumes of AddDotnetProject, and a new mark would restart the project.
+    private bool IsSeeded(int index, ContainerMountAnnotation mount)
+    {
+        var running = job.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == _ports.Host);
+        var runsWithout = running?.VolumeMounts.ElementAtOrDefault(index)?.Destination == mount.Target && TaskMeta.Seed(index).Read(running.Meta) is null;
+        return resource is ProjectResource || (IsProject(resource) && !runsWithout);
+    }
+
+    // The rules for .NET read a plain text themselves.
+    private void RecordConnection(object value)
+    {
+        if (value is not ConnectionStringReference { Resource: var target } || job.GroupOf(target) is not { } group)
+            _hasExternalConnection |= value is not string;
+        else if (Databases.IsRelational(target))
+            _databases.Add(group);
+    }
+
     private string ChooseStandbyOptions()
     {
-        var instances = job.Model.Resources.OfType<ProjectResource>().Sum(project => project.GetReplicaCount());
+        var instances = job.Model.Resources.Where(IsProject).Sum(project => project.GetReplicaCount());
         return StandbyConnections.OptionsFor(instances, job.Running?.TaskGroups.FirstOrDefault(group => group.Name == _ports.Host));
     }
 
@@ -129,7 +156,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
             Env = _values.Env,
 
             // A project may bring its first data, as the Identity template brings its database.
-            Meta = EquatableMap.Of([.. _volumes.Index().Where(mount => resource is ProjectResource && !mount.Item.IsReadOnly)
+            Meta = EquatableMap.Of([.. _volumes.Index().Where(mount => !mount.Item.IsReadOnly && IsSeeded(mount.Index, mount.Item))
                 .Select(mount => (TaskMeta.Seed(mount.Index).Name, TaskMeta.FromImage))]),
             Templates = [.. _values.ToTemplates(), .. files.Templates],
             VolumeMounts = [.. _volumes.Select(mount => new VolumeMount { Volume = NameOf(resource, mount), Destination = mount.Target, ReadOnly = mount.IsReadOnly ? true : null })],

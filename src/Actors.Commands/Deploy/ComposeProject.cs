@@ -1,4 +1,5 @@
 using Actors.Commands.CommandLine;
+using Actors.Contracts.Text;
 using Actors.Deploy;
 using Actors.Deploy.Compose;
 using Actors.Machine;
@@ -27,6 +28,17 @@ internal static class ComposeProject
         return isUndecided && ComposeFile.ListedFor(path, ReadText, invocation.Cli.Variable, PathsOf(invocation, "env-file")) is not []
             ? new App(AppKind.Compose, Path.Combine(path, "compose.yaml"))
             : App.Find(path);
+    }
+
+    /// <summary>Names the file that was chosen, if the folder has others that could be deployed.</summary>
+    public static void ShowChoice(Invocation invocation, App app)
+    {
+        var isNamed = invocation.Flags.Has("f") || invocation.Arguments.Select(invocation.Cli.FullPath).Any(File.Exists);
+        if (isNamed || app.ListAlternatives() is not [var first, ..] others)
+            return;
+        var command = $"pbm up {ShellWord.Quote(Path.GetRelativePath(invocation.Cli.WorkingDirectory, first))}";
+        var names = string.Join(" or ", others.Select(Path.GetFileName));
+        invocation.Cli.Out.WriteLine($"Input    {Path.GetFileName(app.Path)}, not {names}. To choose, name the file: {command}");
     }
 
     public static ComposeFile Read(Invocation invocation, string path) => ComposeFile.Read(

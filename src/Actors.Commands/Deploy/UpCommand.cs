@@ -63,6 +63,7 @@ internal static class UpCommand
         if (invocation.Flags.Has("ci"))
             return await new UpCi(invocation, api, app, settings).RunAsync().ConfigureAwait(false);
 
+        ComposeProject.ShowChoice(invocation, app);
         var user = new UpTerminal(invocation, api, app) { IsPreview = isPreview };
         var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
         using var target = input.Target;

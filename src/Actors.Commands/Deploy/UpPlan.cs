@@ -16,6 +16,8 @@ internal static class UpPlan
         var cli = invocation.Cli;
         var job = plan.Document.Job;
         var diff = plan.Changes.Diff ?? new();
+        foreach (var detail in invocation.Flags.IsOn("verbose") ? plan.Details : [])
+            Output.Note(cli, detail);
         ShowSecrets(cli, plan.Secrets);
         foreach (var set in plan.Volumes)
         {
@@ -29,6 +31,10 @@ internal static class UpPlan
             cli.Out.WriteLine($"Keep     {files.Text}");
         foreach (var (index, group) in diff.TaskGroups.Index())
             cli.Out.WriteLine((index == 0 ? "Plan     " : "         ") + Line(group, job, cli));
+        foreach (var (index, addresses) in plan.NewAddresses.Index())
+            cli.Out.WriteLine($"{(index == 0 ? "Public   " : "         ")}+ {addresses}");
+        foreach (var database in plan.PublicDatabases)
+            cli.Out.WriteLine($"Warning  {cli.Paint(Paint.Yellow, cli.QualifyHints(database))}");
         foreach (var (index, migration) in plan.Migrations.Index())
             cli.Out.WriteLine((index == 0 ? "Migrate  " : "         ") + migration.Describe());
         if (plan.Upgrade is { } upgrade)

@@ -7,6 +7,13 @@ namespace Actors.Commands.Variables;
 /// <summary>Tells whoever sets items of a job's variable which of them do not reach a service, or not yet.</summary>
 internal static class SecretAdvice
 {
+    /// <summary>Editors and <c>echo</c> end a file with a line break. In a value with several lines, such as a certificate, it belongs there.</summary>
+    public static void WarnOfLineEnds(Invocation invocation, IReadOnlyDictionary<string, string> items)
+    {
+        foreach (var (key, _) in items.Where(item => item.Value.EndsWith('\n') && !item.Value.TrimEnd().Contains('\n')))
+            invocation.Cli.Error.WriteLine($"Warning: The value of {key} ends with a newline, which services get too. If that is unwanted, set it without.");
+    }
+
     public static async Task ShowAsync(Invocation invocation, ApiClient api, string path, string? jobNamespace, IReadOnlyList<string> keys)
     {
         if (keys.Count == 0 || path.Split('/') is not ["nomad", "jobs", { Length: > 0 } id, ..]) return;

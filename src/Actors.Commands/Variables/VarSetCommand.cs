@@ -60,7 +60,7 @@ internal static class VarSetCommand
         var file = invocation.Arguments[^1];
         try
         {
-            var items = EnvFile.Parse(await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false));
+            var items = EnvFile.Parse(await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false), invocation.Cli.Variable);
             if (items.Count == 0)
                 throw new CommandFailedException($"{file} has no variables");
             var path = invocation.Arguments.Count == 2 ? invocation.Arguments[0] : PathOfFolder(invocation, "file");
@@ -97,6 +97,7 @@ internal static class VarSetCommand
                     await api.Variables.WriteAsync(path, all, index, jobNamespace, invocation.Cancellation).ConfigureAwait(false);
                 var changes = string.Join(", ", [.. items.Keys.Order(StringComparer.Ordinal).Select(key => "set " + key), .. removed.Select(key => "removed " + key)]);
                 await invocation.Cli.Out.WriteLineAsync($"Variable \"{path}\": {changes}. It has {all.Count} item{(all.Count == 1 ? "" : "s")}.").ConfigureAwait(false);
+                SecretAdvice.WarnOfLineEnds(invocation, items);
                 await SecretAdvice.ShowAsync(invocation, api, path, jobNamespace, [.. items.Keys]);
                 return 0;
             }

@@ -17,6 +17,9 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     /// <summary>The service that is built from a source, by the full path of its file. Null: no source has settings.</summary>
     public Func<string, BuildTarget>? TargetOf { get; init; }
 
+    /// <inheritdoc cref="DotnetBuild.OmitsRuntime"/>
+    public bool OmitsRuntime { get; init; }
+
     private string Engine => driver ?? nodes.ContainerDriver ?? throw new DeployException(nodes.DescribeMissingEngine("A Dockerfile"));
 
     /// <summary>Builds what was found.</summary>
@@ -106,7 +109,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
 
     private async Task<BuiltApp> BuildDotnetAsync(string path, string root, string prefix, CancellationToken cancellation)
     {
-        var build = new DotnetBuild(root, folder) { Kernel = nodes.Kernel };
+        var build = new DotnetBuild(root, folder) { Kernel = nodes.Kernel, OmitsRuntime = OmitsRuntime };
         var sites = await BlazorSite.PublishAllAsync(path, folder, cancellation).ConfigureAwait(false);
         var engine = driver ?? nodes.ContainerDriver;
         string? note = null;
@@ -179,7 +182,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
         foreach (var site in sites.TakeWhile(_ => result.BaseImageProblem is null))
         {
             var home = Path.GetDirectoryName(site.Host)!;
-            var built = await run(new DotnetBuild(home, home) { Kernel = nodes.Kernel }, site.Host).ConfigureAwait(false);
+            var built = await run(new DotnetBuild(home, home) { Kernel = nodes.Kernel, OmitsRuntime = OmitsRuntime }, site.Host).ConfigureAwait(false);
             result = new DotnetBuildResult(
                 [.. result.Projects.Where(project => project.Path != site.Project), built.Projects[0] with { Path = site.Project }],
                 result.Images.Concat(built.Images).ToDictionary(),

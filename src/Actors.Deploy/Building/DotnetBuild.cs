@@ -20,6 +20,9 @@ public sealed partial class DotnetBuild(string root, string folder)
     /// <summary>The system for which programs are built. Images are always for Linux.</summary>
     public string Kernel { get; init; } = NodeSummary.Linux;
 
+    /// <summary>Programs are only inspected, so they get no runtime, and none is downloaded.</summary>
+    public bool OmitsRuntime { get; init; }
+
     public string ProgramOf(DotnetProject project) => Kernel == NodeSummary.Windows ? project.Assembly + ".exe" : project.Assembly;
 
     /// <summary>Whether a service of a solution or project is made for Windows.</summary>
@@ -75,7 +78,8 @@ public sealed partial class DotnetBuild(string root, string folder)
     {
         var selection = await SelectAsync(path, cancellation).ConfigureAwait(false);
         var output = Directory.CreateDirectory(Path.Combine(folder, "programs")).FullName;
-        var (code, log) = await PublishAsync(selection, output, $"-p:PbmRuntime={RuntimeOf(Kernel, architecture)}", cancellation).ConfigureAwait(false);
+        var runtime = OmitsRuntime ? "" : RuntimeOf(Kernel, architecture);
+        var (code, log) = await PublishAsync(selection, output, $"-p:PbmRuntime={runtime}", cancellation).ConfigureAwait(false);
         if (code != 0)
             throw Failed(path, log);
         var projects = Projects(output, selection);
@@ -83,7 +87,7 @@ public sealed partial class DotnetBuild(string root, string folder)
         foreach (var service in projects.Where(project => project.Kind == ProjectKind.Service))
         {
             var published = Path.Combine(output, service.Name);
-            if (!File.Exists(Path.Combine(published, ProgramOf(service))))
+            if (!Path.Exists(OmitsRuntime ? published : Path.Combine(published, ProgramOf(service))))
                 throw new DeployException($"The .NET SDK published {service.Name} to another folder than it was told. Remove PublishDir from the project.");
             images[service.Name] = await ProgramImage.CreateAsync(published, service.Assembly, Kernel, architecture, folder, cancellation).ConfigureAwait(false);
         }

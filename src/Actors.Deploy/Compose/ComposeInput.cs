@@ -80,9 +80,8 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         };
         Read();
         RefuseErrors(_result.Problems);
+        _result.Report.Add(_result.ToFindings(InOrder(FindProblems())));
         User.ShowReport(_result.Report);
-        foreach (var same in InOrder(FindProblems()).GroupBy(note => (note.Span?.File, note.Message)))
-            User.ShowNote($"{same.Key.File}:{string.Join(',', same.Select(note => note.Span?.Line).Distinct())}: {same.Key.Message}.");
         var document = await User.ParseJobAsync(JobFileName, Write(_result.Job)).ConfigureAwait(false);
         User.CheckSaving(JobFileName);
         return new Release(document)
@@ -102,7 +101,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         return await User.ParseJobAsync(JobFileName, text).ConfigureAwait(false);
     }
 
-    private static string ServiceOf(string source) => source[(source.LastIndexOf('#') + 1)..];
+    internal static string ServiceOf(string source) => source[(source.LastIndexOf('#') + 1)..];
 
     private static IEnumerable<Diagnostic> InOrder(IEnumerable<Diagnostic> problems) =>
         problems.OrderBy(problem => problem.Span?.File, StringComparer.Ordinal).ThenBy(problem => problem.Span?.Offset);

@@ -36,13 +36,13 @@ public static class ComposeJob
             .Select(group => new ComposeGroup(reader, target, sources.Find(source => source.Service == group.Key)!).Read([.. group]));
         var app = new AppModel(target.JobId, target.Namespace, [.. groups.Select(group => KeptFolders.Add(group, RequestForKept))])
         {
-            VolumeAdvice = folder => $"Add to its service in the compose file: x-keep: [\"{folder}\"]",
+            Kind = ApplicationKinds.Compose,
             Environment = target.Environment,
             Running = target.Running,
             StopTimeout = StopTimeout,
             Refuse = refusal => reader.Error(services.First(service => service.TaskName == refusal.Service).Value, refusal.Problem, refusal.Remedy),
         };
-        var report = new AppReport();
+        var report = new AppReport(app.Kind);
         var job = AppMapper.ToJob(app, report);
         var volumes = VolumePlan.Of(job, target.Volumes ?? [], ReportConflict);
         return new ComposeResult(
@@ -57,6 +57,7 @@ public static class ComposeJob
             BackupPlan.Of(app).Concat(sources.SelectMany(source => source.Mounts.Backups)).DistinctBy(backup => backup.Key).ToDictionary(),
             report)
         {
+            Details = reader.Details,
             AlwaysPulled = [.. services.Where(service => reader.Text(service["pull_policy"]) == "always").Select(service => service.Name)],
         };
 

@@ -17,16 +17,29 @@ internal sealed partial class ComposeReader(ComposeFile file)
     private static readonly (string Key, string Place)[] Extensions =
         [("x-standby", "service"), ("x-schedule", "service"), ("x-backup", "volume"), ("x-keep", "service"), ("x-disposable", "service")];
 
+    // Without these, a service still does the same.
+    private static readonly string[] HarmlessKeys =
+        ["labels", "label_file", "annotations", "logging", "develop", "attach", "start_interval", "cache_from", "cache_to", "tags", "provenance", "sbom"];
+
     private readonly HashSet<Diagnostic> _problems = [.. file.Notes];
 
     public ComposeFile File => file;
+
+    public HashSet<Diagnostic> Details { get; } = [];
 
     public IReadOnlyList<Diagnostic> Problems => [.. _problems.OrderBy(problem => problem.Span?.File).ThenBy(problem => problem.Span?.Offset)];
 
     public void Error(YamlValue place, string message, string? help, string code = DiagnosticCodes.NotAllowed) =>
         _problems.Add(new Diagnostic(DiagnosticSeverity.Error, code, message, place.Span, Suggestion: help));
 
-    public void Note(YamlValue place, string message) => _problems.Add(new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Ignored, message, place.Span));
+    public void Note(YamlValue place, string message) => _problems.Add(NoteAt(place, message));
+
+    /// <summary>Adds a note that needs no action.</summary>
+    public void Detail(YamlValue place, string message)
+    {
+        Note(place, message);
+        Details.Add(NoteAt(place, message));
+    }
 
     /// <summary>Reports that a value is not what its key takes.</summary>
     public void Expected(YamlValue value, string expected)
@@ -118,7 +131,9 @@ internal sealed partial class ComposeReader(ComposeFile file)
     {
         foreach (var entry in Entries(value).Where(entry => !known.Contains(entry.Key) && !entry.Key.StartsWith("x-", StringComparison.Ordinal)))
         {
-            if (ignored.Contains(entry.Key))
+            if (ignored.Contains(entry.Key) && HarmlessKeys.Contains(entry.Key))
+                Detail(entry, $"{entry.Key} has no effect");
+            else if (ignored.Contains(entry.Key))
                 Note(entry, $"{entry.Key} has no effect");
             else
                 Error(entry, $"unknown key \"{entry.Key}\"", NearestName.Suggest(entry.Key, known.Concat(ignored)) ?? $"remove it, or write x-{entry.Key}", DiagnosticCodes.UnknownAttribute);
@@ -190,6 +205,8 @@ internal sealed partial class ComposeReader(ComposeFile file)
             return null;
         }
     }
+
+    private static Diagnostic NoteAt(YamlValue place, string message) => new(DiagnosticSeverity.Warning, DiagnosticCodes.Ignored, message, place.Span);
 
     private static List<Expanded> ExpandEach(YamlValue place, List<string> words)
     {

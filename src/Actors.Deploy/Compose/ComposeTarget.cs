@@ -4,6 +4,7 @@ using Actors.Contracts.Volumes;
 using Actors.Deploy.Building;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Images;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -88,6 +89,18 @@ public sealed record ComposeResult(
 {
     /// <summary>The services with <c>pull_policy: always</c>.</summary>
     public IReadOnlyList<string> AlwaysPulled { get; init; } = [];
+
+    /// <summary>The notes among <see cref="Problems"/> that need no action.</summary>
+    public IReadOnlyCollection<Diagnostic> Details { get; init; } = [];
+
+    /// <summary>One finding for all lines of a file that have the same note.</summary>
+    internal IEnumerable<Finding> ToFindings(IEnumerable<Diagnostic> notes) =>
+        from same in notes.GroupBy(note => (note.Span?.File, note.Message))
+        let lines = string.Join(',', same.Select(note => note.Span?.Line).Distinct())
+        select new Finding("", Evidence.Observed, $"{same.Key.File}:{lines}: {same.Key.Message}.")
+        {
+            Level = same.All(Details.Contains) ? FindingLevel.Detail : FindingLevel.Note,
+        };
 }
 
 /// <param name="Task">The task that reads it.</param>

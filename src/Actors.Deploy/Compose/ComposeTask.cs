@@ -92,6 +92,7 @@ internal sealed class ComposeTask
         {
             Build = _target.Built.GetValueOrDefault(Service.Name),
             Dotnet = _target.Dotnet.GetValueOrDefault(Service.Name),
+            AwaitsBuild = Build is not null && !_target.Dotnet.ContainsKey(Service.Name),
             Secrets = Service.Settings.Secrets,
             HasMemoryLimit = Policies.HasMemoryLimit,
         };

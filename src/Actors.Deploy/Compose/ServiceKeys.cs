@@ -67,9 +67,9 @@ internal static partial class ServiceKeys
         if (reader.Text(service["pull_policy"]) is not (null or "always" or "missing" or "if_not_present" or "build"))
             reader.Note(service["pull_policy"]!, "this pull_policy has no effect. To take newer images, use pbm up -pull");
         if (service["networks"] is { } networks)
-            reader.Note(networks, "networks do not separate services: all services of the file reach each other");
+            NoteNetworks(reader, networks);
         if (service["container_name"] is { } container)
-            reader.Note(container, "container_name is only another host name of the service");
+            reader.Detail(container, "container_name is only another host name of the service");
         var aliases = (service["networks"]?.Entries ?? []).SelectMany(network => reader.Texts(network["aliases"]));
         service.Hostnames.UnionWith(((string?[])[service.Name, reader.Text(service["container_name"]), reader.Text(service["hostname"]), .. aliases, .. links]).OfType<string>().Where(name => name is not ("" or "localhost")).Select(name => name.ToLowerInvariant()));
     }
@@ -102,4 +102,14 @@ internal static partial class ServiceKeys
 
     [GeneratedRegex("^[a-zA-Z0-9][a-zA-Z0-9._-]{0,62}$")]
     private static partial Regex ServiceName();
+
+    // A single network separates nothing in Docker Compose either.
+    private static void NoteNetworks(ComposeReader reader, YamlValue place)
+    {
+        const string Text = "networks do not separate services: all services of the file reach each other";
+        if (reader.File.Root["networks"]?.Entries?.Count > 1)
+            reader.Note(place, Text);
+        else
+            reader.Detail(place, Text);
+    }
 }

@@ -119,7 +119,7 @@ internal static class StartOrder
             if (place.Entries is not null)
                 reader.Map(place, ["condition", "required", "restart"]);
             if (reader.Flag(place["restart"]) == true)
-                reader.Note(place["restart"]!, "a service is not restarted when one that it depends on is");
+                reader.Detail(place["restart"]!, "a service is not restarted when one that it depends on is");
             var condition = reader.OneOf(place["condition"], Started, "service_healthy", Completed);
             if (services.Find(other => other.Name == name) is { } found)
                 yield return new Need(found, condition, place);

@@ -2,6 +2,7 @@ using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Deploy.Building;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -37,6 +38,16 @@ public abstract class AppInput(DeployTarget target)
 
     /// <summary>The final job, after its secrets were stored or its plan was declined.</summary>
     public virtual Task<JobDocument> CompleteAsync(JobDocument planned) => Task.FromResult(planned);
+
+    /// <summary>Builds and uploads the <see cref="MigrationHook"/>, if a service needs it.</summary>
+    protected async Task<AppModel> AddMigrationHookAsync(AppModel model)
+    {
+        if (model.Services.Where(service => service.Migrates).Min(service => service.Main.Dotnet?.Version) is not { } version)
+            return model;
+        var path = await MigrationHook.BuildAsync($"net{version}.0", target.WorkFolder, target.Cancellation).ConfigureAwait(false);
+        var hook = await target.Images.PushFilesAsync($"{Repositories}/files/migrations", target.Options.Tag, path, target.Cancellation).ConfigureAwait(false);
+        return model with { MigrationHook = hook };
+    }
 }
 
 /// <summary>A version of an application: its job, and what the region must have before it runs.</summary>

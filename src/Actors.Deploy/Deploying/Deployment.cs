@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Verifying;
@@ -104,6 +105,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, backups)
         {
             Migrations = _target.JobBefore is { } before ? JobSchema.Added(before, job) : [],
+            Details = [.. release.Report.Details],
+            NewAddresses = PublicPorts.ListNew(job, _target.JobBefore),
+            PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(release.Report.Describe)],
             Upgrade = _upgrade is null ? null : await _upgrade.RehearseAsync().ConfigureAwait(false),
         };
     }

@@ -69,6 +69,15 @@ public sealed record DeploymentPlan(
     /// <summary>The major upgrade of a database with its expected pause, or null.</summary>
     public string? Upgrade { get; init; }
 
+    /// <summary>A line for each service that gets a new public address.</summary>
+    public IReadOnlyList<string> NewAddresses { get; init; } = [];
+
+    /// <summary>A warning for each database that everybody can connect to.</summary>
+    public IReadOnlyList<string> PublicDatabases { get; init; } = [];
+
+    /// <summary>The notes that need no action.</summary>
+    public IReadOnlyList<string> Details { get; init; } = [];
+
     public bool IsNewJob => Changes.Diff?.Type == DiffTypes.Added;
 
     public bool IsUnchanged => Changes.Diff?.Type == DiffTypes.None && Volumes.Count == 0;

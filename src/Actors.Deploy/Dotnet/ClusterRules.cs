@@ -28,7 +28,8 @@ public sealed class ClusterRules(AppModel app, AppService service, AppReport rep
         if (packages.Contains("Actors.Akka"))
             group = AsAkkaMember(group);
         else if (packages.Contains("Akka.Cluster") && !packages.Contains("Actors.Sdk"))
-            report.AddNote($"{service.Name} uses Akka.Cluster, but its instances are not told how to find each other. Add the package Actors.Akka.");
+            report.AddNote(service.Name, $"{service.Name} uses Akka.Cluster, but its instances are not told how to find each other. "
+                + "Add the package Actors.Akka.");
         return packages.Contains("Microsoft.Orleans.Runtime") && !service.Main.Sets(Endpoints + "AdvertisedIPAddress") ? AsSilo(group) : group;
     }
 

@@ -10,11 +10,16 @@ internal static partial class ConnectionStrings
     public const string Section = "ConnectionStrings:";
 
     /// <summary>The values by their keys, which begin with <see cref="Section"/>.</summary>
-    public static IEnumerable<KeyValuePair<string, string>> Of(AppProgram program)
+    public static IEnumerable<KeyValuePair<string, string>> Of(AppProgram program) => SettingsOf(program).Where(value => IsKey(value.Key));
+
+    public static bool IsKey(string key) => key.StartsWith(Section, StringComparison.OrdinalIgnoreCase);
+
+    /// <summary>All settings that are no secrets. Programs also keep connection strings under keys of their own.</summary>
+    public static IEnumerable<KeyValuePair<string, string>> SettingsOf(AppProgram program)
     {
         var withoutPlain = program with { Task = program.Task with { Env = EquatableMap<string>.Empty } };
-        return program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), program.Task.Env)
-            .Where(value => value.Key.StartsWith(Section, StringComparison.OrdinalIgnoreCase) && !withoutPlain.Sets(value.Key));
+        var secrets = withoutPlain.ListKeys().ToHashSet(StringComparer.OrdinalIgnoreCase);
+        return program.Dotnet!.ConfigurationIn(EnvironmentName.Of(program), program.Task.Env).Where(value => !secrets.Contains(value.Key));
     }
 
     /// <summary>The files of SQLite that they name.</summary>
@@ -22,7 +27,8 @@ internal static partial class ConnectionStrings
 
     /// <summary>Whether one of them is a secret of the user, or names a database on another server.</summary>
     public static bool MayLeadElsewhere(AppProgram program) =>
-        program.Secrets.Any(name => DotnetProgram.KeyOf(name).StartsWith(Section, StringComparison.OrdinalIgnoreCase))
+        program.HasExternalConnection
+        || program.Secrets.Select(DotnetProgram.KeyOf).Any(IsKey)
         || Of(program).Any(value => value.Value.Contains('=') && FileOf(value.Value) is null && !IsPlaceholder(value.Value));
 
     /// <summary>Whether it is empty or names a server on the machine of a developer.</summary>

@@ -2,6 +2,7 @@ using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
@@ -26,49 +27,80 @@ internal static partial class DatabaseFiles
         }
     }
 
-    public static void Warn(AppModel app, AppService service, AppReport report)
+    /// <summary>The files of databases that the settings of a program name, under any key.</summary>
+    public static List<string> InSettings(AppProgram program) =>
+        [.. ConnectionStrings.SettingsOf(program).Select(value => ConnectionStrings.FileOf(value.Value)).OfType<string>().Distinct()];
+
+    public static IEnumerable<Finding> Find(AppModel app, AppService service)
     {
         var program = service.Main;
-        var files = ConnectionStrings.FilesOf(program).ToList();
-        foreach (var file in files.Where(file => !IsSettled(program, file)))
-            Warn($"{service.Name} keeps a database in {file}, which it may not write and loses with each update.", FolderOf(file));
-        if (files.Count > 0 || !IsOnlyInCode(service))
-            return;
 
+        // Beside a database server, a file under another key is usually the setting of a provider that is not in use.
+        var files = HasOtherDatabase(service) ? [.. ConnectionStrings.FilesOf(program)] : InSettings(program);
+        if (files.FindAll(file => !IsSettled(program, file)) is { Count: > 0 } unkept)
+        {
+            var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which it may not write and loses with each update.";
+            return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app, service, [.. unkept.Select(FolderOf).Distinct()])];
+        }
+
+        if (files.Count > 0 || !IsOnlyInCode(service))
+            return [];
         var literals = program.Dotnet!.DatabaseLiterals;
         var folders = literals.Select(FolderOf).Distinct().ToList();
-        var place = literals.Count == 1 ? $"a file, probably {literals[0]}" : "a file";
-        Warn($"The code of {service.Name} keeps a database in {place}. Without a volume, it may not write that file, and loses it with each update.",
-            folders.Count == 1 ? folders[0] : ".");
-
-        void Warn(string problem, string folder)
-        {
-            report.AddNote($"{problem} {app.VolumeAdvice(folder)}");
-            report.AddDoubt(service.Name, "Its database has no volume.");
-        }
+        var place = literals.Count == 1 ? $"a file, probably {literals[0]}" : "a file, probably beside the program";
+        var problem = $"The code of {service.Name} keeps a database in {place}. Without a volume, it may not write that file, and loses it with each update.";
+        return [WithFix(Finding.Doubt(service.Name, Evidence.Guessed, problem), app, service, folders.Count == 1 ? folders : ["."])];
     }
 
     public static IEnumerable<string> MountsOf(JobTask task) => task.VolumeMounts.Select(mount => Inside(mount.Destination));
+
+    /// <param name="folders">Absolute, or relative to the working directory.</param>
+    private static Finding WithFix(Finding finding, AppModel app, AppService service, List<string> folders)
+    {
+        var program = service.Main;
+        var withoutFix = finding with { Advice = "No volume can be mounted there. Let it keep its files in one folder of their own, such as Data." };
+        if (program.Executable is not null)
+        {
+            var folder = folders[0];
+            var isOutside = folder.Split('/').Contains("..") || folder == "/" || (folder.StartsWith('/') && program.Task.Driver == "raw_exec");
+            return folders.Count > 1 || isOutside ? withoutFix : finding.FixedBy(new() { Volume = folder });
+        }
+
+        var work = WorkingDirectoryOf(program);
+        var absolute = folders.ConvertAll(folder => ImagePaths.Resolve(work, folder));
+        if (!absolute.TrueForAll(KeptFolders.CanKeep))
+            return withoutFix;
+        var isRelative = app.Kind == ApplicationKinds.Source && work == program.Dotnet!.Folder;
+        return finding.FixedBy(new() { Keep = [.. service.Settings.Keep.Union(isRelative ? folders : absolute)] });
+    }
+
+    private static bool HasOtherDatabase(AppService service) =>
+        service.UsesOwnDatabase || service.After.Count > 0 || ConnectionStrings.MayLeadElsewhere(service.Main);
 
     // Code may support several databases, and its paths may be defaults. So they count only while the input says nothing about data.
     private static bool IsOnlyInCode(AppService service)
     {
         var program = service.Main;
-        var hasOtherDatabase = service.UsesOwnDatabase || service.After.Count > 0 || ConnectionStrings.MayLeadElsewhere(program);
         var hasDecided = service.Volumes.Count > 0 || service.Settings.Disposable.Count > 0;
-        return program.Dotnet!.HasFileDatabase && !service.RunsOnce && !hasOtherDatabase && !hasDecided;
+        return program.Dotnet!.HasFileDatabase && !service.RunsOnce && !HasOtherDatabase(service) && !hasDecided;
+    }
+
+    private static string WorkingDirectoryOf(AppProgram program)
+    {
+        var config = program.Task.Config;
+        var configured = (config.GetValueOrDefault("work_dir") ?? config.GetValueOrDefault("working_dir"))?.AsString();
+        var ofImage = program.Dotnet!.WorkingDirectory ?? program.Dotnet.Folder;
+        return Inside(configured ?? (program.Executable is null ? ofImage : Jobs.ServiceJob.ProgramFolder));
     }
 
     private static bool IsSettled(AppProgram program, string file)
     {
         var task = program.Task;
-        var configured = (task.Config.GetValueOrDefault("work_dir") ?? task.Config.GetValueOrDefault("working_dir"))?.AsString();
-        var work = Inside(configured ?? (program.Executable is null ? program.Dotnet!.Folder : Jobs.ServiceJob.ProgramFolder));
-        var path = ImagePaths.Resolve(work, file);
+        var path = ImagePaths.Resolve(WorkingDirectoryOf(program), file);
         return MountsOf(task).Concat(TaskMeta.Disposable.Read(task.Meta)).Any(folder => folder == path || ImagePaths.Below(folder, path) is not null);
     }
 
-    private static string FolderOf(string file) => file.Contains('/') ? file[..file.LastIndexOf('/')] : ".";
+    private static string FolderOf(string file) => file.Contains('/') ? file[..Math.Max(1, file.LastIndexOf('/'))] : ".";
 
     private static string Inside(string path) => ImagePaths.Resolve("/", path.Replace("${NOMAD_TASK_DIR}", "/local", StringComparison.Ordinal));
 

@@ -55,6 +55,7 @@ internal sealed partial class DotnetCode
             IsHost = isAspNet || assemblies.Count == 0 || RefersTo("Microsoft.Extensions.Hosting") || _packages.Contains("Microsoft.Extensions.Hosting"),
             ListenCalls = isAspNet ? FindInMethods(files, (metadata, body) => new ListenCalls(metadata).Read(body)) : [],
             LocalUris = FindInMethods(files, LocalAddresses.ReadUris),
+            ConnectionNames = FindInMethods(files, ReadConnectionNames),
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
             HasFileDatabase = assemblies.Overlaps(DatabaseFiles.Libraries),
@@ -65,6 +66,9 @@ internal sealed partial class DotnetCode
             MigratesOnlyInDevelopment = migratesItself && MigratesOnlyInDevelopment(files),
         };
     }
+
+    private static List<string> ReadConnectionNames(MetadataReader metadata, MethodBodyBlock body) =>
+        MethodCalls.ReadLastLiterals(metadata, body, "ConfigurationExtensions", "GetConnectionString");
 
     private static bool MigratesOnlyInDevelopment(List<byte[]> assemblies)
     {

@@ -54,6 +54,9 @@ public static class DotnetImage
         if (!isDirect && !found.Files.Keys.Any(IsRuntimeConfig))
             return null;
 
+        var unread = new List<string>();
+        var settings = found.Files.Where(file => IsSettings(file.Key))
+            .ToDictionary(file => EnvironmentOf(file.Key), file => ReadSettings(file.Value, reason => unread.Add($"Cannot read {file.Key}: {reason}")));
         var program = new DotnetProgram
         {
             Command = command,
@@ -61,7 +64,9 @@ public static class DotnetImage
             StartsAnywhere = isDirect && (assembly ?? words[0]).StartsWith('/'),
             Variables = variables,
             Files = found.Files.Keys.ToHashSet(StringComparer.Ordinal),
-            Settings = found.Files.Where(file => IsSettings(file.Key)).ToDictionary(file => EnvironmentOf(file.Key), file => ReadSettings(file.Value)),
+            Settings = settings,
+            UnreadFiles = unread,
+            WorkingDirectory = work.Length > 1 ? ImagePaths.Resolve("/", work) : null,
         };
         var own = (assembly is null ? name : name[..^".dll".Length]) + Dependencies;
         var manifest = found.Files.GetValueOrDefault(own)
@@ -139,17 +144,19 @@ public static class DotnetImage
         }
     }
 
-    private static IReadOnlyDictionary<string, string> ReadSettings(byte[]? json)
+    internal static IReadOnlyDictionary<string, string> ReadSettings(byte[]? json, Action<string>? onError = null)
     {
         var values = new Dictionary<string, string>(StringComparer.OrdinalIgnoreCase);
         try
         {
-            using var document = JsonDocument.Parse(new MemoryStream(json ?? []), Lenient);
+            // As in .NET's configuration, a byte order mark chooses the encoding, and invalid bytes are replaced.
+            using var reader = new StreamReader(new MemoryStream(json ?? []));
+            using var document = JsonDocument.Parse(reader.ReadToEnd(), Lenient);
             Flatten(document.RootElement, "", values);
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // The program reports it when it starts.
+            onError?.Invoke(e.Message);
         }
 
         return values;

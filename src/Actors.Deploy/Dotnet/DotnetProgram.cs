@@ -58,6 +58,15 @@ public sealed record DotnetProgram
     /// <summary>Its folder in the image.</summary>
     public string Folder { get; init; } = "/app";
 
+    /// <summary>The working directory of the image, or null if it names none.</summary>
+    public string? WorkingDirectory { get; init; }
+
+    /// <summary>The constants that its code passes to <c>GetConnectionString</c>.</summary>
+    public IReadOnlyList<string> ConnectionNames { get; init; } = [];
+
+    /// <summary>A sentence for each settings file that cannot be read.</summary>
+    public IReadOnlyList<string> UnreadFiles { get; init; } = [];
+
     /// <summary>The image starts it by an absolute path, so the working directory may change.</summary>
     public bool StartsAnywhere { get; init; }
 

@@ -1,4 +1,6 @@
 using System.Globalization;
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
@@ -7,17 +9,21 @@ namespace Actors.Deploy.Dotnet;
 internal sealed class DotnetRules(AppModel app, AppReport report)
 {
     private const string ForwardedHeaders = "ASPNETCORE_FORWARDEDHEADERS_ENABLED";
+    private const string GssMode = "PGGSSENCMODE";
 
     // HostOptions.ShutdownTimeout.
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(30);
 
     public AppService Apply(AppService service)
     {
-        service = WithForwardedHeaders(WithHttpPort(service));
+        service = WithoutKerberos(WithForwardedHeaders(WithHttpPort(service)));
         service = service with { Programs = [.. service.Programs.Select(program => program.Dotnet is null ? program : ApplyToProgram(service, program))] };
         if (service.Main.Dotnet is not { } dotnet)
             return service;
-        DatabaseFiles.Warn(app, service, report);
+        foreach (var problem in dotnet.UnreadFiles)
+            report.AddNote(service.Name, $"The settings of {service.Name} were not checked. {problem}");
+        report.Add(DatabaseFiles.Find(app, service));
+        report.Add(MissingSettings.Find(app, service));
         LocalAddresses.Warn(app, service, report);
         if (!dotnet.IsAspNet || service.MainPort is not { IsUdp: false })
             return service;
@@ -31,6 +37,17 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return service;
         var number = port.Number > 0 ? port.Number.ToString(CultureInfo.InvariantCulture) : $"${{NOMAD_PORT_{port.Label}}}";
         return service.WithMain(main => main.WithDefault("ASPNETCORE_HTTP_PORTS", number));
+    }
+
+    // Npgsql 10 tries Kerberos first, and logs an error where its library is missing. A new default must not restart what runs.
+    private AppService WithoutKerberos(AppService service)
+    {
+        var main = service.Main;
+        var isLinked = service.UsesOwnDatabase && app.Kind == ApplicationKinds.Source;
+        var isClient = isLinked || main.Dotnet?.Packages.Contains("Npgsql") == true;
+        var hasServer = app.Services.Any(other => other.KnownImage.Official == OfficialImage.Postgres);
+        var runsWithout = app.FindRunning(service.Name)?.Tasks.Any(task => task.Env.ContainsKey(GssMode)) == false;
+        return isClient && hasServer && !runsWithout ? service.WithMain(_ => main.WithDefault(GssMode, "disable")) : service;
     }
 
     // TLS ends at the ingress: without this, applications redirect to https forever.
@@ -82,7 +99,7 @@ internal sealed class DotnetRules(AppModel app, AppReport report)
             return service;
         if (!KeyRing.IsPossible(app.Id, service.Name, main.Task.Name))
         {
-            report.AddNote($"The instances of {service.Name} cannot share their keys, so users are signed out. "
+            report.AddNote(service.Name, $"The instances of {service.Name} cannot share their keys, so users are signed out. "
                 + "Give the job a name of letters, digits and dashes.");
             return service;
         }

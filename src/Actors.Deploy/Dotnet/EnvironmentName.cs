@@ -30,14 +30,15 @@ internal static class EnvironmentName
         var running = app.FindRunning(service)?.Tasks.FirstOrDefault(task => task.Name == program.Task.Name);
         if ((file is null || isDevelopment) && running is not null && !running.Env.ContainsKey(Variable))
         {
-            report.AddNote($"{program.Task.Name} keeps the environment {Production} of its running version. To change that, set {Variable} for it.");
+            report.AddNote(service, $"{program.Task.Name} keeps the environment {Production} of its running version. "
+                + $"To change that, set {Variable} for it.");
             return program;
         }
 
         if (isDevelopment)
         {
             name = "Dev";
-            report.AddNote($"The environment is called {name}, because Development shows stack traces to visitors. To have that, set {Variable}.");
+            report.AddNote(service, $"The environment is called {name}, because Development shows stack traces to visitors. To have that, set {Variable}.");
         }
 
         report.AddFound(program.Task.Name, $"environment {name}");

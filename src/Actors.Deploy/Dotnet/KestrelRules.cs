@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 
@@ -29,7 +31,7 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
             changed = RedirectCode(changed);
         CheckAllowedHosts();
         foreach (var secure in endpoints.Where(LacksCertificate))
-            report.AddNote($"{service.Name} has no certificate for {secure} ({_values[secure]}). "
+            report.AddNote(service.Name, $"{service.Name} has no certificate for {secure} ({_values[secure]}). "
                 + "TLS ends at the ingress: move it to appsettings.Development.json.");
 
         var protocols = endpoint is null ? null : _values.GetValueOrDefault(Sibling(endpoint, "Protocols"));
@@ -45,8 +47,7 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
         if (hosts.Length == 0 || service.Main.Sets(Key) || hosts.Any(host => LocalAddresses.Parse($"http://{host}") is null))
             return;
         var problem = $"{service.Name} refuses all visitors, because {Key} names only localhost.";
-        report.AddNote($"{problem} {app.VariableAdvice(new Dictionary<string, string> { [Key] = "*" })}");
-        report.AddDoubt(service.Name, problem);
+        report.Add(Finding.Doubt(service.Name, Evidence.Observed, problem).FixedBy(new() { Env = EquatableMap.Of((Key, "*")) }));
     }
 
     private AppService Redirect(string? key)
@@ -78,13 +79,18 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
         // The call may be one that only developers reach.
         var hasWorked = app.Running?.Stable == true && app.FindRunning(service.Name) is not null;
         if (!hasWorked && !urls.Contains(""))
-            report.AddNote($"The code of {service.Name} listens on {string.Join(" and ", urls)}, and not on {Url}. {AdviseOnCode(urls, isFixed)}");
+            report.Add(DescribeCode(urls, isFixed));
         return changed;
     }
 
-    private string AdviseOnCode(List<string> urls, bool isFixed) => isFixed && urls.Exists(url => LocalAddresses.Parse(url)?.Port == _port.Number)
-        ? $"Let it call ListenAnyIP({_port.Number}) instead."
-        : app.VariableAdvice(new Dictionary<string, string> { [OwnEndpoint] = Url });
+    private Finding DescribeCode(List<string> urls, bool isFixed)
+    {
+        var finding = new Finding(service.Name, Evidence.Guessed, $"The code of {service.Name} listens on {string.Join(" and ", urls)}, and not on {Url}.");
+        var isPortTaken = isFixed && urls.Exists(url => LocalAddresses.Parse(url)?.Port == _port.Number);
+        return isPortTaken
+            ? finding with { Advice = $"Let it call ListenAnyIP({_port.Number}) instead." }
+            : finding.FixedBy(new() { Env = EquatableMap.Of((OwnEndpoint, Url)) });
+    }
 
     /// <summary>Whether the endpoint may be the only change of a service that runs.</summary>
     private bool WouldRestart()
@@ -99,7 +105,7 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
     {
         report.AddFound(service.Name, "HTTP/2 only");
         if (_port.Checks.Any(check => check.Type == "http"))
-            report.AddNote($"{service.Name} speaks only HTTP/2, and the check of its health path uses HTTP/1.1. "
+            report.AddNote(service.Name, $"{service.Name} speaks only HTTP/2, and the check of its health path uses HTTP/1.1. "
                 + "Remove the path, so that its port is checked.");
 
         return DotnetRules.PassesBytes(Address) ? changed : changed.WithMainPort(port => port with { Protocol = "h2c" });

@@ -1,6 +1,7 @@
 using System.Reflection.Metadata;
-using System.Reflection.Metadata.Ecma335;
 using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 
 namespace Actors.Deploy.Dotnet;
@@ -17,22 +18,8 @@ internal static partial class LocalAddresses
     public static Uri? Parse(string text) =>
         Uri.TryCreate(text, UriKind.Absolute, out var url) && url.Scheme is "http" or "https" && url.IsLoopback ? url : null;
 
-    public static List<Uri> ReadUris(MetadataReader metadata, MethodBodyBlock body)
-    {
-        var found = new List<Uri>();
-        var code = body.GetILReader();
-        for (int? literal = null; code.RemainingBytes > 0;)
-        {
-            var (instruction, operand) = MethodCalls.ReadInstruction(ref code);
-            var kind = (ILOpCode)(ushort)instruction.Value;
-            var isUri = literal is not null && kind == ILOpCode.Newobj && MethodCalls.Describe(metadata, MetadataTokens.EntityHandle(operand)) is ("Uri", _, _);
-            if (isUri && Parse(metadata.GetUserString(MetadataTokens.UserStringHandle(literal!.Value))) is { } url)
-                found.Add(url);
-            literal = kind == ILOpCode.Ldstr ? operand : null;
-        }
-
-        return found;
-    }
+    public static List<Uri> ReadUris(MetadataReader metadata, MethodBodyBlock body) =>
+        [.. MethodCalls.ReadLastLiterals(metadata, body, "Uri", ".ctor").Select(Parse).OfType<Uri>()];
 
     public static void Warn(AppModel app, AppService service, AppReport report)
     {
@@ -54,8 +41,8 @@ internal static partial class LocalAddresses
         if (lines.Count == 0)
             return;
         var problem = $"The settings of {service.Name} expect {string.Join(" and ", names)} on localhost.";
-        report.AddNote($"{problem} {app.VariableAdvice(lines)}\nIf browsers get such a value, use the public address instead.");
-        report.AddDoubt(service.Name, problem);
+        var finding = Finding.Doubt(service.Name, Evidence.Guessed, problem).FixedBy(new() { Env = lines.ToEquatableMap() });
+        report.Add(finding with { Remark = "If browsers get such a value, use the public address instead." });
     }
 
     // The constant may be the default of a setting, so a variable with the right address ends the doubt.
@@ -69,8 +56,8 @@ internal static partial class LocalAddresses
             if (called.Port == callee.MainPort!.LocalPort || IsConfiguredFor(service.Main, address))
                 continue;
             var problem = $"The code of {service.Name} expects {callee.Name} at {called.OriginalString}.";
-            report.AddNote($"{problem} Let it read that address from a variable, and set this to {address}.");
-            report.AddDoubt(service.Name, problem);
+            var advice = $"Let it read that address from a variable, and set this to {address}.";
+            report.Add(Finding.Doubt(service.Name, Evidence.Guessed, problem) with { Advice = advice });
         }
     }
 

@@ -37,6 +37,28 @@ internal sealed class MethodCalls(MetadataReader metadata)
         return _calls;
     }
 
+    /// <summary>The string constants that a method body passes to another method as its last argument.</summary>
+    public static List<string> ReadLastLiterals(MetadataReader metadata, MethodBodyBlock body, string type, string method)
+    {
+        var found = new List<string>();
+        var code = body.GetILReader();
+        for (int? literal = null; code.RemainingBytes > 0;)
+        {
+            var (instruction, operand) = ReadInstruction(ref code);
+            var kind = (ILOpCode)(ushort)instruction.Value;
+            if (literal is not null && kind is ILOpCode.Newobj or ILOpCode.Call)
+            {
+                var called = Describe(metadata, MetadataTokens.EntityHandle(operand));
+                if (called.Type == type && called.Name == method)
+                    found.Add(metadata.GetUserString(MetadataTokens.UserStringHandle(literal.Value)));
+            }
+
+            literal = kind == ILOpCode.Ldstr ? operand : null;
+        }
+
+        return found;
+    }
+
     public static (OpCode Instruction, int Operand) ReadInstruction(ref BlobReader code)
     {
         var first = code.ReadByte();

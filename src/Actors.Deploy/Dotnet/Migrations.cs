@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
@@ -25,47 +26,29 @@ internal static class Migrations
     /// <summary>A migration that has failed would fail again, so its deployment does not wait for further attempts.</summary>
     public static JobTask EndAtFirstFailure(JobTask task) => task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, 1) };
 
-    /// <summary>Without being asked, only a database that this job has is changed, and only if no program does that itself.</summary>
-    /// <exception cref="DeployException">The settings ask for migrations that the service cannot run.</exception>
-    public static bool AreWanted(AppService service, IReadOnlyList<AppService> all)
+    /// <summary>Sets <see cref="AppService.Migrates"/>.</summary>
+    /// <exception cref="DeployException">The settings ask for migrations that a service cannot run.</exception>
+    public static AppModel Decide(AppModel app)
     {
-        var canMigrate = CanMigrate(service);
-        if (service.Settings.Migrate == true && !canMigrate)
-            throw new DeployException($"{DeployFile.Name}: {service.Name} cannot migrate. That needs a .NET service with a host and migrations of EF Core.");
-        if (!canMigrate || service.Settings.Migrate is not null || all.Any(other => other.Main.Dotnet?.MigratesItself == true))
-            return service.Settings.Migrate == true;
-        return HasOwnDatabase(service);
+        app = app with { Services = IgnoreDevelopment(app) };
+        return app with { Services = [.. app.Services.Select(service => service with { Migrates = AreWanted(app, service) })] };
     }
 
-    /// <summary>Code that migrates only in Development does not count as a program's own migration. But a new default must not restart what runs.</summary>
-    public static List<AppService> IgnoreDevelopment(List<AppService> services, Job? running)
+    /// <summary>Says why nothing creates the tables of a service.</summary>
+    public static void ExplainAbsence(AppModel app, AppReport report)
     {
-        var isAsked = services.Exists(service => service.Settings.Migrate == true);
-        var runsWithout = running?.TaskGroups.SelectMany(group => group.Tasks).Any(RunsHook) == false;
-        if (isAsked || runsWithout)
-            return services;
-        return services.ConvertAll(service => SkipsOwnMigration(service)
-            ? service.WithMain(main => main with { Dotnet = main.Dotnet! with { MigratesItself = false } })
-            : service);
-    }
-
-    /// <summary>Says why a service gets no migrations although it has some.</summary>
-    public static void ExplainAbsence(IReadOnlyList<AppService> services, AppReport report)
-    {
-        foreach (var service in services.Where(service => CanMigrate(service) && service is { Migrates: false, Settings.Migrate: null }))
+        var migrating = app.Services.FirstOrDefault(other => other.Main.Dotnet?.MigratesItself == true && !SkipsOwnMigration(other));
+        var hasOtherMeans = migrating is not null || app.Services.Any(other => other.Migrates || HasOneOff(app, other));
+        foreach (var service in app.Services.Where(service => service is { Migrates: false, Settings.Migrate: null, Main.Dotnet: not null }))
         {
-            if (SkipsOwnMigration(service))
+            if (FindAbsence(app, service, hasOtherMeans) is { } finding)
             {
-                report.AddNote($"{service.Name} migrates its database only in Development, so that does not happen here. "
-                    + $"To apply its migrations before a new version starts, add to its service in {DeployFile.Name}: migrate = true");
+                report.Add(finding);
             }
-            else if (HasOwnDatabase(service) && services.FirstOrDefault(other => other.Main.Dotnet?.MigratesItself == true) is { } migrating)
+            else if (CanMigrate(service) && HasOwnDatabase(service) && migrating is not null)
             {
-                report.AddFound(service.Name, $"EF Core (migrations are left to the code of {migrating.Name}; if that does not run here, set migrate = true)");
-            }
-            else if (HasDatabaseInCode(service) && !services.Any(other => other.Main.Dotnet?.MigratesItself == true))
-            {
-                report.AddNote($"{service.Name} has migrations for SQLite, and nothing applies them. Add to its service in {DeployFile.Name}: migrate = true");
+                var remedy = app.Kind == ApplicationKinds.Source ? "; if that does not run here, set migrate = true" : "";
+                report.AddFound(service.Name, $"EF Core (migrations are left to the code of {migrating.Name}{remedy})");
             }
         }
     }
@@ -82,11 +65,13 @@ internal static class Migrations
             report.AddFound(service.Name, "EF Core (migrations run before a new version starts)");
         }
 
+        var first = FindPrerequisites(services);
+
         // One after the other, because two programs may have the same migrations.
         var runs = new List<AppService>();
         foreach (var service in services.Where(service => service.Migrates && !NeedsVolume(service)))
         {
-            var databases = service.After.Where(name => !services.Any(other => other.Name == name && other.RunsOnce));
+            var databases = service.After.Union(service.OwnDatabases).Intersect(first);
             runs.Add(new AppService(NameOf(service), [WithoutVolumes(Copy(service, hook))], Patient(new AppUpdates(service.Updates.Limits)))
             {
                 RunsOnce = true,
@@ -96,10 +81,96 @@ internal static class Migrations
             });
         }
 
-        AppService Wait(AppService service) => service.Main.Build is null
+        AppService Wait(AppService service) => service.Main.Build is null || first.Contains(service.Name)
             ? service
             : service with { After = [.. service.After, .. runs.Select(run => run.Name)] };
         return [.. runs, .. services.Select(service => service.Migrates && NeedsVolume(service) ? InOwnGroup(service, hook) : service).Select(Wait)];
+    }
+
+    /// <summary>The databases, and all that they wait for. These cannot wait for migrations.</summary>
+    private static HashSet<string> FindPrerequisites(IReadOnlyList<AppService> services)
+    {
+        var databases = services.Where(service => service.Database is not null).Select(service => service.Name);
+        var pending = new Queue<string>(databases.Concat(services.SelectMany(service => service.OwnDatabases)));
+        var found = new HashSet<string>(StringComparer.Ordinal);
+        while (pending.TryDequeue(out var name))
+        {
+            if (!found.Add(name)) continue;
+            foreach (var earlier in services.Where(service => service.Name == name).SelectMany(service => service.After))
+                pending.Enqueue(earlier);
+        }
+
+        return found;
+    }
+
+    // Without being asked, only a database that this job has is changed, and only if no program does that itself.
+    private static bool AreWanted(AppModel app, AppService service)
+    {
+        var canMigrate = CanMigrate(service);
+        if (service.Settings.Migrate == true && !canMigrate)
+        {
+            var place = app.Kind == ApplicationKinds.Source ? $"{DeployFile.Name}: " : "";
+            throw new DeployException($"{place}{service.Name} cannot migrate. That needs a .NET service with a host and migrations of EF Core.");
+        }
+
+        if (!canMigrate || service.Settings.Migrate is not null || app.Services.Any(other => other.Main.Dotnet?.MigratesItself == true))
+            return service.Settings.Migrate == true;
+        if (app.Kind == ApplicationKinds.Source)
+            return HasOwnDatabase(service);
+
+        // Earlier releases did not migrate for an AppHost, so its user may have other means.
+        var isNew = app.Running is null && !app.Services.Any(other => other.RunsOnce);
+        return HasOwnDatabase(service) && (isNew || FindRunning(app, service) is not null);
+    }
+
+    private static JobTask? FindRunning(AppModel app, AppService service) =>
+        app.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == NameOf(service) && RunsHook(task));
+
+    // Code that migrates only in Development does not count as a program's own migration. But a new default must not restart what runs.
+    private static IReadOnlyList<AppService> IgnoreDevelopment(AppModel app)
+    {
+        var isAsked = app.Services.Any(service => service.Settings.Migrate == true);
+        var runsWithout = app.Running?.TaskGroups.SelectMany(group => group.Tasks).Any(RunsHook) == false;
+        return isAsked || runsWithout ? app.Services : [.. app.Services.Select(Ignore)];
+
+        // The deployments of an AppHost with a one-off service never get a hook, and must all be alike.
+        AppService Ignore(AppService service) => SkipsOwnMigration(service) && (app.Kind == ApplicationKinds.Source || !service.RunsOnce)
+            ? service.WithMain(main => main with { Dotnet = main.Dotnet! with { MigratesItself = false } })
+            : service;
+    }
+
+    private static bool HasOneOff(AppModel app, AppService service)
+    {
+        var tasks = app.Kind == ApplicationKinds.Compose ? service.Programs.Select(program => program.Task) : [];
+        return service.RunsOnce || tasks.Any(SchemaMeta.RunsOnce);
+    }
+
+    /// <param name="hasOtherMeans">Another service may create the tables.</param>
+    private static Finding? FindAbsence(AppModel app, AppService service, bool hasOtherMeans)
+    {
+        var isOwn = HasOwnDatabase(service) || HasDatabaseInCode(service);
+        var isLacking = isOwn && !hasOtherMeans;
+        if (!CanMigrate(service))
+        {
+            var missing = Finding.Doubt(service.Name, Evidence.Guessed, $"{service.Name} creates its tables only in Development, so they are missing here.");
+            var advice = "Add a migration with \"dotnet ef migrations add Initial\", or call EnsureCreated in every environment.";
+            return isLacking && SkipsOwnMigration(service) ? missing with { Advice = advice } : null;
+        }
+
+        var isOnlyInDevelopment = SkipsOwnMigration(service);
+        if (!isLacking && !isOnlyInDevelopment)
+            return null;
+        var problem = isOnlyInDevelopment
+            ? $"{service.Name} migrates its database only in Development, so that does not happen here."
+            : $"{service.Name} has migrations, and nothing applies them.";
+        var finding = isLacking
+            ? Finding.Doubt(service.Name, Evidence.Guessed, problem)
+            : new Finding(service.Name, Evidence.Guessed, problem) { NeedsDecision = true };
+
+        // The secrets of a compose service can be read only by its own group.
+        return app.Kind == ApplicationKinds.Compose
+            ? finding with { Advice = "Apply them in a one-off service, or call Migrate in every environment." }
+            : finding.FixedBy(new() { Migrate = true });
     }
 
     private static bool CanMigrate(AppService service) => service.Main.Dotnet is { IsHost: true, HasMigrations: true, Version: > 0 } && !service.RunsOnce;

@@ -35,7 +35,7 @@ internal static class SchemaMeta
         return hasHook ? [] : migrations;
     }
 
-    private static bool RunsOnce(JobTask task) => task.Lifecycle is { Sidecar: false } || TaskMeta.Completion.Read(task.Meta) == TaskCompletion.Required;
+    internal static bool RunsOnce(JobTask task) => task.Lifecycle is { Sidecar: false } || TaskMeta.Completion.Read(task.Meta) == TaskCompletion.Required;
 
     private static bool IsHelper(TaskGroup group, JobTask task) => group.Tasks.Any(other => HelperSuffixes.Any(suffix => task.Name == other.Name + suffix));
 

@@ -21,11 +21,12 @@ public static class AppMapper
     public static AppModel Complete(AppModel app, ImageVolumeNaming naming, AppReport report)
     {
         var services = app.Services.Select(new ImageVolumes(app.Running, naming, report).Add).ToList();
-        return app with { Services = [.. services.Select(service => service with { Migrates = Migrations.AreWanted(service, services) })] };
+        return Migrations.Decide(app with { Services = services });
     }
 
     public static Job ToJob(AppModel app, AppReport report)
     {
+        Migrations.ExplainAbsence(app, report);
         var dotnet = new DotnetRules(app, report);
         var completed = app.Services.Select(service => SqlServerRules.Apply(app, dotnet.Apply(service), report));
         var services = Migrations.Add([.. completed], app.MigrationHook, report);

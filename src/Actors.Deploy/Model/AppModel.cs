@@ -1,7 +1,7 @@
 using Actors.Contracts.Collections;
+using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Dotnet;
-using Actors.Deploy.Images;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Model;
@@ -22,14 +22,10 @@ public sealed record AppModel(string Id, string Namespace, IReadOnlyList<AppServ
     public TimeSpan? StopTimeout { get; init; }
 
     /// <summary>The stored <see cref="Dotnet.MigrationHook"/>, if a service migrates.</summary>
-    public StoredImage? MigrationHook { get; init; }
+    public Images.StoredImage? MigrationHook { get; init; }
 
-    /// <summary>Says how this kind of input gives a folder a volume.</summary>
-    public Func<string, string> VolumeAdvice { get; init; } = _ => "Mount a volume at its folder.";
-
-    /// <summary>Says how this kind of input gives a service environment variables.</summary>
-    public Func<IReadOnlyDictionary<string, string>, string> VariableAdvice { get; init; } =
-        variables => $"Set in its environment: {string.Join(' ', variables.Select(variable => $"{variable.Key}={variable.Value}"))}";
+    /// <summary>One of <see cref="ApplicationKinds"/>.</summary>
+    public string Kind { get; init; } = ApplicationKinds.Source;
 
     /// <summary>Reports a service that cannot run. An input that knows the lines of its services collects these.</summary>
     public Action<ServiceRefusal> Refuse { get; init; } = refusal => throw refusal.ToException();
@@ -65,8 +61,10 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>Its main program runs to completion once for each version.</summary>
     public bool RunsOnce { get; init; }
 
-    /// <summary>The job gives it a connection string of one of its databases.</summary>
-    public bool UsesOwnDatabase { get; init; }
+    /// <summary>The databases of the job for which it gets a connection string.</summary>
+    public IReadOnlyList<string> OwnDatabases { get; init; } = [];
+
+    public bool UsesOwnDatabase => OwnDatabases.Count > 0;
 
     /// <summary>Its migrations of EF Core are applied before a new version starts. <see cref="AppMapper.Complete"/> decides it.</summary>
     public bool Migrates { get; init; }
@@ -104,6 +102,9 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>Null: it is no database that gets a generated account.</summary>
     internal Source.KnownDatabase? Database { get; init; }
 
+    /// <summary>What the catalogue knows about its image.</summary>
+    internal KnownImage KnownImage => KnownImage.Of(Database?.Image ?? Main.Task.Config.GetValueOrDefault("image")?.AsString() ?? "");
+
     public AppService WithMain(Func<AppProgram, AppProgram> change) => this with
     {
         Programs = [.. Programs.Select(program => program.IsMain ? change(program) : program)],
@@ -118,7 +119,7 @@ public sealed record AppProgram(JobTask Task)
     public bool IsMain => Task.Lifecycle is null;
 
     /// <summary>What was built for it; null: the task names an image, or nothing is built yet.</summary>
-    public StoredImage? Build { get; init; }
+    public Images.StoredImage? Build { get; init; }
 
     /// <summary>The file to run if <see cref="Build"/> is no container image.</summary>
     public string? Executable { get; init; }
@@ -128,6 +129,12 @@ public sealed record AppProgram(JobTask Task)
 
     /// <summary>Null: it is not known to be a .NET program.</summary>
     public DotnetProgram? Dotnet { get; init; }
+
+    /// <summary>Its image is not built yet, so settings that depend on its content cannot be checked.</summary>
+    public bool AwaitsBuild { get; init; }
+
+    /// <summary>The input gives it a connection string for something outside of the job.</summary>
+    public bool HasExternalConnection { get; init; }
 
     /// <summary>It was built from a web project, so no image has chosen its port.</summary>
     public bool IsWebProject { get; init; }
@@ -139,12 +146,14 @@ public sealed record AppProgram(JobTask Task)
     public IReadOnlyList<string>? ImageVolumes { get; init; }
 
     /// <summary>Whether the input gives a variable a value. Names are compared as .NET's configuration compares them.</summary>
-    public bool Sets(string name)
+    public bool Sets(string name) => ListKeys().Contains(DotnetProgram.KeyOf(name), StringComparer.OrdinalIgnoreCase);
+
+    /// <summary>The keys of .NET's configuration that the input sets.</summary>
+    public IEnumerable<string> ListKeys()
     {
         var rendered = Task.Templates.Where(template => template.Env == true)
             .SelectMany(template => template.Data.Split('\n')).Select(line => line.Split('=')[0]);
-        var keys = Task.Env.Keys.Concat(Secrets).Concat(rendered).Select(DotnetProgram.KeyOf);
-        return keys.Contains(DotnetProgram.KeyOf(name), StringComparer.OrdinalIgnoreCase);
+        return Task.Env.Keys.Concat(Secrets).Concat(rendered).Select(DotnetProgram.KeyOf);
     }
 
     /// <summary>The program with a variable, unless the input sets it.</summary>

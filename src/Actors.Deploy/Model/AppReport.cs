@@ -1,36 +1,58 @@
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Verifying;
 
 namespace Actors.Deploy.Model;
 
-/// <summary>What the user is told about an application before its job runs.</summary>
-public sealed class AppReport
+/// <summary>What was detected in an application, and the one list of its findings.</summary>
+/// <param name="input">One of <see cref="ApplicationKinds"/>. It decides how fixes are written.</param>
+public sealed class AppReport(string input = ApplicationKinds.Source)
 {
     private readonly List<(string Service, string Text)> _found = [];
-    private readonly List<string> _notes = [];
-    private readonly List<(string Service, string Text)> _doubts = [];
+    private readonly List<Finding> _findings = [];
 
     /// <summary>A line for each service: what was detected, and what follows from it.</summary>
     public IEnumerable<string> Found => _found.Distinct().GroupBy(found => found.Service, found => found.Text)
         .Select(texts => $"{texts.Key}: {string.Join(", ", texts)}");
 
-    /// <summary>Sentences about what may not work.</summary>
-    public IEnumerable<string> Notes => _notes.Distinct();
+    public IEnumerable<Finding> Findings => _findings.Distinct();
 
-    /// <summary>Why a service may not work for its users although it is healthy. A note says what to do.</summary>
-    public IEnumerable<string> DoubtsOn(string service) => _doubts.Where(doubt => doubt.Service == service).Select(doubt => doubt.Text).Distinct();
+    /// <summary>The findings that may need action, each with its advice.</summary>
+    public IEnumerable<string> Notes => Findings.Where(finding => finding.Level != FindingLevel.Detail).Select(Describe).Distinct();
+
+    public IEnumerable<string> Details => Findings.Where(finding => finding.Level == FindingLevel.Detail).Select(Describe).Distinct();
+
+    /// <summary>The services that lose their tick for a doubt about the whole application.</summary>
+    internal IReadOnlyList<string> EntryServices { get; set; } = [];
+
+    /// <summary>Why a service may not work for its users although it is healthy.</summary>
+    public IEnumerable<string> DoubtsOn(string service) =>
+        from finding in Findings
+        where finding.Level == FindingLevel.Doubt
+        where finding.Service == service || (finding.Service.Length == 0 && EntryServices.Contains(service))
+        select finding.Problem;
+
+    public string Describe(Finding finding)
+    {
+        var mark = finding.Evidence == Evidence.Guessed ? "This is a guess." : "";
+        var advice = finding.Advice ?? string.Join('\n', finding.Fixes.Select(fix => FixSyntax.Advise(input, finding.Service, fix)));
+        string[] sentences = [finding.Problem, mark, advice];
+        return $"{string.Join(' ', sentences.Where(text => text.Length > 0))}\n{finding.Remark}".TrimEnd();
+    }
 
     /// <summary>Takes the tick from a group with doubts.</summary>
     internal GroupVerdict Review(GroupVerdict verdict)
     {
-        var problems = DoubtsOn(verdict.Name).Select(doubt => $"{doubt} The note above says what to do.").ToList();
+        var problems = DoubtsOn(verdict.Name).Distinct().Select(doubt => $"{doubt} The note above says what to do.").ToList();
         if (problems.Count == 0 || verdict.Reach is null or Reach.Fails)
             return verdict;
         return verdict with { Reach = Reach.Unknown, Problems = [.. verdict.Problems, .. problems] };
     }
 
-    internal void AddDoubt(string service, string text) => _doubts.Add((service, text));
+    internal void Add(params IEnumerable<Finding> findings) => _findings.AddRange(findings);
 
     internal void AddFound(string service, string text) => _found.Add((service, text));
 
-    internal void AddNote(string text) => _notes.Add(text);
+    /// <summary>Adds a finding that no setting fixes.</summary>
+    internal void AddNote(string service, string text) => Add(new Finding(service, Evidence.Observed, text));
 }

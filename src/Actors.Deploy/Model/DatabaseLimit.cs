@@ -19,7 +19,7 @@ internal static class DatabaseLimit
 
         if (group.Update is { Canary: > 0 } update)
         {
-            report.AddNote($"{group.Name} is a database, so its old version stops before the new one starts.");
+            report.AddNote(group.Name, $"{group.Name} is a database, so its old version stops before the new one starts.");
             group = group with { Update = update with { Canary = null, AutoPromote = null } };
         }
 

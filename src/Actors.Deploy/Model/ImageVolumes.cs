@@ -33,9 +33,9 @@ internal sealed class ImageVolumes(Job? running, ImageVolumeNaming naming, AppRe
         foreach (var folder in FindUncovered(service, image))
         {
             if (service.Count > 1 || service.Settings.Scale?.Max > 1)
-                report.AddNote($"Each instance of {service.Name} has its own {folder}, which is lost when the instance is replaced.");
+                report.AddNote(service.Name, $"Each instance of {service.Name} has its own {folder}, which is lost when the instance is replaced.");
             else if (isRunning && !before!.VolumeMounts.Any(mount => mount.Destination == folder))
-                report.AddNote(ImageFolders.DescribeUnkept(service.Name, folder, $"stop the job, or {naming.RemedyFor(folder)}") + ".");
+                report.AddNote(service.Name, ImageFolders.DescribeUnkept(service.Name, folder, $"stop the job, or {naming.RemedyFor(folder)}") + ".");
             else
                 service = Mount(service, folder, naming.RequestFor(service, folder));
         }

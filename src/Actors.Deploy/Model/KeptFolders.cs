@@ -16,7 +16,10 @@ internal static class KeptFolders
     private static readonly Constraint OnCapableNode = new() { LeftTarget = $"${{attr.{NodeKeys.KeepsFiles.Name}}}", Operand = Operands.IsSet };
 
     /// <summary>The absolute paths of the folders that a service keeps.</summary>
-    public static IEnumerable<string> Of(AppService service) => service.Settings.Keep.Select(folder => Resolve(service, folder)).Distinct();
+    public static IEnumerable<string> Of(AppService service) => Resolve(service, service.Settings.Keep);
+
+    /// <summary>Whether a volume can be mounted at an absolute path.</summary>
+    public static bool CanKeep(string folder) => IsPlainPath(folder) && !IsReserved(folder) && !LooksLikeFile(folder);
 
     /// <param name="requestFor">Names the volume of a folder.</param>
     /// <exception cref="DeployException">The service cannot keep one of its folders.</exception>
@@ -32,7 +35,7 @@ internal static class KeptFolders
                 : throw new DeployException($"{service.Name} runs without a container, so it cannot use \"keep\". Give it a folder with \"volume\" instead.");
         }
 
-        var disposable = settings.Disposable.Select(path => Resolve(service, path)).Distinct().ToList();
+        var disposable = Resolve(service, settings.Disposable).ToList();
         service = service.WithMain(main => main with { Task = main.Task with { Meta = TaskMeta.Disposable.With(main.Task.Meta, disposable) } });
 
         // The order of the list is no reason to replace an instance.
@@ -55,9 +58,20 @@ internal static class KeptFolders
             + "Save them, and mount a volume there.");
     }
 
+    private static bool IsPlainPath(string path) => path.Length > 0 && !path.Any(letter => char.IsControl(letter) || letter is ':' or '$' or '*');
+
+    private static bool IsReserved(string folder) => folder == "/" || Array.Exists(Reserved, reserved => UnsavedFiles.IsWithin(folder, reserved));
+
+    // A name such as .db is a hidden folder.
+    private static bool LooksLikeFile(string path) => PathRules.DataFile().IsMatch(path) && Path.GetFileNameWithoutExtension(path).Length > 0;
+
+    // Only the build tells where a relative path begins.
+    private static IEnumerable<string> Resolve(AppService service, IEnumerable<string> paths) =>
+        paths.Where(path => path.StartsWith('/') || !service.Main.AwaitsBuild).Select(path => Resolve(service, path)).Distinct();
+
     private static string Resolve(AppService service, string path)
     {
-        if (path.Length == 0 || path.Any(letter => char.IsControl(letter) || letter is ':' or '$' or '*'))
+        if (!IsPlainPath(path))
             throw new DeployException($"{service.Name} lists \"{path}\" as kept or disposable. Expected a path such as \"/app/data\", without :, $ and *.");
         if (!path.StartsWith('/') && service.Main.Dotnet is null)
             throw new DeployException($"{service.Name} lists \"{path}\" as kept or disposable. Expected an absolute path, because it is no .NET program.");
@@ -67,9 +81,9 @@ internal static class KeptFolders
     private static void Check(AppService service, string folder)
     {
         var refusal = $"{service.Name} cannot keep {folder}";
-        if (folder == "/" || Array.Exists(Reserved, reserved => UnsavedFiles.IsWithin(folder, reserved)))
+        if (IsReserved(folder))
             throw new DeployException($"{refusal}, because no volume can be mounted there. Let the program write into another folder.");
-        if (PathRules.DataFile().IsMatch(folder))
+        if (LooksLikeFile(folder))
             throw new DeployException($"{refusal}, which looks like a file. Name its folder.");
         if (service.Main.Task.VolumeMounts.Any(mount => mount.Destination.TrimEnd('/') == folder))
             throw new DeployException($"{refusal}, because it has a volume there already. Remove the folder from the list.");

@@ -11,8 +11,9 @@ namespace Actors.Deploy.Model;
 /// <summary>What SQL Server gets from every input: enough memory, an x64 node and hourly backups. The plan names its edition.</summary>
 internal static partial class SqlServerRules
 {
-    private const string Eula = "ACCEPT_EULA";
-    private const string Edition = "MSSQL_PID";
+    public const string Eula = "ACCEPT_EULA";
+    public const string Edition = "MSSQL_PID";
+
     private const string OwnLimit = "MSSQL_MEMORY_LIMIT_MB";
     private const string HardLimit = "memory_hard_limit";
     private const int MinimumMb = 2048;
@@ -33,7 +34,7 @@ internal static partial class SqlServerRules
         var running = app.Running?.Stop == true ? null : app.FindRunning(service.Name);
         if (IsKept(main, running))
         {
-            report.AddNote(DescribeKept(service.Name, main.Task));
+            report.AddNote(service.Name, DescribeKept(service.Name, main.Task));
             return service;
         }
 
@@ -41,7 +42,8 @@ internal static partial class SqlServerRules
             app.Refuse(refusal);
         if (main.HasMemoryLimit && LimitOf(main.Task) < MinimumMb)
         {
-            report.AddNote($"SQL Server needs at least {MinimumMb} MB, and {service.Name} is limited to {LimitOf(main.Task)} MB, so it may not start. "
+            report.AddNote(service.Name, $"SQL Server needs at least {MinimumMb} MB, "
+                + $"and {service.Name} is limited to {LimitOf(main.Task)} MB, so it may not start. "
                 + $"Raise its limit, or remove it to get {WantedMb(main.Task)} MB.");
             return service;
         }
@@ -123,7 +125,7 @@ internal static partial class SqlServerRules
             return;
         var remedy = $"Set {Edition} to \"Express\", which is free, or to the edition of your licence.";
         if (name.Contains("Developer", StringComparison.OrdinalIgnoreCase) || name.Equals("Evaluation", StringComparison.OrdinalIgnoreCase))
-            report.AddNote($"{service} runs the {name} edition of SQL Server, which is not licensed for production. {remedy}");
+            report.AddNote(service, $"{service} runs the {name} edition of SQL Server, which is not licensed for production. {remedy}");
         else if (name.Equals("Express", StringComparison.OrdinalIgnoreCase))
             report.AddFound(service, "free for up to 10 GB per database (50 GB in version 2025)");
         else

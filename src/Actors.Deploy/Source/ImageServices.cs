@@ -69,7 +69,7 @@ public static class ImageServices
             Database = database,
         };
         if (port == 0)
-            report.AddNote($"The port of {name} is unknown, so nothing can reach it. Add \"port\" to its service in {DeployFile.Name}.");
+            report.AddNote(name, $"The port of {name} is unknown, so nothing can reach it. Add \"port\" to its service in {DeployFile.Name}.");
         if (database is null)
             return SourceVolume.Add(service, target);
         return SourceVolume.Mount(WithAccount(service, database, target), settings.Volume.Length > 0 ? settings.Volume : database.Folder, target);

@@ -3,15 +3,11 @@ using Actors.Contracts.Collections;
 using Actors.Deploy.Building;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Deploying;
+using Actors.Deploy.Findings;
 using Actors.Ingress;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Source;
-
-/// <summary>A part of an application that would not work for its users.</summary>
-/// <param name="Problem">One sentence.</param>
-/// <param name="Advice">What to write into the settings. It may have several lines.</param>
-internal sealed record MissingPart(string Problem, string Advice);
 
 /// <summary>Finds the front ends beside a solution or a Dockerfile that nothing deploys, and the routes that deployed ones lack.</summary>
 internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
@@ -29,37 +25,45 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
 
     private IEnumerable<string> WebProjects => Projects.Where(project => BlazorSite.IsWebProject(File.ReadAllText(project)));
 
-    /// <summary>The projects of the solution for JavaScript that have nothing to build, such as tests.</summary>
-    public IEnumerable<string> Notes => (_solution?.ScriptProjects ?? [])
-        .Where(project => Path.GetDirectoryName(project) is { } folder && FrontEnd.Find(folder)?.HasBuildScript != true && !IsKnown(folder))
-        .Select(project => $"{Relative(project)} is not deployed, because its folder has no {FrontEnd.FileName} with a script \"build\".");
+    /// <summary>The package files that cannot be read, and the solution's JavaScript projects that have nothing to build, such as tests.</summary>
+    public IEnumerable<Finding> FindUnusable()
+    {
+        var unbuilt = (_solution?.ScriptProjects ?? [])
+            .Where(project => Path.GetDirectoryName(project) is { } folder && FrontEnd.Find(folder)?.HasBuildScript != true && !IsKnown(folder))
+            .Select(project => $"{Relative(project)} is not deployed, because its folder has no {FrontEnd.FileName} with a script \"build\".");
+        var unread =
+            from folder in FoldersToSearch()
+            let problem = FrontEnd.FindProblem(folder)
+            where problem is not null && !IsKnown(folder)
+            select problem;
+        return unbuilt.Concat(unread).Select(problem => new Finding("", Evidence.Observed, problem));
+    }
 
     /// <summary>The folders below a root, without those of packages, of build results and hidden ones.</summary>
     public static IEnumerable<string> FoldersOf(string root, int depth = MaxDepth) => depth == 0 ? [root] : Directory.EnumerateDirectories(root, "*", Visible)
         .Where(folder => !SkippedFolders.Contains(Path.GetFileName(folder))).Order(StringComparer.Ordinal)
         .SelectMany(folder => FoldersOf(folder, depth - 1)).Prepend(root);
 
-    public async Task<List<MissingPart>> FindAsync(CancellationToken cancellation)
+    public async Task<List<Finding>> FindAsync(CancellationToken cancellation)
     {
         var listed = (_solution?.ScriptProjects ?? []).Select(project => FrontEnd.Find(Path.GetDirectoryName(project)!)).OfType<FrontEnd>();
         var sites = FoldersToSearch().Select(FrontEnd.Find).OfType<FrontEnd>().Where(site => site.IsApplication)
             .Concat(listed.Where(site => site.HasBuildScript)).DistinctBy(site => site.Folder).Where(site => !IsKnown(site.Folder)).ToList();
-        var missing = new List<MissingPart>();
+        var missing = new List<Finding>();
         var taken = Projects.Select(ServiceOf).Concat(settings.Services.Keys).ToHashSet();
         foreach (var site in sites)
         {
             if (await SourceOrigin.GitAsync(site.Folder, cancellation, "check-ignore", FrontEnd.FileName).ConfigureAwait(false) is not null)
                 continue;
             var name = ((string[])["web", App.NameOf(Path.GetFileName(site.Folder)), $"site-{missing.Count + 1}"]).First(taken.Add);
-            var problem = $"{Relative(Path.Combine(site.Folder, FrontEnd.FileName))} is not deployed.";
-            missing.Add(new MissingPart(problem, Advise(site, name, sharesHost: missing.Count == 0)));
+            missing.Add(Describe(site, name, sharesHost: missing.Count == 0));
         }
 
         return missing;
     }
 
     /// <summary>A static site answers every page itself, so nobody would notice that a path of its development proxy leads nowhere.</summary>
-    public MissingPart? FindMissingRoute(string service, FrontEnd site)
+    public Finding? FindMissingRoute(string service, FrontEnd site)
     {
         var own = settings.Services.GetValueOrDefault(service) ?? new ServiceSettings();
         var (paths, strips) = site.ReadProxy();
@@ -72,17 +76,16 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
         if (lacking.Count == 0)
             return null;
         var origin = OriginOrExample(host);
-        var lines = ApiLines(origin, paths, strips);
+        var lines = FixSyntax.LinesOf(RouteOf(origin, paths, strips));
         var first = host is null ? $"Give {service} an address such as {origin}, and set" : "Set";
-        return new MissingPart(
-            $"{service} calls {string.Join(" and ", lacking)} of its own host, and no service has that address.",
-            $"{first} in the service of the API:{Indent(lines)}");
+        var problem = $"{service} calls {string.Join(" and ", lacking)} of its own host, and no service has that address.";
+        return Finding.Doubt("", Evidence.Guessed, problem) with { Advice = $"{first} in the service of the API:{FixSyntax.Indent(lines)}" };
     }
 
     public static IReadOnlyList<PublicAddress> AddressesOf(ServiceSettings service) =>
         RuleReader.Read(service.AddIngress(EquatableMap<string>.Empty)).Addresses;
 
-    public static string OriginOf(PublicAddress address) => (address with { Path = "" }).ToString().TrimEnd('/');
+    public static string OriginOf(PublicAddress address) => PublicPorts.Describe(address with { Path = "" });
 
     // A solution in src or backend has its front end beside that folder. One beside another solution belongs to that.
     private IEnumerable<string> FoldersToSearch()
@@ -128,7 +131,7 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
             || (IsWithin(folder, home) && NodeTool().IsMatch(text));
     }
 
-    private string Advise(FrontEnd site, string name, bool sharesHost)
+    private Finding Describe(FrontEnd site, string name, bool sharesHost)
     {
         var folder = Relative(site.Folder);
         var withAddress = settings.Services.Where(service => service.Value is { Address.Length: > 0, Image.Length: 0, Build.Length: 0 }).ToList();
@@ -136,32 +139,39 @@ internal sealed partial class MissingFrontEnds(App app, DeploySettings settings)
         var api = !sharesHost ? null : withAddress.Count == 1 ? withAddress[0].Key : webs.Count == 1 ? webs[0] : null;
         var current = api is null ? null : AddressesOf(settings.Services.GetValueOrDefault(api) ?? new ServiceSettings()).FirstOrDefault();
         var origin = api is null ? $"https://{name}.example.com" : OriginOrExample(current);
-        List<string> lines = [$"service \"{name}\" {{", $"  build   = \"{(folder == "." ? FrontEnd.FileName : folder)}\"", $"  address = \"{origin}\"", "}"];
+        List<Fix> fixes = [new(name, new() { Build = folder == "." ? FrontEnd.FileName : folder, Address = origin })];
+        var lines = FixSyntax.BlockOf(fixes[0]);
         var change = "";
         if (api is not null && current is not { Path.Length: > 0 })
         {
             var (paths, strips) = site.ReadProxy();
-            var route = ApiLines(origin, paths.Count > 0 ? paths : [UsualPath], strips);
+            var route = new Fix(api, RouteOf(origin, paths.Count > 0 ? paths : [UsualPath], strips));
+            fixes.Add(route);
             if (settings.Services.ContainsKey(api))
-                change = $"\nSo that both share the host, set in the service \"{api}\":{Indent(route)}";
+                change = $"\nSo that both share the host, set in the service \"{api}\":{FixSyntax.Indent(FixSyntax.LinesOf(route.Settings))}";
             else
-                lines.AddRange([$"service \"{api}\" {{", .. route.Select(line => "  " + line), "}"]);
+                lines.AddRange(FixSyntax.BlockOf(route));
         }
 
         var hasDockerfile = File.Exists(Path.Combine(site.Folder, "Dockerfile"));
         if (hasDockerfile && !site.NeedsServer && folder != ".")
             change += $"\nThat builds its Dockerfile. For a static site instead, write: build = \"{folder}/{FrontEnd.FileName}\"";
-        var add = site.NeedsServer && !hasDockerfile ? "It needs a server, so put a Dockerfile into its folder. Then add" : "Add";
+        var lacksServer = site.NeedsServer && !hasDockerfile;
+        var add = lacksServer ? "It needs a server, so put a Dockerfile into its folder. Then add" : "Add";
         var ownHost = current is null ? ", with your own host name" : "";
-        return $"{add} to {DeployFile.Name}{ownHost}:{Indent(lines)}{change}\nIf it is no part of this application, add: leave_out = [\"{folder}\"]";
+        var exclusion = $"If it is no part of this application, add: leave_out = [\"{folder}\"]";
+        return Finding.Doubt("", Evidence.Observed, $"{Relative(Path.Combine(site.Folder, FrontEnd.FileName))} is not deployed.") with
+        {
+            Fixes = [.. fixes],
+            NeedsDecision = lacksServer || current is null,
+            Advice = $"{add} to {DeployFile.Name}{ownHost}:{FixSyntax.Indent(lines)}{change}\n{exclusion}",
+        };
     }
 
     private string OriginOrExample(PublicAddress? address) => address is null ? $"https://{app.Name}.example.com" : OriginOf(address);
 
-    private static List<string> ApiLines(string origin, IReadOnlyList<string> paths, bool strips) =>
-        [$"address = \"{string.Join(',', paths.Select(path => origin + path))}\"", .. strips ? (string[])[$"strip   = \"{paths[0]}\""] : []];
-
-    private static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"\n  {line}"));
+    private static ServiceSettings RouteOf(string origin, IReadOnlyList<string> paths, bool strips) =>
+        new() { Address = string.Join(',', paths.Select(path => origin + path)), Strip = strips ? paths[0] : "" };
 
     private string ServiceOf(string project) => AppBuilder.ShortName(
         Path.GetFileNameWithoutExtension(project), app.FormerName, [.. Projects.Select(other => Path.GetFileNameWithoutExtension(other))]);

@@ -1,6 +1,5 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
-using Actors.Deploy.Dotnet;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -88,18 +87,14 @@ public static class SourceApp
         // A static site calls nothing, and only browsers call it.
         var isSite = own.ToLookup(service => target.Sites.Contains(service.Name));
         var linked = new SourceLinks(target, report).Connect(Ordered([.. isSite[false]], added), added);
-        List<AppService> services = [.. Migrations.IgnoreDevelopment(linked, target.Running), .. isSite[true].Select(AsSite)];
+        List<AppService> services = [.. linked, .. isSite[true].Select(AsSite)];
         var app = new AppModel(target.JobId, target.Namespace, services)
         {
             Constraints = target.Architecture is { } architecture ? [ServiceJob.OnArchitecture(architecture)] : [],
             Environment = target.Environment,
             Running = target.Running,
-            VolumeAdvice = folder => SourceVolume.AdviceFor(target, folder),
-            VariableAdvice = AdviseVariables,
         };
-        app = AppMapper.Complete(app, SourceVolume.NamingFor(target), report);
-        Migrations.ExplainAbsence(app.Services, report);
-        return app;
+        return AppMapper.Complete(app, SourceVolume.NamingFor(target), report);
     }
 
     internal static ServiceCheck CheckOf(ServiceSettings settings) => new()
@@ -117,12 +112,6 @@ public static class SourceApp
         var path = MissingFrontEnds.AddressesOf(settings).Select(address => address.Path).FirstOrDefault(path => path.Length > 0, "");
         var site = service.WithMainPort(port => port with { Sticky = "cookie", LocalPort = settings.LocalPort });
         return settings.Strip.Length > 0 ? site : site with { Settings = settings with { Strip = path } };
-    }
-
-    private static string AdviseVariables(IReadOnlyDictionary<string, string> variables)
-    {
-        var items = variables.Select(variable => $"\"{variable.Key}\" = \"{variable.Value}\"");
-        return $"Add to its service in {DeployFile.Name}: env = {{ {string.Join(", ", items)} }}";
     }
 
     private static void CheckDataNames(List<AppService> services)

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Deploy.Building;
 using Actors.Deploy.Dotnet;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
 
@@ -21,7 +22,11 @@ public static partial class SourceChoice
         if (services.Count == 0)
             throw new DeployException($"No program has a host: {string.Join(", ", programs.Select(program => program.Name))}. {Advice(programs[0])}");
         foreach (var program in programs.Except(services))
-            report.AddNote($"{program.Name} is a console program and is not started. {Advice(program)}");
+        {
+            var finding = new Finding(program.Name, Evidence.Observed, $"{program.Name} is a console program and is not started.");
+            report.Add(finding.FixedBy(new() { Run = ServiceSettings.Once }) with { Advice = Advice(program), NeedsDecision = true });
+        }
+
         return services;
     }
 
@@ -41,8 +46,8 @@ public static partial class SourceChoice
         var running = target.FindRunning(program.Name)?.Networks.SelectMany(network => network.DynamicPorts).FirstOrDefault()?.To ?? 0;
         if (running == port || !exposed.Contains(running))
             return program with { Port = port };
-        report.AddNote($"{program.Name} keeps port {running} of its running version. "
-            + $"If it serves on {port}, add to its service in {DeployFile.Name}: port = {port}");
+        var problem = $"{program.Name} keeps port {running} of its running version, but may serve on {port}.";
+        report.Add(new Finding(program.Name, Evidence.Guessed, problem).FixedBy(new() { Port = port }));
         return program with { Port = running };
     }
 
@@ -58,8 +63,8 @@ public static partial class SourceChoice
         var runsWithout = target.FindRunning(program.Name)?.Networks.All(network => network.DynamicPorts.Count == 0) == true;
         if (port is not null && !runsWithout)
             return program with { Port = port };
-        report.AddNote($"The Dockerfile of {program.Name} has no EXPOSE, so nobody can reach it. "
-            + $"Add the port on which it listens to its service in {DeployFile.Name}: port = {port ?? AspNetPort}");
+        var problem = $"The Dockerfile of {program.Name} has no EXPOSE, so nobody can reach it. It may listen on port {port ?? AspNetPort}.";
+        report.Add(new Finding(program.Name, Evidence.Guessed, problem).FixedBy(new() { Port = port ?? AspNetPort }));
         return program;
     }
 

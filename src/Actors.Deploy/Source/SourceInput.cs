@@ -1,10 +1,11 @@
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
-using Actors.Deploy.Images;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -14,10 +15,9 @@ namespace Actors.Deploy.Source;
 /// <summary>A solution, a project, a Dockerfile or a static site, with the services that its settings add.</summary>
 public sealed class SourceInput(DeployTarget target, App app, AppSettings settings, IFolderUser user) : FolderInput(target, app, settings, user)
 {
-    private const string SiteName = "web";
+    internal const string SiteName = "web";
 
     private readonly AppReport _report = new();
-    private readonly List<MissingPart> _missing = [];
     private List<AddedBuild> _added = [];
     private SourceTarget? _source;
 
@@ -40,16 +40,15 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         _added = AddedBuilds.Read(App, Settings.Values);
         var search = new MissingFrontEnds(App, Settings.Values);
         if (App.Kind != AppKind.Site)
-            _missing.AddRange(await search.FindAsync(Target.Cancellation).ConfigureAwait(false));
+            _report.Add(await search.FindAsync(Target.Cancellation).ConfigureAwait(false));
         foreach (var site in _added.Where(added => added.Source.Kind == AppKind.Site))
         {
             BuildTarget.Of(Target, site.Name).PrepareSite(site.Source, NameOf(site.Source));
             if (search.FindMissingRoute(site.Name, FrontEnd.Read(site.Source.Folder)) is { } route)
-                _missing.Add(route);
+                _report.Add(route);
         }
 
-        foreach (var note in _missing.Select(part => $"{part.Problem} {part.Advice}").Concat(search.Notes))
-            User.ShowNote(note);
+        _report.Add(search.FindUnusable());
     }
 
     public override async Task<IReadOnlyList<LocalService>> BuildAsync()
@@ -68,7 +67,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         List<LocalService> services = [.. own.Select(service => WithWebPort(service, App)), .. others.Zip(_added.Select(build => build.Source), WithWebPort)];
         foreach (var service in services.Where(service => service.LocalCall is not null))
             ReportLocalCall(service.Name, service.LocalCall!);
-        DoubtWebServices(services, source);
+        var webServices = services.FindAll(service => (source.SettingsOf(service.Name).Port ?? service.Port) is not null);
+        _report.EntryServices = [.. (webServices.Count > 0 ? webServices : services).Select(service => service.Name)];
         return services;
 
         LocalService WithWebPort(LocalService service, App from) =>
@@ -78,7 +78,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     public override async Task<Release> CreateReleaseAsync(IReadOnlyList<BuiltService> uploaded)
     {
         var model = SourceApp.Read(uploaded, _source! with { Counts = await Target.ReadCountsAsync().ConfigureAwait(false) }, _report);
-        model = model with { MigrationHook = await UploadMigrationHookAsync(model).ConfigureAwait(false) };
+        model = await AddMigrationHookAsync(model).ConfigureAwait(false);
         var text = JobHcl.Write(AppMapper.ToJob(model, _report));
         User.ShowReport(_report);
         await User.SaveJobAsync(JobFileName, text).ConfigureAwait(false);
@@ -125,20 +125,11 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     {
         var own = MissingFrontEnds.AddressesOf(_source!.SettingsOf(service)).Where(address => address.Host.Length > 0)
             .Select(MissingFrontEnds.OriginOf).FirstOrDefault("https://<its host>");
-        var advice = call.Variable.Length > 0
-            ? $"Add to its service in {DeployFile.Name}: build_env {{ {call.Variable} = \"{own}{call.Path}\" }}"
-            : $"Remove that host from {call.File}, so that the site calls its own, as in /api/orders.";
-        var part = new MissingPart($"{service} calls {call.Url}, which is the machine of each visitor.", advice);
-        _missing.Add(part);
-        _report.AddNote($"{part.Problem} {part.Advice}");
-    }
-
-    // Half of an application gets no tick.
-    private void DoubtWebServices(List<LocalService> services, SourceTarget source)
-    {
-        var webServices = services.FindAll(service => (source.SettingsOf(service.Name).Port ?? service.Port) is not null);
-        foreach (var service in webServices.Count > 0 ? webServices : services)
-            _missing.ForEach(part => _report.AddDoubt(service.Name, part.Problem));
+        var finding = Finding.Doubt("", Evidence.Observed, $"{service} calls {call.Url}, which is the machine of each visitor.");
+        var fix = new Fix(service, new() { BuildEnv = EquatableMap.Of((call.Variable, own + call.Path)) });
+        _report.Add(call.Variable.Length > 0
+            ? finding with { Fixes = [fix], Advice = FixSyntax.Advise(Kind, service, fix) }
+            : finding with { Advice = $"Remove that host from {call.File}, so that the site calls its own, as in /api/orders." });
     }
 
     private void CheckNames(BuiltApp built)
@@ -234,13 +225,5 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
             Sites = [.. services.Where(service => service.IsSite).Select(service => service.Name)],
             Drivers = added.ToDictionary(other => other.Services[0].Name, other => other.Driver),
         };
-    }
-
-    private async Task<StoredImage?> UploadMigrationHookAsync(AppModel model)
-    {
-        if (model.Services.Where(service => service.Migrates).Min(service => service.Main.Dotnet?.Version) is not { } version)
-            return null;
-        var path = await MigrationHook.BuildAsync($"net{version}.0", Target.WorkFolder, Target.Cancellation).ConfigureAwait(false);
-        return await Target.Images.PushFilesAsync($"{Repositories}/files/migrations", Target.Options.Tag, path, Target.Cancellation).ConfigureAwait(false);
     }
 }

@@ -17,8 +17,6 @@ namespace Actors.Deploy.Source;
 /// </summary>
 internal sealed class SourceLinks(SourceTarget target, AppReport report)
 {
-    private const string GssMode = "PGGSSENCMODE";
-
     // The range of ingress_port = "auto". That value is not used, because a variable must have the number before the job is registered.
     private const int FirstLocalPort = 10_000;
     private const int LocalPorts = 5_000;
@@ -38,6 +36,17 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         return [.. own.Select(service => callers.Contains(service.Name) ? Link(service, own, images) : service), .. images];
     }
 
+    /// <summary>The names of the connection strings that lead to an image.</summary>
+    public static IEnumerable<string> NamesOf(AppService image) =>
+        image.Settings.Connection.Length > 0 ? image.Settings.Connection.Split(',', StringSplitOptions.RemoveEmptyEntries) : [image.Name];
+
+    /// <summary>The names of the connection strings that a service has got for databases.</summary>
+    public static IEnumerable<string> ConnectionsOf(AppService caller)
+    {
+        var generated = new JobTask { Name = caller.Name, Templates = [.. caller.Main.Task.Templates.Where(file => file.Destination == ConnectionsFile)] };
+        return new AppProgram(generated).ListKeys().Where(ConnectionStrings.IsKey).Select(key => key[ConnectionStrings.Section.Length..]);
+    }
+
     private static bool CallsProjects(AppService service) => service.Settings.Discovery ?? service.Main.Dotnet?.HasHttpClient == true;
 
     private bool IsCaller(AppService service, List<AppService> own, List<AppService> images)
@@ -47,7 +56,8 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             return false;
         if (!_hasNames && NodeSummary.IsContainerDriver(service.Main.Task.Driver))
         {
-            report.AddNote($"{service.Name} runs in a container and the solution does not, so it reaches the other services only by their public addresses.");
+            report.AddNote(service.Name, $"{service.Name} runs in a container and the solution does not, "
+                + "so it reaches the other services only by their public addresses.");
             return false;
         }
 
@@ -56,7 +66,7 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             return true;
         var problem = $"{service.Name} cannot reach the other services by name, because some nodes lack the CNI plugins. "
             + $"\"pbm doctor\" names them. To run it on the other nodes, add to its service in {DeployFile.Name}: discovery = true";
-        report.AddNote(needsImages ? throw new DeployException(problem) : problem);
+        report.AddNote(service.Name, needsImages ? throw new DeployException(problem) : problem);
         return false;
     }
 
@@ -94,8 +104,6 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var connections = images.Where(image => image.Ports.Count > 0).SelectMany(image => ConnectionsTo(image, caller, images, instances)).ToList();
         if (connections.Count > 0)
             main = main.WithTemplates(JobSecrets.ToTemplate(target.JobId, ConnectionsFile, connections));
-        if (connections.Count > 0 && SkipsKerberos(caller, images))
-            main = main.WithDefault(GssMode, "disable");
         foreach (var image in images.Where(image => image.Ports.Count > 0 && image.Database is null))
         {
             var (host, port) = AddressOf(image);
@@ -104,12 +112,9 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         }
 
         var network = _hasNames ? new NetworkResource { Mode = "bridge" } : null;
-        return caller.WithMain(_ => main) with { UsesOwnDatabase = connections.Count > 0, Network = network };
+        var databases = images.Where(image => image.Database is not null && connections.Count > 0).Select(image => image.Name);
+        return caller.WithMain(_ => main) with { OwnDatabases = [.. databases], Network = network };
     }
-
-    // Npgsql 10 tries Kerberos first, and logs an error where its library is missing. A new default must not restart what runs.
-    private bool SkipsKerberos(AppService caller, List<AppService> images) =>
-        images.Exists(image => image.Database == KnownDatabase.Postgres) && target.FindRunning(caller.Name)?.Tasks.Any(task => task.Env.ContainsKey(GssMode)) != false;
 
     private IEnumerable<(string Name, string Expression)> ConnectionsTo(AppService image, AppService caller, List<AppService> images, int instances)
     {
@@ -138,8 +143,6 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
             .Select(value => value.Key[ConnectionStrings.Section.Length..]).Where(name => !others.Contains(name)).ToList();
         return names.Count == 1 ? names : [];
     }
-
-    private static IEnumerable<string> NamesOf(AppService image) => [image.Settings.Connection.Length > 0 ? image.Settings.Connection : image.Name];
 
     private (string Host, int Port) AddressOf(AppService callee) =>
         _hasNames ? (callee.Name, callee.MainPort!.Number) : ("127.0.0.1", callee.MainPort!.LocalPort!.Value);

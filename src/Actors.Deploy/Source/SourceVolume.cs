@@ -66,10 +66,6 @@ internal static class SourceVolume
         }
     }
 
-    /// <summary>Says how a folder beside the program gets a volume. Only the node of a container can bring the present files along.</summary>
-    public static string AdviceFor(SourceTarget target, string folder) =>
-        $"Add to its service in {DeployFile.Name}: {(NodeSummary.IsContainerDriver(target.Driver) ? $"keep = [\"{folder}\"]" : $"volume = \"{folder}\"")}";
-
     /// <summary>The name from which those of a service's volumes and of its password follow.</summary>
     public static string DataNameOf(string service, ServiceSettings settings) => settings.DataName.Length > 0 ? App.NameOf(settings.DataName) : service;
 

@@ -29,13 +29,16 @@ public sealed record SecretForm(JobId Job, string Path, string Name, IReadOnlyLi
 
         // Browsers send each line break of a form as CR LF.
         var value = (await visit.FieldAsync("value")).Replace("\r\n", "\n", StringComparison.Ordinal);
+
+        // A pasted line often brings its line break along.
+        if (!value.TrimEnd('\n').Contains('\n', StringComparison.Ordinal)) value = value.TrimEnd('\n');
         if (value.Length == 0) throw ApiException.BadRequest("The value is empty, so nothing was changed.");
         await new VariableEndpoints(visit.Keyring).SetItemAsync(visit.Api, job.Id.Namespace, FindPath(job, segments), name, value);
         return $"{Links.Job(job.Id, "secrets")}?stored={Uri.EscapeDataString(name)}";
     }
 
-    private static string DemandName(string name) => name.Length > 0 && !name.Contains('=', StringComparison.Ordinal)
-        ? name
+    private static string DemandName(string name) => name.Trim().Length > 0 && !name.Contains('=', StringComparison.Ordinal)
+        ? name.Trim()
         : throw ApiException.BadRequest("Enter the name of the secret, without its value.");
 
     private static string FindPath(JobState job, string[] segments)

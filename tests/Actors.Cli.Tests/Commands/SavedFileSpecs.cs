@@ -9,6 +9,19 @@ namespace Actors.Cli.Tests.Commands;
 /// <summary>Files and values as people, editors and Windows save them.</summary>
 public sealed class SavedFileSpecs
 {
+    [Theory]
+    [InlineData("key\r\n", true)]
+    [InlineData("key", false)]
+    [InlineData("BEGIN\nEND\n", false)]
+    public async Task The_newline_after_a_secret_of_one_line_gets_a_warning(string value, bool isWarned)
+    {
+        await using var agent = (await RecordedAgent.StartAsync()).Answers("/v1/var/app", "{}");
+
+        var run = await agent.PbmAsync("var", "set", "app", $"key={value}");
+
+        Assert.Equal((0, isWarned), (run.ExitCode, run.Error.Contains("ends with a newline", StringComparison.Ordinal)));
+    }
+
     [Fact]
     public async Task A_file_in_another_encoding_is_refused_and_not_overwritten()
     {

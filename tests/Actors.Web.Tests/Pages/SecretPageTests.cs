@@ -100,4 +100,15 @@ public sealed class SecretPageTests
         else shop.AutoRevert(deployment);
         Assert.Equal(expected, await shop.ReadAsync("secrets", State));
     }
+
+    [Fact]
+    public async Task A_pasted_line_is_stored_without_its_line_break()
+    {
+        await using var shop = await DeployedShop.StartAsync();
+
+        await shop.Host.PostAsync($"{DeployedShop.Page}/{Form}", ("name", "MAIL_KEY "), ("value", "new\r\n"));
+
+        var items = (await shop.Host.Http.GetFromJsonAsync<JsonNode>($"../v1/{DeployedShop.Variable}"))!["Items"]!;
+        Assert.Equal("new", (string?)items["MAIL_KEY"]);
+    }
 }

@@ -56,27 +56,21 @@ internal sealed partial class FrontEnd
         var path = Path.Combine(folder, FileName);
         try
         {
-            var package = JsonNode.Parse(File.ReadAllText(path), documentOptions: new JsonDocumentOptions { AllowDuplicateProperties = false });
+            using var document = JsonDocument.Parse(File.ReadAllText(path));
+            var package = ToNode(document.RootElement);
             return new FrontEnd(folder, package as JsonObject ?? throw new JsonException("Expected an object."));
         }
-        catch (Exception e) when (e is JsonException or IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException or IOException or UnauthorizedAccessException)
         {
             throw new DeployException($"Cannot read {path}: {e.Message}", e);
         }
     }
 
     /// <returns>Null: the folder has no valid file.</returns>
-    public static FrontEnd? Find(string folder)
-    {
-        try
-        {
-            return File.Exists(Path.Combine(folder, FileName)) ? Read(folder) : null;
-        }
-        catch (DeployException)
-        {
-            return null;
-        }
-    }
+    public static FrontEnd? Find(string folder) => TryRead(folder).Site;
+
+    /// <returns>Null: the folder has a valid file, or none.</returns>
+    public static string? FindProblem(string folder) => TryRead(folder).Problem;
 
     /// <summary>The paths that its development server passes to an API, and whether it removes them.</summary>
     public (IReadOnlyList<string> Paths, bool Strips) ReadProxy()
@@ -84,6 +78,29 @@ internal sealed partial class FrontEnd
         var text = Comment().Replace(string.Concat(ProxyFiles.Select(ReadAll)), "");
         var paths = ProxyPath().Matches(text).SelectMany(match => match.Groups["path"].Captures).Select(path => path.Value).Distinct().ToList();
         return (paths, paths.Count == 1 && Rewrite().IsMatch(text));
+    }
+
+    private static (FrontEnd? Site, string? Problem) TryRead(string folder)
+    {
+        try
+        {
+            return (File.Exists(Path.Combine(folder, FileName)) ? Read(folder) : null, null);
+        }
+        catch (DeployException e)
+        {
+            return (null, e.Message);
+        }
+    }
+
+    // For npm, the last of several equal keys counts. People repeat the key "//" for comments.
+    private static JsonNode? ToNode(JsonElement element)
+    {
+        if (element.ValueKind != JsonValueKind.Object)
+            return JsonNode.Parse(element.GetRawText());
+        var members = new JsonObject();
+        foreach (var member in element.EnumerateObject())
+            members[member.Name] = ToNode(member.Value);
+        return members;
     }
 
     private bool Has(string file) => File.Exists(Path.Combine(Folder, file));

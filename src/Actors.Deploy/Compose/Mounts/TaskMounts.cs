@@ -62,7 +62,7 @@ internal sealed class TaskMounts(
         var mounted = Written.Where(mount => !mount.IsReadOnly && !PathRules.FileName().IsMatch(mount.Target)).Select(mount => mount.Target).ToList();
         var hasVolume = mounted.Count > 0 || service["x-keep"] is not null || service.Settings.Keep.Count > 0;
         if (declared is null && image is not null && KnownImage.Of(image).Folders.Length == 0 && !hasVolume)
-            reader.Note(service.Value, "there is no volume, so an update starts with the files of the image. If the service stores data, give it a volume");
+            reader.Detail(service.Value, "there is no volume, so an update starts with the files of the image. If the service stores data, give it a volume");
 
         var kept = RunningMount.Of(service).Where(mount => mount.Volume == VolumeNames.OfUnnamed(target, service.Name, mount.Target));
         var isRunning = isAlone && image is not null && ImageFolders.IsRunning(target.Running, service.Running, service.FindPulled(image) ?? image);
@@ -93,7 +93,7 @@ internal sealed class TaskMounts(
             return;
         }
 
-        reader.Note(mount.Place, $"{mount.Target} of {mount.Source} is kept in the volume {volume} on a node");
+        reader.Detail(mount.Place, $"{mount.Target} of {mount.Source} is kept in the volume {volume} on a node");
         AddVolume(mount, volume, "", mount.NoCopy ? null : TaskMeta.FromImage);
     }
 
@@ -134,7 +134,7 @@ internal sealed class TaskMounts(
     private void AddOfProject(ComposeMount mount, ProjectStorage storage)
     {
         if (storage.IsWholeProject(mount.Source))
-            reader.Note(mount.Place, $"{mount.Written} is uploaded without .git, compose files, env files and secrets");
+            reader.Detail(mount.Place, $"{mount.Written} is uploaded without .git, compose files, env files and secrets");
         if (storage.VolumeOf(mount.Source) is { } volume)
         {
             reader.Note(mount.Place, $"{mount.Written} is {Describe(volume)}" + volume switch

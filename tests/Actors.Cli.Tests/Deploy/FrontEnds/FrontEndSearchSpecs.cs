@@ -1,6 +1,7 @@
 using Actors.Deploy;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Ci;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Source;
 
 namespace Actors.Cli.Tests.Deploy.FrontEnds;
@@ -40,7 +41,7 @@ public sealed class FrontEndSearchSpecs : TestRepository
         WriteVite("client");
         Write("client/vite.config.ts", "proxy: { '/backend': { target: 'http://localhost:5000', rewrite: path => path.replace(/^\\/backend/, '') } }");
 
-        var lines = Assert.Single(await FindAsync()).Advice.Split('\n')[1..^1];
+        var lines = Assert.Single(await FindAsync()).Advice!.Split('\n')[1..^1];
 
         var services = Parse(string.Join('\n', lines)).Services;
         Assert.Equal(("client", "https://shop.example.com"), (services["client"].Build, services["client"].Address));
@@ -91,7 +92,7 @@ public sealed class FrontEndSearchSpecs : TestRepository
         Write("ui/package.json", """{ "scripts": { "build": "make" } }""");
 
         Assert.Equal("ui/package.json is not deployed.", Assert.Single(await FindAsync()).Problem);
-        Assert.StartsWith("e2e/e2e.esproj is not deployed", Assert.Single(Search("").Notes), StringComparison.Ordinal);
+        Assert.StartsWith("e2e/e2e.esproj is not deployed", Assert.Single(Search("").FindUnusable()).Problem, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -130,7 +131,7 @@ public sealed class FrontEndSearchSpecs : TestRepository
         var missing = Search(Web + "service \"api\" { address = \"http://shop.test/api\" }").FindMissingRoute("web", site);
 
         Assert.Equal("web calls /hubs of its own host, and no service has that address.", missing!.Problem);
-        Assert.Null(Search($"{Web}service \"api\" {{ {missing.Advice.Split('\n')[1]} }}").FindMissingRoute("web", site));
+        Assert.Null(Search($"{Web}service \"api\" {{ {missing.Advice!.Split('\n')[1]} }}").FindMissingRoute("web", site));
     }
 
     [Fact]
@@ -203,6 +204,19 @@ public sealed class FrontEndSearchSpecs : TestRepository
         Assert.Matches(@"(?s)setup-dotnet.*setup-node.*node-version-file: '\.nvmrc'.*corepack enable.*pbm up", text);
     }
 
+    [Fact]
+    public async Task A_package_file_is_read_as_npm_reads_it_or_is_named()
+    {
+        WriteSolution();
+        WriteVite("ui");
+        Write("ui/package.json", """{ "//": "one", "//": "two", """ + Vite[1..]);
+        var broken = Write("admin/package.json", """{ "name": "admin", }""");
+
+        Assert.Single(await FindAsync());
+        Assert.StartsWith($"Cannot read {broken}", Assert.Single(Search("").FindUnusable()).Problem, StringComparison.Ordinal);
+        Assert.StartsWith($"Cannot read {broken}", Assert.Throws<DeployException>(() => App.Find(Folder.At("admin"))).Message, StringComparison.Ordinal);
+    }
+
     private void WriteSolution(string xml = "", string project = "Shop.Api")
     {
         Write("Shop.slnx", $"<Solution><Project Path='{project}/{project}.csproj' /></Solution>");
@@ -211,5 +225,5 @@ public sealed class FrontEndSearchSpecs : TestRepository
 
     private MissingFrontEnds Search(string settings) => new(App.Find(Folder.Path), Parse(settings));
 
-    private Task<List<MissingPart>> FindAsync(string settings = "") => Search(settings).FindAsync(CancellationToken.None);
+    private Task<List<Finding>> FindAsync(string settings = "") => Search(settings).FindAsync(CancellationToken.None);
 }

@@ -36,7 +36,7 @@ public sealed class ViteJourney(BaseImage dotnet, BrowserFixture browser, ITestO
         try
         {
             var half = await UpAsync(0);
-            Assert.Matches(@"(?s)Note +frontend/package\.json is not deployed.*Building.*\? api", half);
+            Assert.Matches(@"(?s)Note +frontend/package\.json is not deployed.*Plan.*\? api", half);
             Assert.DoesNotContain("✓ api", half, StringComparison.Ordinal);
 
             WriteSettings();
