@@ -49,6 +49,21 @@ public sealed class StandbyConnectionSpecs
         }
     }
 
+    [Theory]
+    [InlineData("forces create/destroy update", true)]
+    [InlineData("forces in-place update", false)]
+    public async Task The_diff_decides_for_a_service_that_waits_for_its_migrations(string annotation, bool getsSize)
+    {
+        var running = JobWith(Failover);
+        var limited = JobWith(StandbyConnections.OptionsFor(2, running.TaskGroups[0]));
+        var json = $$"""{"Diff": {"TaskGroups": [{"Name": "web", "Tasks": [{"Annotations": ["{{annotation}}"]}]}]} }""";
+        var plan = Task.FromResult(new ApiPlan { Json = JsonElement.Parse(json) });
+
+        var job = await StandbyConnections.DeferPoolSizesAsync(limited, running, _ => plan, _ => { });
+
+        Assert.Equal(getsSize ? limited : running, job);
+    }
+
     private static Job JobWith(string options)
     {
         var task = new JobTask { Templates = [new Template { Data = $"Host=db{options}" }] };
