@@ -175,6 +175,11 @@ internal sealed class AgentHost : IAsyncDisposable
         {
             throw new AgentException(e.Message, e);
         }
+        catch (FormatException e)
+        {
+            // Drivers read their options when they are created.
+            throw new AgentException(e.Message, e) { IsMisconfiguration = true };
+        }
         catch (IOException e) when (e.InnerException is AddressInUseException)
         {
             throw new AgentException($"a port is in use by another process: {e.Message}", e);

@@ -35,10 +35,15 @@ public static class JobCanonicalizer
             Periodic = job.Periodic is null ? null : Defaults.Of(job.Periodic),
             ParameterizedJob = job.ParameterizedJob is { } parameterized ? parameterized with { Payload = Or(parameterized.Payload, "optional") } : null,
         };
+        if (IsAllZeros(job.Update)) job = job with { Update = null };
         var update = job.Update is not null ? Policies.Fill(job.Update) : job.Type == JobTypes.Service ? Policies.Fill(new UpdateStrategy()) : null;
         job = job with { Update = update };
         return job with { TaskGroups = job.TaskGroups.Map(group => GroupDefaults.Canonicalize(group, job)) };
     }
+
+    // Nomad exports a job without an update block in this form.
+    private static bool IsAllZeros(UpdateStrategy? update) =>
+        update?.MaxParallel == 0 && update.Stagger == TimeSpan.Zero && update.HealthyDeadline == TimeSpan.Zero;
 
     internal static string Or(string value, string fallback) => value.Length > 0 ? value : fallback;
 }

@@ -18,6 +18,7 @@ public static class JobValidator
         var findings = new Findings(locate);
         JobRules.Check(job, findings);
         RangeRules.Check(job, findings);
+        UnsupportedFeatures.Check(job, findings);
         return findings.Items;
     }
 }

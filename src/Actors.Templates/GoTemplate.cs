@@ -1,9 +1,10 @@
+using System.Runtime.CompilerServices;
 using System.Text;
 
 namespace Actors.Templates;
 
 /// <summary>
-/// Go's text/template, without named parts: fields, variables, pipelines, <c>if</c>, <c>with</c>,
+/// Go's text/template: named templates, fields, variables, pipelines, <c>if</c>, <c>with</c>,
 /// <c>range</c> (with <c>break</c> and <c>continue</c>), comparison, <c>len</c>, <c>index</c>, <c>print</c>, <c>printf</c>, <c>println</c>, <c>join</c>, <c>toJSON</c>.
 /// A member that the JSON lacks is empty; a field of something that has no members is an error.
 /// </summary>
@@ -13,14 +14,21 @@ public sealed class GoTemplate
     private static readonly HashSet<string> Writers = new(["print", "println", "printf", "urlquery", "toJSON", "toJSONPretty", "toUnescapedJSON", "toYAML", "sprig_quote", "sprig_squote", "sprig_toJson", "sprig_toPrettyJson", "sprig_toRawJson", "sprig_toString"], StringComparer.Ordinal);
 
     private readonly IReadOnlyList<TemplateNode> _nodes;
+    private readonly Dictionary<string, IReadOnlyList<TemplateNode>> _named = [];
 
-    private GoTemplate(IReadOnlyList<TemplateNode> nodes) => _nodes = nodes;
+    private GoTemplate(string template, string left, string right) => _nodes = TemplateParser.Parse(template, left, right, _named);
 
-    /// <summary>Reads a template.</summary>
+    /// <summary>Reads a template. An empty delimiter means the default.</summary>
     /// <exception cref="TemplateException">It isn't one.</exception>
-    public static GoTemplate Parse(string template, string left = "{{", string right = "}}") => new(TemplateParser.Parse(template, left, right));
+    public static GoTemplate Parse(string template, string left = "{{", string right = "}}") =>
+        new(template, left.Length > 0 ? left : "{{", right.Length > 0 ? right : "}}");
 
-    public IEnumerable<TemplateCall> FindCalls() => TemplateCalls.Find(_nodes);
+    public IEnumerable<TemplateCall> FindCalls()
+    {
+        var calls = new List<TemplateCall>();
+        TemplateCalls.Collect(_nodes.Concat(_named.Values.SelectMany(nodes => nodes)), calls);
+        return calls;
+    }
 
     /// <summary>Carries the template out.</summary>
     /// <param name="data">What the dot is.</param>
@@ -29,7 +37,7 @@ public sealed class GoTemplate
     public string Render(object? data, ITemplateFunctions? functions = null, string? missing = "<nil>")
     {
         var output = new StringBuilder();
-        new Run(output, data, functions, missing).Nodes(_nodes, data);
+        new Run(this, output, data, functions, missing).Nodes(_nodes, data);
         return output.ToString();
     }
 
@@ -40,7 +48,7 @@ public sealed class GoTemplate
         Leave,
     }
 
-    private sealed class Run(StringBuilder output, object? root, ITemplateFunctions? functions, string? missing)
+    private sealed class Run(GoTemplate template, StringBuilder output, object? root, ITemplateFunctions? functions, string? missing)
     {
         /// <summary>Loops within loops must not keep an agent busy for ever, or fill its memory.</summary>
         private const long MaxRounds = 10_000_000;
@@ -57,6 +65,8 @@ public sealed class GoTemplate
             {
                 if (output.Length > MaxOutput)
                     throw new TemplateException(node.Line, "the template prints more than 64 MiB");
+                if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+                    throw new TemplateException(node.Line, "named templates call each other without end");
                 flow = Node(node, dot);
                 if (flow != Flow.On)
                     break;
@@ -90,11 +100,26 @@ public sealed class GoTemplate
                     return Nodes(holds ? condition.Body : condition.Else, holds && condition.SetsDot ? tested : dot);
                 case RangeNode range:
                     return Range(range, dot);
+                case IncludeNode include:
+                    Include(include, dot);
+                    return Flow.On;
                 case JumpNode jump:
                     return jump.Leaves ? Flow.Leave : Flow.Next;
                 default:
                     throw new TemplateException(node.Line, $"found {node.GetType().Name}");
             }
+        }
+
+        private void Include(IncludeNode include, object? dot)
+        {
+            if (!template._named.TryGetValue(include.Name, out var body))
+                throw new TemplateException(include.Line, $"template \"{include.Name}\" is not defined");
+            if (++_rounds > MaxRounds)
+                throw new TemplateException(include.Line, "named templates are called more than 10,000,000 times");
+            var argument = include.Pipeline is null ? null : Value(include.Pipeline, dot, include.Line);
+            _variables.Add(("$", argument));
+            Nodes(body, argument);
+            _variables.RemoveAt(_variables.Count - 1);
         }
 
         private Flow Range(RangeNode range, object? dot)
@@ -154,6 +179,8 @@ public sealed class GoTemplate
 
         private object? Value(Pipeline pipeline, object? dot, int line)
         {
+            if (!RuntimeHelpers.TryEnsureSufficientExecutionStack())
+                throw new TemplateException(line, "named templates call each other without end");
             object? value = null;
             for (var i = 0; i < pipeline.Steps.Count; i++)
             {

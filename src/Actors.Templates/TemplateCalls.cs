@@ -2,27 +2,50 @@ namespace Actors.Templates;
 
 /// <summary>A call of a function in a template.</summary>
 /// <param name="Arguments">Their number, with the value that a pipe passes.</param>
-public readonly record struct TemplateCall(string Function, int Arguments);
+/// <param name="Literal">The first argument if it is a string literal, or null.</param>
+public readonly record struct TemplateCall(string Function, int Arguments, int Line, string? Literal = null);
 
 /// <summary>Finds calls without running the template, so also those in branches that are not taken.</summary>
 internal static class TemplateCalls
 {
-    public static IEnumerable<TemplateCall> Find(IEnumerable<TemplateNode> nodes) => nodes.SelectMany(node => node switch
+    public static void Collect(IEnumerable<TemplateNode> nodes, List<TemplateCall> calls)
     {
-        PrintNode print => Find(print.Pipeline),
-        ConditionNode condition => Find(condition.Pipeline).Concat(Find(condition.Body.Concat(condition.Else))),
-        RangeNode range => Find(range.Pipeline).Concat(Find(range.Body.Concat(range.Else))),
-        _ => [],
-    });
+        foreach (var node in nodes)
+        {
+            switch (node)
+            {
+                case PrintNode print:
+                    Collect(print.Pipeline, node.Line, calls);
+                    break;
+                case IncludeNode { Pipeline: { } argument }:
+                    Collect(argument, node.Line, calls);
+                    break;
+                case ConditionNode condition:
+                    Collect(condition.Pipeline, node.Line, calls);
+                    Collect(condition.Body.Concat(condition.Else), calls);
+                    break;
+                case RangeNode range:
+                    Collect(range.Pipeline, node.Line, calls);
+                    Collect(range.Body.Concat(range.Else), calls);
+                    break;
+            }
+        }
+    }
 
-    private static IEnumerable<TemplateCall> Find(Pipeline pipeline)
+    private static void Collect(Pipeline pipeline, int line, List<TemplateCall> calls)
     {
         foreach (var (index, step) in pipeline.Steps.Index())
         {
-            if (step is [FunctionOperand function, ..])
-                yield return new TemplateCall(function.Name, index == 0 ? step.Count - 1 : step.Count);
-            foreach (var call in step.OfType<NestedOperand>().SelectMany(nested => Find(nested.Pipeline)))
-                yield return call;
+            if (step[0] is FunctionOperand function)
+            {
+                var first = step.ElementAtOrDefault(1) as LiteralOperand;
+                calls.Add(new TemplateCall(function.Name, index == 0 ? step.Count - 1 : step.Count, line, first?.Value as string));
+            }
+
+            foreach (var argument in step.Skip(1).OfType<FunctionOperand>())
+                calls.Add(new TemplateCall(argument.Name, 0, line));
+            foreach (var nested in step.OfType<NestedOperand>())
+                Collect(nested.Pipeline, line, calls);
         }
     }
 }

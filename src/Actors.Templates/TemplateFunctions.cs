@@ -6,7 +6,7 @@ namespace Actors.Templates;
 
 internal static class TemplateFunctions
 {
-    private static readonly string[] Names = ["and", "eq", "ge", "gt", "index", "join", "le", "len", "lt", "ne", "not", "or", "print", "printf", "println", "toJSON", "toLower", "toUpper", "urlquery"];
+    public static readonly string[] Names = ["and", "eq", "ge", "gt", "index", "join", "le", "len", "lt", "ne", "not", "or", "print", "printf", "println", "toJSON", "toLower", "toUpper", "urlquery"];
 
     /// <summary>Calls a function.</summary>
     /// <exception cref="TemplateException">There is none of that name, or it can't take these arguments.</exception>
@@ -34,7 +34,8 @@ internal static class TemplateFunctions
             "toJSON" => One(values, name, line) is JsonElement element ? element.GetRawText() : Json(values[0]),
             "toLower" => TemplateValues.Show(One(values, name, line)).ToLowerInvariant(),
             "toUpper" => TemplateValues.Show(One(values, name, line)).ToUpperInvariant(),
-            _ => throw new TemplateException(line, $"function \"{name}\" is not supported; there are: {string.Join(", ", Names.Concat(others).Distinct().Order(StringComparer.Ordinal))}"),
+            _ when others.Count > 0 => throw new TemplateException(line, $"function \"{name}\" is not supported"),
+            _ => throw new TemplateException(line, $"function \"{name}\" is not supported; there are: {string.Join(", ", Names)}"),
         };
     }
 

@@ -73,6 +73,8 @@ internal static class TemplateLexer
     {
         // A comment may hold anything, an odd quote too.
         var comment = template.AsSpan(start).TrimStart().StartsWith("/*");
+        if (comment)
+            start = Math.Max(start, template.IndexOf("*/", start, StringComparison.Ordinal));
         for (var i = start; i + right.Length <= template.Length; i++)
         {
             if (!comment && template[i] is ('"' or '`'))
@@ -132,6 +134,8 @@ internal static class TemplateLexer
             else if (char.IsLetter(character) || character == '_')
             {
                 var end = i + 1;
+                if (body.AsSpan(i).StartsWith(Scratchpad.Prefix))
+                    end = i + Scratchpad.Prefix.Length;
                 while (end < body.Length && (char.IsLetterOrDigit(body[end]) || body[end] == '_'))
                     end++;
                 tokens.Add(new Token(TokenKind.Word, body[i..end]));

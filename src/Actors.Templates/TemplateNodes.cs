@@ -14,6 +14,10 @@ internal sealed record ConditionNode(int Line, Pipeline Pipeline, IReadOnlyList<
 /// <summary>Prints its body for each item, or the other body when there is none.</summary>
 internal sealed record RangeNode(int Line, Pipeline Pipeline, string? KeyVariable, IReadOnlyList<TemplateNode> Body, IReadOnlyList<TemplateNode> Else) : TemplateNode(Line);
 
+/// <summary>Prints a named template.</summary>
+/// <param name="Pipeline">The value of its dot, or null for none.</param>
+internal sealed record IncludeNode(int Line, string Name, Pipeline? Pipeline) : TemplateNode(Line);
+
 /// <summary>Leaves (or goes on with the next round of) the range around it.</summary>
 internal sealed record JumpNode(int Line, bool Leaves) : TemplateNode(Line);
 

@@ -5,22 +5,33 @@ namespace Actors.Templates;
 /// <summary>Reads a template's pieces into nodes.</summary>
 internal sealed class TemplateParser
 {
-    private readonly List<Piece> _pieces;
-    private int _next;
+    /// <summary>Servers parse the templates of every job, and a stack overflow would end the process.</summary>
+    private const int MaxDepth = 300;
 
-    private TemplateParser(List<Piece> pieces) => _pieces = pieces;
+    private readonly List<Piece> _pieces;
+    private readonly Dictionary<string, IReadOnlyList<TemplateNode>> _named;
+    private int _next;
+    private int _depth;
+
+    private TemplateParser(List<Piece> pieces, Dictionary<string, IReadOnlyList<TemplateNode>> named)
+    {
+        _pieces = pieces;
+        _named = named;
+    }
 
     /// <summary>The nodes of a template.</summary>
+    /// <param name="named">Receives the bodies of <c>define</c> and <c>block</c>.</param>
     /// <exception cref="TemplateException">The template isn't one, or uses what isn't supported.</exception>
-    public static IReadOnlyList<TemplateNode> Parse(string template, string left, string right)
+    public static IReadOnlyList<TemplateNode> Parse(string template, string left, string right, Dictionary<string, IReadOnlyList<TemplateNode>> named)
     {
-        var parser = new TemplateParser(TemplateLexer.Split(template, left, right));
+        var parser = new TemplateParser(TemplateLexer.Split(template, left, right), named);
         var (nodes, end) = parser.Body(inBlock: false, 0);
         return end is null ? nodes : throw new TemplateException(end.Value.Line, "found {{end}} or {{else}} without a block that it belongs to");
     }
 
     private (IReadOnlyList<TemplateNode> Nodes, Piece? End) Body(bool inBlock, int openLine)
     {
+        CheckDepth(++_depth, openLine);
         var nodes = new List<TemplateNode>();
         while (_next < _pieces.Count)
         {
@@ -35,6 +46,7 @@ internal sealed class TemplateParser
             switch (word)
             {
                 case "end" or "else":
+                    _depth--;
                     return (nodes, piece);
                 case "if" or "with":
                     nodes.Add(Condition(piece, piece.Action.Skip(1).ToList(), word == "with"));
@@ -45,8 +57,16 @@ internal sealed class TemplateParser
                 case "break" or "continue":
                     nodes.Add(new JumpNode(piece.Line, word == "break"));
                     break;
-                case "define" or "template" or "block":
-                    throw new TemplateException(piece.Line, $"{{{{{word}}}}} is not supported; a template here is one text without named parts");
+                case "define":
+                    _named[NameOf(piece)] = ElseBody(piece);
+                    break;
+                case "block":
+                    _named.TryAdd(NameOf(piece), ElseBody(piece));
+                    nodes.Add(Include(piece));
+                    break;
+                case "template":
+                    nodes.Add(Include(piece));
+                    break;
                 default:
                     nodes.Add(new PrintNode(piece.Line, new ActionParser(piece.Action, piece.Line).Whole()));
                     break;
@@ -54,6 +74,23 @@ internal sealed class TemplateParser
         }
 
         return inBlock ? throw new TemplateException(openLine, "a block is opened and never closed with {{end}}") : (nodes, null);
+    }
+
+    private static void CheckDepth(int depth, int line)
+    {
+        if (depth > MaxDepth)
+            throw new TemplateException(line, $"the template is nested more than {MaxDepth} levels deep");
+    }
+
+    private static string NameOf(Piece piece) => piece.Action.Count > 1 && piece.Action[1].Kind == TokenKind.Text
+        ? piece.Action[1].Value
+        : throw new TemplateException(piece.Line, $"{piece.Action[0].Value} needs a name in quotes");
+
+    private static IncludeNode Include(Piece piece)
+    {
+        var tokens = piece.Action.Skip(2).ToList();
+        var argument = tokens.Count > 0 ? new ActionParser(tokens, piece.Line).Whole() : null;
+        return new IncludeNode(piece.Line, NameOf(piece), argument);
     }
 
     private ConditionNode Condition(Piece open, IReadOnlyList<Token> tokens, bool setsDot)
@@ -65,7 +102,9 @@ internal sealed class TemplateParser
         if (close.Action.Count > 1)
         {
             // {{else if …}} is an {{if}} within the else, that shares its {{end}}.
+            _depth++;
             var nested = Condition(close, close.Action.Skip(2).ToList(), close.Action[1].Value == "with");
+            _depth--;
             return new ConditionNode(open.Line, pipeline, body, [nested], setsDot);
         }
 
@@ -99,6 +138,7 @@ internal sealed class TemplateParser
     private sealed class ActionParser(IReadOnlyList<Token> tokens, int line)
     {
         private int _next;
+        private int _depth;
 
         public Pipeline Whole()
         {
@@ -157,7 +197,9 @@ internal sealed class TemplateParser
                         _ => new FunctionOperand(token.Value),
                     };
                 case TokenKind.Symbol when token.Value == "(":
+                    CheckDepth(++_depth, line);
                     var nested = Steps(null);
+                    _depth--;
                     if (_next >= tokens.Count || tokens[_next].Value != ")")
                         throw new TemplateException(line, "a parenthesis is opened and never closed");
                     _next++;

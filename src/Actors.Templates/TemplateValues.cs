@@ -23,6 +23,9 @@ public static class TemplateValues
         null => null,
         JsonElement { ValueKind: JsonValueKind.Object } element => element.TryGetProperty(name, out var member) ? Plain(member) : null,
         IReadOnlyDictionary<string, object?> map => Plain(map.GetValueOrDefault(name)),
+
+        // In Nomad, an item of a variable prints as a string and also has this field.
+        string text when name == "Value" => text,
         JsonElement or IReadOnlyList<object?> => throw new TemplateException(line, $"found .{name} of a list, which has no fields; use {{{{range}}}} or {{{{index}}}}"),
         var other => throw new TemplateException(line, $"found .{name} of {Show(other)}, which has no fields"),
     };

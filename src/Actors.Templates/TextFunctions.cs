@@ -48,7 +48,16 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
         ["sha1Hex"] = a => Convert.ToHexStringLower(SHA1.HashData(Bytes(a.Exactly(1).Text(0)))),
         ["sha256Hex"] = a => Convert.ToHexStringLower(SHA256.HashData(Bytes(a.Exactly(1).Text(0)))),
         ["hmacSHA256Hex"] = a => Convert.ToHexStringLower(HMACSHA256.HashData(Bytes(a.Exactly(2).Text(0)), Bytes(a.Text(1)))),
-        ["mergeMap"] = a => a.Exactly(2).Entries(0).Concat(a.Entries(1).Where(e => a.Entries(0).All(other => other.Key != e.Key))).ToDictionary(e => e.Key, e => e.Value, StringComparer.Ordinal),
+        ["byKey"] = MapFunctions.GroupByKey,
+        ["byMeta"] = MapFunctions.GroupByMeta,
+        ["byPort"] = MapFunctions.GroupByPort,
+        ["byTag"] = MapFunctions.GroupByTag,
+        ["explode"] = MapFunctions.Explode,
+        ["explodeMap"] = MapFunctions.ExplodeMap,
+        ["mergeMap"] = a => MapFunctions.Merge(a, overrides: false),
+        ["mergeMapWithOverride"] = a => MapFunctions.Merge(a, overrides: true),
+        ["splitToMap"] = MapFunctions.SplitToMap,
+        ["slice"] = Slice,
         ["parseBool"] = a => a.Exactly(1).Text(0) switch
         {
             "1" or "t" or "T" or "true" or "TRUE" or "True" => true,
@@ -67,6 +76,8 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
         ["toJSON"] = a => Json(a.Exactly(1).Value(0)),
         ["toUnescapedJSON"] = a => Json(a.Exactly(1).Value(0)),
         ["toJSONPretty"] = a => Json(a.Exactly(1).Value(0), indented: true),
+        ["toUnescapedJSONPretty"] = a => Json(a.Exactly(1).Value(0), indented: true),
+        ["toTOML"] = a => TomlText.Write(Graph(a.Exactly(1).Value(0)) as Dictionary<string, object?> ?? throw a.Wrong("takes a map")),
         ["toYAML"] = a => WriteYaml(a.Exactly(1).Value(0)),
         ["toLower"] = a => a.Exactly(1).Text(0).ToLowerInvariant(),
         ["toUpper"] = a => a.Exactly(1).Text(0).ToUpperInvariant(),
@@ -80,14 +91,17 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
     private static readonly Dictionary<string, Func<TemplateArguments, object?>> Functions =
         OfConsulTemplate.Concat(SprigFunctions.All(OfConsulTemplate).Select(f => KeyValuePair.Create($"sprig_{f.Key}", f.Value))).ToDictionary(StringComparer.Ordinal);
 
+    private readonly Scratchpad _scratchpad = new();
+
     /// <summary>The names of all helpers.</summary>
-    public static IReadOnlyCollection<string> AllNames { get; } = new HashSet<string>([.. Functions.Keys, Timestamp], StringComparer.Ordinal);
+    public static IReadOnlyCollection<string> AllNames { get; } = new HashSet<string>([.. Functions.Keys, .. Scratchpad.Names, Timestamp], StringComparer.Ordinal);
 
     public IReadOnlyCollection<string> Names => AllNames;
 
     public object? Call(string name, IReadOnlyList<object?> arguments, int line)
     {
         var given = new TemplateArguments(name, arguments, line);
+        if (Scratchpad.Names.Contains(name)) return _scratchpad.Call(name, given);
         return name == Timestamp ? Now(given) : Functions[name](given);
     }
 
@@ -97,7 +111,22 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
         if (a.Count == 0) return now.ToString("yyyy-MM-dd'T'HH:mm:ss'Z'", CultureInfo.InvariantCulture);
         return a.Exactly(1).Text(0) == "unix"
             ? now.ToUnixTimeSeconds().ToString(CultureInfo.InvariantCulture)
-            : throw a.Wrong($"takes nothing or \"unix\", found \"{a.Text(0)}\"");
+            : GoTimeLayout.Format(now.UtcDateTime, a.Text(0));
+    }
+
+    private static object Slice(TemplateArguments a)
+    {
+        if (TemplateValues.Plain(a.AtLeast(1).Value(0)) is string text) return text[Bounds(text.Length)];
+        var items = a.Items(0).ToArray();
+        return items[Bounds(items.Length)];
+
+        Range Bounds(int length)
+        {
+            var from = a.Count > 1 ? a.Whole(1) : 0;
+            var to = a.Count > 2 ? a.Whole(2) : length;
+            if (from < 0 || from > to || to > length) throw a.Wrong($"takes indexes from 0 to {length}");
+            return (int)from..(int)to;
+        }
     }
 
     private static object Number(TemplateArguments a, Func<long, long, long> whole, Func<double, double, double> real) =>

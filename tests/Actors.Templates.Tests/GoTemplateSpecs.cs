@@ -43,7 +43,7 @@ public sealed class GoTemplateSpecs
     [InlineData("\n{{range .}}x", "template line 2: a block is opened and never closed with {{end}}")]
     [InlineData("{{end}}", "template line 1: found {{end}} or {{else}} without a block that it belongs to")]
     [InlineData("{{shout .}}", "template line 1: function \"shout\" is not supported; there are: and, eq, ge, gt, index, join, le, len, lt, ne, not, or, print, printf, println, toJSON, toLower, toUpper, urlquery")]
-    [InlineData("{{define \"x\"}}{{end}}", "template line 1: {{define}} is not supported; a template here is one text without named parts")]
+    [InlineData("{{template \"x\"}}", "template line 1: template \"x\" is not defined")]
     [InlineData("{{.ID}}", "template line 1: found .ID of a list, which has no fields; use {{range}} or {{index}}")]
     [InlineData("{{index . 7}}", "template line 1: index 7 is outside a list of 2")]
     [InlineData("{{printf \"%d\" \"x\"}}", "template line 1: printf's %d can't print x")]

@@ -54,6 +54,7 @@ public sealed class TextFunctionsSpecs
         Assert.StartsWith(message, Assert.Throws<TemplateException>(() => Render(template)).Message, StringComparison.Ordinal);
 
     [Theory]
+    [InlineData("{{ timestamp `Mon 2 Jan 2006-01-02T15:04:05Z07:00` }}", "Thu 29 Feb 2024-02-29T12:30:05Z")]
     [InlineData("{{ timestamp }}", "2024-02-29T12:30:05Z")]
     [InlineData("{{ timestamp \"unix\" }}", "1709209805")]
     public void The_time_is_the_clock_s(string template, string expected) => Assert.Equal(expected, Render(template));

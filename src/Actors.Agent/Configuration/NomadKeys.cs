@@ -42,7 +42,8 @@ internal static class NomadKeys
         Addresses("server.start_join", "server.join", ClusterPort), Addresses("server.retry_join", "server.join", ClusterPort),
         Addresses("server.server_join.start_join", "server.join", ClusterPort), Addresses("server.server_join.retry_join", "server.join", ClusterPort),
 
-        Same("client.enabled"), Same("client.node_class"), Same("client.node_pool"), Same("client.meta"), Same("client.network_interface"),
+        Same("client.enabled"), Same("client.node_class"), Same("client.node_pool"), Same("client.meta"),
+        new("client.network_interface", "client.network-interface", WithoutTemplate, "the name of an interface (templates are not evaluated)"),
         Addresses("client.servers", "client.servers", RpcPort),
         Addresses("client.server_join.start_join", "client.servers", RpcPort), Addresses("client.server_join.retry_join", "client.servers", RpcPort),
         Same("client.min_dynamic_port"), Same("client.max_dynamic_port"), Same("client.max_kill_timeout"),
@@ -100,7 +101,12 @@ internal static class NomadKeys
 
     private static NomadKey Percent(string path, string target) => new(path, target, node => Number(node) is { } percent ? Scalar(node, percent / 100) : null, "a percentage such as 80");
 
-    private static NomadKey Size(string path, string target) => new(path, target, node => node is HoconScalar text && Bytes(text.Text) is { } bytes ? Scalar(node, Math.Max(1, Math.Floor(bytes / Megabyte))) : null, "a size such as \"100GB\"");
+    private static NomadKey Size(string path, string target) => new(path, target, node => node is HoconScalar text && Bytes(text.Text) is { } bytes ? Scalar(node, ToLimit(bytes)) : null, "a size such as \"100GB\"");
+
+    // In Nomad, a size of "0" means no limit.
+    private static double ToLimit(double bytes) => bytes == 0 ? int.MaxValue : Math.Max(1, Math.Floor(bytes / Megabyte));
+
+    private static HoconNode? WithoutTemplate(HoconNode node) => node is HoconScalar text && text.Text.Contains("{{", StringComparison.Ordinal) ? null : node;
 
     private static NomadKey Address(string path, string target) => new(
         path, target, node => node is HoconScalar text && !text.Text.Contains("{{", StringComparison.Ordinal) ? text with { Text = WithoutPort(text.Text) } : null, "an IP address (templates such as {{ GetInterfaceIP }} are not evaluated)");

@@ -21,6 +21,7 @@ public static class IneffectiveDriverOptions
         ["docker.tls"] = "TLS to an engine is not supported.",
         ["docker.windows_allow_insecure_container_admin"] = Remove,
         ["podman.recover_stopped"] = "The restart policy decides about containers that have stopped.",
+        ["raw_exec.no_cgroups"] = Remove,
     };
 
     /// <returns>Each setting, with what to do.</returns>

@@ -5,7 +5,10 @@ using Actors.Client.Artifacts;
 using Actors.Client.Tasks;
 using Actors.Client.Tasks.Hooks;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Drivers;
+using Actors.Machine;
 using Actors.Templates;
 
 namespace Actors.Client.Templates;
@@ -73,7 +76,7 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
         try
         {
             var source = template.Data.Length > 0 ? template.Data : functions.Read(template.Source, "template.source");
-            var parsed = GoTemplate.Parse(source, Or(template.LeftDelimiter, "{{"), Or(template.RightDelimiter, "}}"));
+            var parsed = GoTemplate.Parse(source, template.LeftDelimiter, template.RightDelimiter);
             var text = parsed.Render(new Dictionary<string, object?>(), functions, template.ErrorOnMissingKey == true ? null : "<no value>");
             var changed = text != _text;
             _text = text;
@@ -88,8 +91,6 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
         {
             (_files, _services, _variables) = (functions.Files, functions.Services, functions.Variables.IsUsed || functions.Vault.IsUsed ? seen : null);
         }
-
-        static string Or(string text, string otherwise) => text.Length > 0 ? text : otherwise;
     }
 
     /// <summary>Makes it for the first time when the task was found running.</summary>
@@ -130,12 +131,15 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     }
 
     /// <summary>Writes what was made, at once or not at all: no reader sees half of it.</summary>
+    /// <param name="isRunning">The task runs. A file that its container mounts is then overwritten, because the mount would keep a replaced one.</param>
     /// <exception cref="TaskHookException">It can't be written.</exception>
-    public void Write()
+    public void Write(bool isRunning = false)
     {
         try
         {
-            TaskFile.Write(start, _destination, Encoding.UTF8.GetBytes(_substitute ?? _text ?? ""), Mode(template.Perms), template.Uid, template.Gid);
+            var content = Encoding.UTF8.GetBytes(_substitute ?? _text ?? "");
+            if (isRunning && IsMounted() && PlainFiles.IsPlain(_destination)) TaskFile.Overwrite(start, _destination, content);
+            else TaskFile.Write(start, _destination, content, Mode(template.Perms), template.Uid, template.Gid);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArtifactException)
         {
@@ -154,6 +158,20 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
 
     /// <summary>The names of its variables that lose quotes. Their values may be secrets.</summary>
     public IReadOnlyList<string> FindLostQuotes() => template.Env == true ? VariableQuotes.FindLosses(_text ?? "") : [];
+
+    private bool IsMounted()
+    {
+        if (start.Driver.Capabilities.Isolation != FileSystemIsolation.Image) return false;
+        var volumes = ConfigItems("volumes").Select(volume => volume.ToText()?.Split(':')[0]);
+        var mounts = ConfigItems("mount").Concat(ConfigItems("mounts")).Select(mount => mount.AsMap().GetValueOrDefault("source")?.ToText());
+        return volumes.Concat(mounts).OfType<string>().Any(source => Path.GetFullPath(start.Replace(source), start.Paths.Task) == _destination);
+    }
+
+    private IEnumerable<ConfigValue> ConfigItems(string key)
+    {
+        if (!start.Origin.Task.Config.TryGetValue(key, out var value)) return [];
+        return value.Kind == ConfigValueKind.List ? value.AsList() : [value];
+    }
 
     private string ReadDestination() => new FileInfo(_destination) is { Exists: true, LinkTarget: null } ? File.ReadAllText(_destination) : "";
 

@@ -14,8 +14,6 @@ namespace Actors.Client.Templates;
 /// </summary>
 internal sealed partial class ServiceFunctions(TaskStart start)
 {
-    public static readonly string[] Names = ["nomadService", "nomadServices", "readyService", "service", "services", "serviceUrl"];
-
     // Read before the snapshot: services that arrive during the rendering are not in it.
     private readonly bool _isKnown = start.Client.Services.Known.IsCompleted;
 
@@ -71,7 +69,8 @@ internal sealed partial class ServiceFunctions(TaskStart start)
 
     private List<object?> OfConsul(TemplateArguments given)
     {
-        var wanted = given.Count > 1 ? given.Text(1).Split(',', StringSplitOptions.TrimEntries) : ["passing"];
+        var filter = given.Count > 1 ? given.Text(1) : given.Text(0).Split('|').ElementAtOrDefault(1);
+        var wanted = (filter ?? "passing").Split(',', StringSplitOptions.TrimEntries);
         var (ready, unready) = (wanted.Contains("passing") || wanted.Contains("any"), wanted.Contains("critical") || wanted.Contains("any"));
         return [.. Find(given, 0).Where(i => i.Service.Ready ? ready : unready).Select(ToConsul)];
     }
@@ -137,6 +136,6 @@ internal sealed partial class ServiceFunctions(TaskStart start)
 
     private static List<object?> Texts(IEnumerable<string> texts) => [.. texts.Order(StringComparer.Ordinal)];
 
-    [GeneratedRegex(@"^(?:(?<tag>[^@|~]+)\.)?(?<name>[^.@|~]+)(?:@(?<where>[^|~]+))?(?:~.*)?$")]
+    [GeneratedRegex(@"^(?:(?<tag>[^@|~]+)\.)?(?<name>[^.@|~]+)(?:@(?<where>[^|~]+))?(?:[~|].*)?$")]
     private static partial Regex Query();
 }

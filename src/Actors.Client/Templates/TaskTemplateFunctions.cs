@@ -1,3 +1,4 @@
+using System.Net.NetworkInformation;
 using Actors.Machine;
 using Actors.Client.Artifacts;
 using Actors.Client.Tasks;
@@ -11,20 +12,6 @@ internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables v
 {
     private const int MaxFileBytes = 8 << 20;
 
-    private static readonly string[] Own = ["env", "envOrDefault", "file", "mustEnv"];
-
-    private static readonly Dictionary<string, string> Refused = new(StringComparer.Ordinal)
-    {
-        ["executeTemplate"] = "is not allowed: this node's operator would have to trust every job",
-        ["plugin"] = "is not allowed: it runs programs of the node",
-        ["writeToFile"] = "is not allowed: it writes outside of the template's destination",
-    };
-
-    private static readonly string[] OfConsul = ["byKey", "caLeaf", "caRoots", "connect", "datacenters", "exportedServices", "key", "keyExists", "keyExistsGet", "keyOrDefault", "ls", "node", "nodes", "partitions", "peerings", "safeLs", "safeTree", "tree"];
-    private static readonly string[] OfVault = ["pkiCert", "secrets"];
-
-    private static readonly IReadOnlyCollection<string> AllNames = new HashSet<string>([.. TextFunctions.AllNames, .. Own, .. Refused.Keys, .. OfConsul, .. OfVault, .. VariableFunctions.Names, VaultFunctions.Name, .. ServiceFunctions.Names], StringComparer.Ordinal);
-
     private readonly TextFunctions _helpers = new(start.Client.Time);
 
     /// <summary>The files that were looked at, as they were.</summary>
@@ -37,27 +24,37 @@ internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables v
     public VariableFunctions Variables { get; } = new(start, variables);
 
     /// <summary>The secrets of Vault that were looked for.</summary>
-    public VaultFunctions Vault { get; } = new(start, variables);
+    public VaultFunctions Vault { get; } = new(variables);
 
-    public IReadOnlyCollection<string> Names => AllNames;
+    public IReadOnlyCollection<string> Names => TaskFunctions.Names;
 
     public object? Call(string name, IReadOnlyList<object?> arguments, int line)
     {
         if (_helpers.Names.Contains(name)) return _helpers.Call(name, arguments, line);
         var given = new TemplateArguments(name, arguments, line);
-        if (Refused.TryGetValue(name, out var reason)) throw given.Wrong(reason);
-        if (OfConsul.Contains(name)) throw given.Wrong("needs Consul, which this client does not talk to");
-        if (OfVault.Contains(name)) throw given.Wrong("is not supported: read single secrets with the function secret");
-        if (ServiceFunctions.Names.Contains(name)) return Services.Call(name, given);
-        if (VariableFunctions.Names.Contains(name)) return Variables.Call(name, given);
+        if (TaskFunctions.FindRefusal(name, given.Count, start.Origin.Task.Vault is not null) is { } reason) throw given.Wrong(reason);
+        if (TaskFunctions.OfServices.Contains(name)) return Services.Call(name, given);
+        if (TaskFunctions.OfVariables.Contains(name)) return Variables.Call(name, given);
         return name switch
         {
-            VaultFunctions.Name => Vault.Call(given),
+            TaskFunctions.Secret => Vault.Call(given),
+            TaskFunctions.Sockaddr => new SockaddrFunctions(ListAddresses()).Evaluate(given.Exactly(1).Text(0), line),
             "env" => start.Find(given.Exactly(1).Text(0)) ?? "",
             "envOrDefault" => start.Find(given.Exactly(2).Text(0)) is { Length: > 0 } value ? value : given.Text(1),
             "mustEnv" => start.Find(given.Exactly(1).Text(0)) ?? throw given.Wrong($"finds no variable \"{given.Text(0)}\""),
             _ => Read(given.Exactly(1).Text(0), "file"),
         };
+    }
+
+    private static List<InterfaceAddress> ListAddresses()
+    {
+        var defaultName = ThisMachine.Facts.FindDefaultInterface();
+        var addresses =
+            from card in HostInterfaces.List()
+            where card.OperationalStatus != OperationalStatus.Down
+            from unicast in card.GetIPProperties().UnicastAddresses
+            select new InterfaceAddress(card.Name, unicast.Address, unicast.PrefixLength, card.Name == defaultName);
+        return [.. addresses];
     }
 
     /// <summary>Reads a file of the allocation.</summary>

@@ -120,7 +120,7 @@ internal sealed class TemplateWatch(IReadOnlyList<RenderedTemplate> templates, T
     /// <summary>Writes what changed, waits its splay, and does the strongest thing that one of them asks for; true: the run is over by that.</summary>
     private async Task<bool> ActAsync(List<RenderedTemplate> changed, CancellationToken cancellationToken)
     {
-        foreach (var template in changed) template.Write();
+        foreach (var template in changed) template.Write(isRunning: true);
         var modes = changed.Select(t => t.Template).Where(t => Mode(t) != "noop").ToList();
         if (modes.Count == 0)
         {

@@ -10,8 +10,6 @@ namespace Actors.Client.Templates;
 /// <summary>Nomad's template functions for variables. They see what the task may read.</summary>
 internal sealed class VariableFunctions(TaskStart start, TemplateVariables variables)
 {
-    public static readonly string[] Names = ["nomadVar", "nomadVarExists", "nomadVarList", "nomadVarListSafe"];
-
     /// <summary>Any variable was looked for.</summary>
     public bool IsUsed { get; private set; }
 

@@ -1,22 +1,16 @@
 using System.Text.Json;
-using Actors.Client.Tasks.Hooks;
 using Actors.Templates;
 
 namespace Actors.Client.Templates;
 
 /// <summary>The template function <c>secret</c>, which reads from Vault with the task's token.</summary>
-internal sealed class VaultFunctions(TaskStart start, TemplateVariables variables)
+internal sealed class VaultFunctions(TemplateVariables variables)
 {
-    public const string Name = "secret";
-
     public bool IsUsed { get; private set; }
 
-    /// <exception cref="TemplateException">The task has no <c>vault</c> block, or the arguments are wrong.</exception>
     /// <exception cref="MissingSecretException">The secret was not read yet.</exception>
     public object? Call(TemplateArguments given)
     {
-        if (start.Origin.Task.Vault is null) throw given.Wrong("needs a vault block in the task");
-        if (given.Count != 1) throw given.Wrong("only reads: writing to Vault, for example to issue certificates, is not supported");
         IsUsed = true;
         var secret = variables.FindSecret(given.Text(0).Trim('/'));
         return new Dictionary<string, object?>

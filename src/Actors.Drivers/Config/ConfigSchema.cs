@@ -53,6 +53,9 @@ public sealed record ConfigField(string Name, ConfigKind Kind)
 
     /// <summary>The only texts allowed; empty: any.</summary>
     public IReadOnlyList<string> OneOf { get; init; } = [];
+
+    /// <summary>Rewrites other accepted forms of the value to the shape of <see cref="Kind"/>.</summary>
+    internal Func<ConfigValue, ConfigValue> Normalize { get; init; } = value => value;
 }
 
 /// <summary>Something in a configuration that is wrong, or accepted but old.</summary>
@@ -88,7 +91,7 @@ public sealed class ConfigSchema(params IReadOnlyList<ConfigField> fields)
     /// <summary>The configuration with every key under its proper name.</summary>
     public EquatableMap<ConfigValue> Canonical(EquatableMap<ConfigValue> config) => config
         .Where(entry => entry.Value.Kind != ConfigValueKind.Null)
-        .Select(entry => _byName.TryGetValue(entry.Key, out var field) ? KeyValuePair.Create(field.Name, entry.Value) : entry)
+        .Select(entry => _byName.TryGetValue(entry.Key, out var field) ? KeyValuePair.Create(field.Name, field.Normalize(entry.Value)) : entry)
         .DistinctBy(entry => entry.Key)
         .ToEquatableMap();
 
@@ -113,7 +116,7 @@ public sealed class ConfigSchema(params IReadOnlyList<ConfigField> fields)
             if (!seen.TryAdd(field.Name, key))
                 problems.Add(new ConfigProblem(here, $"says again what \"{seen[field.Name]}\" says; keep one of them"));
 
-            ValidateValue(field, value, here, problems);
+            ValidateValue(field, field.Normalize(value), here, problems);
         }
 
         foreach (var missing in Fields.Where(f => f.Required && !seen.ContainsKey(f.Name)))

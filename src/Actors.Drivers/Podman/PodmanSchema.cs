@@ -1,10 +1,12 @@
+using System.Text.RegularExpressions;
+using Actors.Contracts.Collections;
 using Actors.Drivers.Config;
 using Actors.Drivers.Docker;
 
 namespace Actors.Drivers.Podman;
 
 /// <summary>What a Podman task's <c>config</c> may hold: the keys of Nomad's Podman driver.</summary>
-internal static class PodmanSchema
+internal static partial class PodmanSchema
 {
     /// <summary>Under which the keys that Docker has none for are carried along; no job can write it.</summary>
     public const string Carried = ".podman";
@@ -34,7 +36,7 @@ internal static class PodmanSchema
     ];
 
     public static ConfigSchema Task { get; } = new([
-        .. DockerSchema.Task.Fields.Where(field => Shared.Contains(field.Name)),
+        .. DockerSchema.Task.Fields.Where(field => Shared.Contains(field.Name)).Select(WithPodmanForm),
         new ConfigField("apparmor_profile", ConfigKind.Text),
         new ConfigField("auth", ConfigKind.Block) { Fields = Auth },
         new ConfigField("logging", ConfigKind.Block) { Fields = Logging },
@@ -45,4 +47,31 @@ internal static class PodmanSchema
         new ConfigField("tmpfs", ConfigKind.TextList),
         new ConfigField("userns", ConfigKind.Text),
         new ConfigField("working_dir", ConfigKind.Text)]);
+
+    private static ConfigField WithPodmanForm(ConfigField field) => field.Name switch
+    {
+        "devices" => field with { Normalize = ToDevices },
+        "shm_size" => field with { Normalize = ToBytes },
+        _ => field,
+    };
+
+    private static ConfigValue ToDevices(ConfigValue value) => value.Kind == ConfigValueKind.List ? ConfigValue.Of(value.AsList().Select(ToDevice)) : value;
+
+    /// <summary>Reads <c>host[:container][:permissions]</c>.</summary>
+    private static ConfigValue ToDevice(ConfigValue value)
+    {
+        if (value.AsString()?.Split(':') is not [var host, .. var rest]) return value;
+        return ConfigValue.Of(new Dictionary<string, ConfigValue>
+        {
+            ["host_path"] = ConfigValue.Of(host),
+            ["container_path"] = ConfigValue.Of(rest.FirstOrDefault(part => part.StartsWith('/'), host)),
+            ["cgroup_permissions"] = ConfigValue.Of(rest.FirstOrDefault(part => !part.StartsWith('/'), "rwm")),
+        });
+    }
+
+    private static ConfigValue ToBytes(ConfigValue value) =>
+        value.AsString() is { } text && Size().IsMatch(text) ? ConfigValue.Of(PodmanDriver.Bytes("shm_size", text)) : value;
+
+    [GeneratedRegex(@"\A[0-9]{1,9}[bkmgBKMG]\z")]
+    private static partial Regex Size();
 }

@@ -26,7 +26,7 @@ public sealed class RawExecDriver : ITaskDriver
     /// <exception cref="FormatException">A key has the wrong shape.</exception>
     public RawExecDriver(JsonObject? options, TimeProvider time)
     {
-        var keys = new PluginOptions(DriverName, options, "enabled", "denied_envvars");
+        var keys = new PluginOptions(DriverName, options, "enabled", "denied_envvars", "no_cgroups");
         (_time, _enabled, _denied) = (time, keys.Flag("enabled") ?? true, [.. keys.Texts("denied_envvars") ?? []]);
         _launcher = new RawLauncher(DriverName, _watch, time);
     }

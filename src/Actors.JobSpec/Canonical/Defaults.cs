@@ -77,7 +77,7 @@ internal static class Defaults
         template = template with
         {
             ChangeMode = Or(template.ChangeMode, "restart"),
-            ChangeSignal = template.ChangeSignal.ToUpperInvariant(),
+            ChangeSignal = Or(template.ChangeSignal.ToUpperInvariant(), template.ChangeMode == "signal" ? "SIGHUP" : ""),
             ChangeScript = template.ChangeScript is { } script
                 ? script with
                 {

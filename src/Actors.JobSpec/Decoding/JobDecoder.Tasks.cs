@@ -110,7 +110,7 @@ internal static partial class JobDecoder
                 IgnoreCollision = port.Is("ignore_collision"),
             };
             port.Finish();
-            (number is not null || port.Type == "reserved_ports" ? reserved : dynamic).Add(read);
+            (read.Value != 0 || port.Type == "reserved_ports" ? reserved : dynamic).Add(read);
         }
 
         return new NetworkResource

@@ -64,7 +64,7 @@ internal static partial class ServiceRules
         if (label.Length == 0 || label.Contains("${", StringComparison.Ordinal)) return;
         if (int.TryParse(label, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
         {
-            if (number is < 1 or > 65535) found.Error(DiagnosticCodes.RangeRule, path, $"{who}: a port is from 1 to 65535; found {number}");
+            if (number > 65535) found.Error(DiagnosticCodes.RangeRule, path, $"{who}: a port is from 1 to 65535; found {number}");
             return;
         }
 

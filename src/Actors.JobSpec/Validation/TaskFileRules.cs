@@ -52,7 +52,6 @@ internal static class TaskFileRules
         switch (template.ChangeMode)
         {
             case "signal":
-                if (template.ChangeSignal.Length == 0) found.Error(DiagnosticCodes.Required, at, $"{who}: template change_mode \"signal\" needs change_signal");
                 if (template.Env == true) found.Error(DiagnosticCodes.InvalidPolicy, at, $"{who}: a template read as environment (env) can't have change_mode \"signal\": a running process keeps its environment");
                 break;
             case "script" when template.ChangeScript is null or { Command.Length: 0 }:

@@ -85,7 +85,7 @@ public sealed class NomadConfigSpecs : IDisposable
             client {
               enabled = false
               node_class = "gpu"
-              artifact { decompression_file_count_limit = 0 }
+              artifact { decompression_file_count_limit = 0, decompression_size_limit = "0" }
             }
             """);
 
@@ -93,6 +93,7 @@ public sealed class NomadConfigSpecs : IDisposable
         Assert.Equal((expected.Region, expected.Datacenter, expected.Name, expected.HttpPort), (settings.Region, settings.Datacenter, settings.Name, settings.HttpPort));
         Assert.Equal((true, false, expected.Server.BootstrapExpect, "gpu"), (settings.ServerEnabled, settings.ClientEnabled, settings.Server.BootstrapExpect, settings.Client.NodeClass));
         Assert.Equal(int.MaxValue, settings.Client.Artifacts.MaxFiles);
+        Assert.Equal((long)int.MaxValue << 20, settings.Client.Artifacts.MaxUnpackedBytes);
     }
 
     [Fact]
@@ -151,6 +152,7 @@ public sealed class NomadConfigSpecs : IDisposable
     [InlineData("ports {\n  http = \"many\"\n}", ":2: found \"many\" for \"actors.ports.http\", expected a whole number from 0 to 65535")]
     [InlineData("bind_addr = \"{{ GetPrivateIP }}\"", ":1: found \"{{ GetPrivateIP }}\" for \"bind_addr\", expected an IP address")]
     [InlineData("client {\n  servers = [\"provider=aws\"]\n}", ":2: found a list for \"client.servers\", expected a list of addresses")]
+    [InlineData("client { network_interface = \"{{ x }}\" }", ":1: found \"{{ x }}\" for \"client.network_interface\", expected the name")]
     [InlineData("region = eu", ":1: found eu, expected a value; a string needs quotes: \"eu\"")]
     [InlineData("server {\n  enabled = true\n", ":3: found the end of the file, expected \"}\"")]
     public void What_is_wrong_is_reported_with_its_file_and_line(string text, string message)

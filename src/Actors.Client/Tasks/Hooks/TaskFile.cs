@@ -37,6 +37,17 @@ internal static class TaskFile
         SafePaths.Move(prepared, folder, name);
     }
 
+    /// <summary>Changes the content of a file and keeps its inode, owner and mode. Follows no link.</summary>
+    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <exception cref="ArtifactException">Something is in the way.</exception>
+    public static void Overwrite(TaskStart start, string path, ReadOnlySpan<byte> content)
+    {
+        using var folder = SafePaths.MakeDirectory(start.Paths.Allocation, Path.GetDirectoryName(path)!);
+        using var file = ThisMachine.Files.OpenPlain(folder.At(Path.GetFileName(path)), FileAccess.Write);
+        RandomAccess.Write(file, content, 0);
+        RandomAccess.SetLength(file, content.Length);
+    }
+
     /// <summary>Writes a file that only the task can read.</summary>
     /// <exception cref="TaskHookException">It cannot be written.</exception>
     public static void WriteSecret(TaskStart start, string path, ReadOnlySpan<byte> content)
