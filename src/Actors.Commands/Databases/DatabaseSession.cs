@@ -68,10 +68,14 @@ internal sealed partial record DatabaseSession(Invocation Invocation, ProjectJob
     {
         if (Invocation.ReadRestorePoint(AtFlag.Name) is not { } time) return this;
         var volumes = await Job.Api.Volumes.ListStatusAsync(Job.Namespace, Invocation.Cancellation);
-        var volume = volumes.FirstOrDefault(found => found.Name == Server.Volume && found.NodeId == Allocation.NodeId)
+        var volume = ChooseOnNode([.. volumes.Where(found => found.Name == Server.Volume)], found => found.NodeId, Allocation.NodeId)
             ?? throw new CommandFailedException($"The region has no backups of volume {Server.Volume}, or the token lacks host-volume-read.");
         return this with { Place = [PostgresTasks.InPast, await new VolumeSession(Invocation, Job.Api, volume).OpenPastAsync(time)] };
     }
+
+    /// <summary>The API hides the nodes of volumes from a token that may not read nodes. The only volume of a name is then the right one.</summary>
+    internal static T? ChooseOnNode<T>(List<T> volumes, Func<T, string> nodeOf, string node) where T : class =>
+        volumes.Count == 1 && nodeOf(volumes[0]).Length == 0 ? volumes[0] : volumes.Find(volume => nodeOf(volume) == node);
 
     /// <exception cref="CommandFailedException">There is no such database, or there are several.</exception>
     public async Task<string> ChooseDatabaseAsync()

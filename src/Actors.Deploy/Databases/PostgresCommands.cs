@@ -80,7 +80,7 @@ public static partial class PostgresCommands
 
     /// <summary>Prints a line for each database.</summary>
     public static IReadOnlyList<string> List { get; } =
-        PostgresTasks.Command("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
+        OwnCommand("sql -d template1 -c 'SELECT datname FROM pg_database WHERE NOT datistemplate ORDER BY 1'");
 
     /// <summary>Reads an archive, and prints its statements without the rows. Before version 12, "-" was a file.</summary>
     public static IReadOnlyList<string> ReadSchema { get; } =
@@ -93,38 +93,42 @@ public static partial class PostgresCommands
     /// <summary>Whether <c>psql -c</c> reads standard input for a statement.</summary>
     public static bool ReadsInput(string statement) => CopyFromInput().IsMatch(statement);
 
-    public static IReadOnlyList<string> Dump(string database) => PostgresTasks.Command("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
+    public static IReadOnlyList<string> Dump(string database) => OwnCommand("PGDATABASE=\"$1\" exec pg_dump -w -Fc", database);
 
     /// <summary>Prints lines with a kind of fact and a name, such as <c>role|app</c>, about the server and one of its databases.</summary>
-    public static IReadOnlyList<string> DescribeServer(string database) => PostgresTasks.Command(DescribeScript, database);
+    public static IReadOnlyList<string> DescribeServer(string database) => OwnCommand(DescribeScript, database);
 
     /// <summary>Prints the <see cref="DatabaseProperties"/> of a database.</summary>
-    public static IReadOnlyList<string> DumpProperties(string database) => PostgresTasks.Command("PGDATABASE=\"$1\" pg_dump -w -s -C -E UTF8 -N '*'", database);
+    public static IReadOnlyList<string> DumpProperties(string database) => OwnCommand("PGDATABASE=\"$1\" pg_dump -w -s -C -E UTF8 -N '*'", database);
 
     /// <summary>Reads <see cref="DatabaseProperties.Creation"/>, and also creates roles that cannot log in.</summary>
     public static IReadOnlyList<string> Create(string database, string replaced, IEnumerable<string> roles) =>
-        PostgresTasks.Command(CreateScript, [database, replaced, .. roles]);
+        OwnCommand(CreateScript, [database, replaced, .. roles]);
 
     /// <summary>Reads <see cref="DatabaseProperties.Changes"/>, and prints the errors of those that fail.</summary>
-    public static IReadOnlyList<string> Change(string database) => PostgresTasks.Command(
-        "PGCLIENTENCODING=UTF8 PGOPTIONS='-c client_min_messages=error' sql -d template1 -v name=\"$1\" -v ON_ERROR_STOP=0 2>&1", database);
+    public static IReadOnlyList<string> Change(string database) => OwnCommand(
+        "PGCLIENTENCODING=UTF8 PGOPTIONS=\"$PGOPTIONS -c client_min_messages=error\" sql -d template1 -v name=\"$1\" -v ON_ERROR_STOP=0 2>&1", database);
 
     /// <summary>Reads SQL. The caller appends a line that prints <see cref="Loaded"/>, because <c>psql</c> ends with 0 if its input breaks off.</summary>
-    public static IReadOnlyList<string> LoadText(string database) => PostgresTasks.Command(LoadTextScript, database);
+    public static IReadOnlyList<string> LoadText(string database) => OwnCommand(LoadTextScript, database);
 
-    public static IReadOnlyList<string> LoadArchive(string database, bool keepsRights) => PostgresTasks.Command(
+    public static IReadOnlyList<string> LoadArchive(string database, bool keepsRights) => OwnCommand(
         $"PGDATABASE=\"$1\" LC_MESSAGES=C pg_restore -w -d '' --exit-on-error $2; echo '{Loaded}'", database, keepsRights ? "" : "--no-owner --no-acl");
 
-    public static IReadOnlyList<string> Analyze(string database) => PostgresTasks.Command("export PGDATABASE=\"$1\"; sql -c ANALYZE", database);
+    public static IReadOnlyList<string> Analyze(string database) => OwnCommand("export PGDATABASE=\"$1\"; sql -c ANALYZE", database);
 
     /// <summary>Gives a loaded database the name of another one, which is kept under a third name.</summary>
-    public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => PostgresTasks.Command(SwapScript, database, loaded, kept);
+    public static IReadOnlyList<string> Swap(string database, string loaded, string kept) => OwnCommand(SwapScript, database, loaded, kept);
 
     /// <summary>A renamed database with pg_cron could not be upgraded or loaded again. It may lack the extension, so a failure does not count.</summary>
-    public static IReadOnlyList<string> RetireCron(string database) => PostgresTasks.Command(
+    public static IReadOnlyList<string> RetireCron(string database) => OwnCommand(
         "export PGDATABASE=\"$1\"; sql -c 'CREATE TABLE public.cron_job AS TABLE cron.job; DROP EXTENSION pg_cron' || :", database);
 
-    public static IReadOnlyList<string> Drop(string database, params IEnumerable<string> roles) => PostgresTasks.Command(DropScript, [database, .. roles]);
+    public static IReadOnlyList<string> Drop(string database, params IEnumerable<string> roles) => OwnCommand(DropScript, [database, .. roles]);
+
+    // The server's timeouts are meant for the statements of applications.
+    private static IReadOnlyList<string> OwnCommand(string script, params IEnumerable<string> arguments) =>
+        PostgresTasks.Command($"export PGOPTIONS=\"$PGOPTIONS -c statement_timeout=0 -c lock_timeout=0\"\n{script}", arguments);
 
     [GeneratedRegex(@"\bcopy\b.*\bfrom\s+(p?stdin\b|'/dev/stdin')", RegexOptions.IgnoreCase | RegexOptions.Singleline)]
     private static partial Regex CopyFromInput();

@@ -22,6 +22,7 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
     private const string Name = "dashboard";
     private const string Version = "13.6.0";
     private const int MemoryMb = 400;
+    private const string ForwardedHeaders = "ASPNETCORE_FORWARDEDHEADERS_ENABLED";
 
     /// <returns>The group, and the address on the localhost of every node that receives OTLP.</returns>
     /// <exception cref="DeployException">No node can run it, or it cannot be downloaded.</exception>
@@ -40,6 +41,9 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
         var page = IngressMeta.Address.With(EquatableMap<string>.Empty, target.Options.Settings.Dashboard);
         var otlp = IngressMeta.IsPortOfJob.With(IngressMeta.StablePort.With(EquatableMap<string>.Empty, port), true);
         var check = SourceApp.CheckOf(new ServiceSettings { Health = "/health" });
+        var task = TaskOf(job, driver);
+        if (NeedsForwardedHeaders(target.Options.Settings.Dashboard, job, target.JobBefore))
+            task = task with { Env = task.Env.SetItem(ForwardedHeaders, "true") };
         var group = new TaskGroup
         {
             Name = Name,
@@ -51,9 +55,27 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
                 new Service { Name = $"{App.NameOf(job.Id)}-{Name}", Provider = "nomad", PortLabel = "http", Meta = page, Checks = [check] },
                 new Service { Name = $"{App.NameOf(job.Id)}-otlp", Provider = "nomad", PortLabel = "otlp", Meta = otlp },
             ],
-            Tasks = [ServiceJob.WithImage(TaskOf(job, driver), image, "Aspire.Dashboard")],
+            Tasks = [ServiceJob.WithImage(task, image, "Aspire.Dashboard")],
         };
         return (group, new Uri($"http://127.0.0.1:{port}"));
+    }
+
+    /// <summary>
+    /// The name of the login cookie depends on the scheme, and the dashboard's own setting forwards that only after the cookie was read.
+    /// A dashboard that runs without the variable gets it with the next build, because a new default must not restart what runs.
+    /// </summary>
+    internal static bool NeedsForwardedHeaders(string address, Job job, Job? running)
+    {
+        if (!address.Contains("https://", StringComparison.OrdinalIgnoreCase))
+            return false;
+        var dashboard = running?.TaskGroups.FirstOrDefault(group => group.Name == Name);
+        var hasAddress = dashboard?.Services.Any(service => IngressMeta.Address.Read(service.Meta) == address) == true;
+        if (!hasAddress || dashboard!.Tasks.Any(task => task.Env.ContainsKey(ForwardedHeaders)))
+            return true;
+        return BuildsOf(job).Except(BuildsOf(running!)).Any();
+
+        static IEnumerable<string> BuildsOf(Job version) => version.TaskGroups.SelectMany(group => group.Tasks)
+            .SelectMany(task => task.Artifacts.Select(artifact => artifact.Source).Append(task.Config.GetValueOrDefault("image")?.AsString() ?? ""));
     }
 
     private static JobTask TaskOf(Job job, string driver)

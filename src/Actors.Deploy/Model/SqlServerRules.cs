@@ -32,6 +32,7 @@ internal static partial class SqlServerRules
             return service;
         DescribeEdition(service.Name, main, report);
         var running = app.Running?.Stop == true ? null : app.FindRunning(service.Name);
+        service = SqlServerLifecycle.Apply(service, running);
         if (IsKept(main, running))
         {
             report.AddNote(service.Name, DescribeKept(service.Name, main.Task));

@@ -44,6 +44,18 @@ public sealed class SqlServerSpecs : TestCompose
     }
 
     [Fact]
+    public void A_new_server_gets_a_login_check_and_a_start_script_and_keeps_them()
+    {
+        var job = Valid(Server(Accepted)).Job;
+
+        var group = job.TaskGroups[0];
+        Assert.Contains(group.Services[0].Checks, check => check.Name == "login");
+        Assert.Contains("entrypoint", group.Tasks[0].Config.Keys);
+        Assert.Contains(VolumeWriters.MetaKey, group.Meta.Keys);
+        Assert.Equal(job, Valid(Server(Accepted), Target with { Running = Stored(JobHcl.Write(job)) }).Job);
+    }
+
+    [Fact]
     public void A_limit_below_the_minimum_is_deployed_with_a_note() => Assert.Contains(
         Valid(Server($"{Accepted}, mem_limit: 1g")).Report.Notes, note => note.Contains("is limited to 1024 MB", StringComparison.Ordinal));
 
