@@ -18,6 +18,9 @@ public enum AppKind
 
     /// <summary>A front end that builds static files.</summary>
     Site,
+
+    /// <summary>Only <c>deploy.hcl</c>, whose services name what is built.</summary>
+    Settings,
 }
 
 /// <summary>An application that was found in a folder.</summary>
@@ -63,7 +66,7 @@ public sealed partial record App(AppKind Kind, string Path)
     public static App Find(string path, bool onlySource = false)
     {
         if (File.Exists(path))
-            return new App(System.IO.Path.GetFileName(path) == FrontEnd.FileName ? AppKind.Site : KindOf(path), path);
+            return FindSettings(path) ?? new App(System.IO.Path.GetFileName(path) == FrontEnd.FileName ? AppKind.Site : KindOf(path), path);
         if (!Directory.Exists(path))
             throw new DeployException($"There is no folder or file {path}.");
         if (ListIn(path, onlySource) is { Count: > 0 } found)
@@ -81,6 +84,8 @@ public sealed partial record App(AppKind Kind, string Path)
         var below = isSite ? MissingFrontEnds.FoldersOf(path).FirstOrDefault(folder => FilesIn(folder, [.. Solutions, .. Projects]).Count > 0) : null;
         if (isSite && below is null)
             return site;
+        if (!onlySource && FindSettings(System.IO.Path.Combine(path, DeployFile.Name)) is { } settings)
+            return settings;
         throw new DeployException(below is null
             ? $"{path} has no job file (*.nomad.hcl), no compose.yaml, no Dockerfile, and no .NET solution or project. Name another folder: pbm up <folder>"
             : $"{path} has a front end, and .NET code in {Relative(path, below)}. "
@@ -128,6 +133,14 @@ public sealed partial record App(AppKind Kind, string Path)
         _ when System.IO.Path.GetFileName(path).Contains("file", StringComparison.OrdinalIgnoreCase) => AppKind.Dockerfile,
         _ => null,
     };
+
+    private static App? FindSettings(string path)
+    {
+        if (System.IO.Path.GetFileName(path) != DeployFile.Name || !File.Exists(path))
+            return null;
+        var settings = DeployFile.Parse(File.ReadAllText(path), path).Settings;
+        return settings?.Services.Values.Any(service => service.Build.Length > 0) == true ? new App(AppKind.Settings, path) : null;
+    }
 
     // Without settings above it, this is what "pbm up src" finds.
     private static App? FindInSourceFolder(string folder)

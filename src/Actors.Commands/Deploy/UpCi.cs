@@ -126,7 +126,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
             variables[flag.Variable!] = invocation.Setting(flag.Name)!;
 
         // The runner's folder has the name of the repository, and must not become the name of another job.
-        var isNamedByFolder = app.Kind is AppKind.Dockerfile or AppKind.Site && settings.Values.Name.Length == 0;
+        var isNamedByFolder = app.Kind is AppKind.Dockerfile or AppKind.Site or AppKind.Settings && settings.Values.Name.Length == 0;
         if (app.Kind == AppKind.Compose)
             variables["COMPOSE_PROJECT_NAME"] = ComposeProject.Read(invocation, app.Path).Name;
         else if (isNamedByFolder && Path.GetRelativePath(root, app.Folder) == "." && app.Name != App.NameOf(access.Repository.Split('/')[1]))

@@ -40,7 +40,7 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
     public async Task<BuiltApp> BuildAsync(string root, IReadOnlyCollection<string> sources, CancellationToken cancellation)
     {
         var apps = sources.Select(source => (Source: source, App: App.Find(Path.GetFullPath(source, root), onlySource: true))).ToList();
-        if (apps.Find(entry => entry.App.Kind is AppKind.JobFile or AppKind.Compose) is { Source: { } wrong })
+        if (apps.Find(entry => entry.App.Kind is AppKind.JobFile or AppKind.Compose or AppKind.Settings) is { Source: { } wrong })
             throw new DeployException($"A task is built from \"{wrong}\", which is a job file or a compose file. Name a project, a Dockerfile, or a service such as compose.yaml#web.");
         var services = new List<LocalService>();
         BuiltApp? last = null;
@@ -148,8 +148,6 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
             note += $" The services run as programs with the driver {engine} and bring their .NET runtime.";
         foreach (var project in services.Where(project => project.LacksAot))
             note = $"{note} {project.Name} is built without PublishAot, which needs a machine with the system and architecture of the nodes.".TrimStart();
-        foreach (var host in result.Projects.Where(project => project.IsAppHost))
-            note = $"{note} {AppHostNote.Of(host)}".TrimStart();
         return new BuiltApp(
             [
                 .. services.Select(project =>
@@ -169,7 +167,10 @@ public sealed class AppBuilder(NodeSummary nodes, string? driver, string folder)
             engine,
             nodes.RestrictionFor(engine),
             leftOut,
-            note);
+            note)
+        {
+            AppHosts = [.. result.Projects.Where(project => project.IsAppHost)],
+        };
     }
 
     /// <summary>The host of each site takes the place of that site's project.</summary>

@@ -32,4 +32,7 @@ public sealed record LocalService(string Name, string Source, LocalImage Image, 
 /// <param name="LeftOut">Projects that are no services, with the reason.</param>
 /// <param name="Architecture">The only architecture that it is for, such as <c>amd64</c>; null: that of all nodes.</param>
 /// <param name="Note">Why it does not run as containers although that was intended, or null.</param>
-public sealed record BuiltApp(IReadOnlyList<LocalService> Services, string Driver, string? Architecture, IReadOnlyList<string> LeftOut, string? Note);
+public sealed record BuiltApp(IReadOnlyList<LocalService> Services, string Driver, string? Architecture, IReadOnlyList<string> LeftOut, string? Note)
+{
+    public IReadOnlyList<DotnetProject> AppHosts { get; init; } = [];
+}

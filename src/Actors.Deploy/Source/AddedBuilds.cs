@@ -42,7 +42,7 @@ internal static class AddedBuilds
         if (!Path.Exists(path))
             throw new DeployException($"{subject} is built from {path}, which does not exist. Name a folder with a {FrontEnd.FileName} or a Dockerfile.");
         var source = App.Find(path, onlySource: true);
-        return source.Kind is AppKind.JobFile or AppKind.Compose || Solution.IsSolution(source.Path)
+        return source.Kind is AppKind.JobFile or AppKind.Compose or AppKind.Settings || Solution.IsSolution(source.Path)
             ? throw new DeployException($"{subject} is built from {source.Path}. Name a {FrontEnd.FileName}, a Dockerfile or a project instead.")
             : source;
     }

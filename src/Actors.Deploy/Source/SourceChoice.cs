@@ -19,7 +19,7 @@ public static partial class SourceChoice
         bool IsService(LocalService program) => programs.Count == 1 || program.IsAspNet || program.Dotnet is not { IsHost: false }
             || target.Settings.Services.ContainsKey(program.Name) || IsRunningService(program.Name, target);
         var services = programs.Where(IsService).ToList();
-        if (services.Count == 0)
+        if (services.Count == 0 && programs.Count > 0)
             throw new DeployException($"No program has a host: {string.Join(", ", programs.Select(program => program.Name))}. {Advice(programs[0])}");
         foreach (var program in programs.Except(services))
         {

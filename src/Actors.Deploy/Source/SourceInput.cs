@@ -55,10 +55,15 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     {
         var nodes = await Target.ReadNodesAsync().ConfigureAwait(false);
         var summary = await IsForWindowsAsync(nodes.Summary).ConfigureAwait(false) ? nodes.Summary.OnWindows() : nodes.Summary;
-        var built = await BuildAsync(summary).ConfigureAwait(false);
-        CheckNames(built);
+
+        // Without a source of the application itself, its first service chooses the driver and the architecture.
         var added = new List<BuiltApp>();
-        foreach (var build in _added)
+        if (App.Kind == AppKind.Settings)
+            added.Add(await BuildAddedAsync(_added[0], summary, Target.Options.Driver ?? "").ConfigureAwait(false));
+        var built = added.Count > 0 ? added[0] with { Services = [] } : await BuildAsync(summary).ConfigureAwait(false);
+        CheckNames(built);
+        _report.Add(AppHostNote.Find(built.AppHosts, App.Folder, Settings.Values));
+        foreach (var build in _added.Skip(added.Count))
             added.Add(await BuildAddedAsync(build, summary with { Architecture = built.Architecture }, built.Driver).ConfigureAwait(false));
 
         var source = _source = await DescribeAsync(built, added, nodes).ConfigureAwait(false);
@@ -113,7 +118,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     {
         if (added.Source.Kind == AppKind.Dockerfile)
             return NodeSummary.IsContainerDriver(driverOfApp) ? driverOfApp : null;
-        if (App.Kind != AppKind.Dockerfile)
+        if (App.Kind is not (AppKind.Dockerfile or AppKind.Settings))
             return driverOfApp;
 
         // Nobody has tried yet whether the base image of .NET can be fetched.

@@ -1,5 +1,6 @@
 using Actors.Deploy;
 using Actors.Deploy.Building;
+using Actors.Deploy.Findings;
 using Actors.Testing;
 using Actors.Testing.Tiers;
 
@@ -63,9 +64,12 @@ public sealed class SolutionBuildSpecs : IDisposable
     {
         Write("Host/AppHost.cs", """builder.AddPostgres("db").AddDatabase("shop"); builder.AddRedis(name: "cache"); builder.AddProject<Web>("web");""");
 
-        var note = AppHostNote.Of(new DotnetProject("Host", _folder.At("Host", "Host.csproj"), ProjectKind.Library, "Host", IsWeb: false));
+        var host = new DotnetProject("Host", _folder.At("Host", "Host.csproj"), ProjectKind.Library, "Host", IsWeb: false);
+        var finding = Assert.Single(AppHostNote.Find([host], _folder.Path, new()));
 
-        Assert.Contains("leaves out what it adds: db (Postgres), cache (Redis), and its references", note, StringComparison.Ordinal);
+        Assert.Contains("leaves out what it adds: db (Postgres), cache (Redis), and its references", finding.Advice, StringComparison.Ordinal);
+        Assert.Equal(FindingLevel.Doubt, finding.Level);
+        Assert.Empty(AppHostNote.Find([host], _folder.Path, new() { LeaveOut = ["Host"] }));
     }
 
     [Fact]

@@ -217,6 +217,16 @@ public sealed class FrontEndSearchSpecs : TestRepository
         Assert.StartsWith($"Cannot read {broken}", Assert.Throws<DeployException>(() => App.Find(Folder.At("admin"))).Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Settings_that_name_a_front_end_are_an_application()
+    {
+        WriteVite("ui");
+        var settings = Write("deploy.hcl", "service \"web\" { build = \"ui\" }");
+
+        Assert.Equal(new App(AppKind.Settings, settings), App.Find(Folder.Path));
+        Assert.Equal(App.Find(Folder.Path), App.Find(settings));
+    }
+
     private void WriteSolution(string xml = "", string project = "Shop.Api")
     {
         Write("Shop.slnx", $"<Solution><Project Path='{project}/{project}.csproj' /></Solution>");
