@@ -38,8 +38,12 @@ function Invoke-Step([string] $Program, [string[]] $Arguments) {
 switch ($Target) {
     'restore' { Invoke-Step 'dotnet' @('restore', $solution) }
     'build' { Invoke-Step 'dotnet' @('build', $solution, '-c', $Configuration) }
-    'test' { Invoke-Step 'bash' @("$root/tests/run") }
-    'pack' { Invoke-Step 'bash' @("$root/src/packaging/build", 'nuget', $Output) }
+    'test' { Invoke-Step 'dotnet' @('test', $solution, '-c', $Configuration, '-p:RunAnalyzers=false') }
+    'pack' {
+        $version = @(dotnet msbuild "$root/src/Actors.Agent" '-t:NumberBuild' '-getProperty:InformationalVersion')[-1]
+        if ($LASTEXITCODE -ne 0) { throw "Cannot read the version: $version" }
+        Invoke-Step 'dotnet' @('pack', $solution, '-c', $Configuration, '-o', "$Output/packages", "-p:PackageVersion=$version")
+    }
     'publish' { Invoke-Step 'dotnet' @('publish', $cli, '-c', $Configuration, '-r', $Runtime, '--self-contained', 'false', '-p:PublishReadyToRun=true', '-o', "$Output/pbm-$Runtime") }
     'deb' { Invoke-Step 'bash' @("$root/src/packaging/build", 'deb', $Output) }
     'image' { Invoke-Step 'bash' @("$root/src/packaging/build", 'image', $Output) }

@@ -64,6 +64,8 @@ internal sealed class AgentCode : IAgentCode
         }
     }
 
+    public Task CheckBucketAsync(string target, BucketAccess access, CancellationToken cancellation) => BucketCheck.RunAsync(target, access, cancellation);
+
     public ConfigFindings ExamineSettings(IReadOnlyList<string> paths, CliContext cli)
     {
         var problems = new List<string>();

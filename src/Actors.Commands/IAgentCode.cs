@@ -21,6 +21,9 @@ internal interface IAgentCode
     /// <exception cref="CommandFailedException">A file is invalid.</exception>
     SiteSettings ReadSiteSettings(IReadOnlyList<string> paths, CliContext cli);
 
+    /// <exception cref="IOException">The bucket cannot take backups.</exception>
+    Task CheckBucketAsync(string target, BucketAccess access, CancellationToken cancellation);
+
     /// <exception cref="UsageException">A file is missing.</exception>
     ConfigFindings ExamineSettings(IReadOnlyList<string> paths, CliContext cli);
 }

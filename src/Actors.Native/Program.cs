@@ -23,8 +23,10 @@ internal static class Program
         if (!MachineAuthorities.MayBeNeeded(args))
             cli.OnOwnAuthority = MachineAuthorities.Skip;
 
-        // These work here too, but export no trace and complete no flags of the agent.
-        if (cli.Telemetry.Count > 0 || args is ["completion"])
+        // These work here too, but export no trace, complete no flags of the agent, and ask for no bucket.
+        var isCompletion = args is ["completion", ..];
+        var asksForBucket = cli.IsInteractive && args is ["machine", "init", ..];
+        if (cli.Telemetry.Count > 0 || isCompletion || asksForBucket)
             ManagedProgram.BecomeIfInstalled(args);
         try
         {

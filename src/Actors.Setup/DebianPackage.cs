@@ -54,7 +54,8 @@ internal sealed record DebianPackage(string Path, string Sha256)
             return ReleaseDownload.ProvideAsync(release, path, url => session.Host.Report("Download", url), session.Cancellation);
         }
 
-        return CheckoutBuild.Find(session, architecture)?.ProvideAsync() ?? throw new SetupException(
+        var checkout = CheckoutBuild.FindCheckout(AppContext.BaseDirectory) ?? throw new SetupException(
             $"This pbm is of no release and of no checkout, so it has no Debian package. Add -package {name}, or set {SetupSession.ReleaseVariable}.");
+        return new CheckoutBuild(session, checkout, architecture).ProvideAsync();
     }
 }

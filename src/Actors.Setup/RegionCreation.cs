@@ -27,6 +27,8 @@ public sealed class RegionCreation(SetupSession session, string name, string? re
     private async Task CheckAsync(RegionLayout layout, RegionSetup setup)
     {
         SetupException.ThrowIfAny(MachineChecks.OfNewRegion(layout));
+        var members = layout.Servers.Where(server => !server.NeedsToken);
+        SetupException.ThrowIfAny(members.SelectMany(server => session.Site.FindIgnoredOptions(server.Facts)));
         if (recoveryKey is not null)
             SetupException.ThrowIfAny(await setup.FindRecoveryProblemsAsync(recoveryKey, _known).ConfigureAwait(false));
         else if (LeadsToAnotherRegion(layout))
@@ -48,7 +50,8 @@ public sealed class RegionCreation(SetupSession session, string name, string? re
     private void NoteWhatFollows(RegionLayout layout)
     {
         var site = session.Site.Or(layout.Machines[0].Facts);
-        if (site.ForServers is null && site.Settings.BackupTarget is null)
+        var keepsEarlierOptions = session.Site.FromOptions is null && site.FromOptions is not null;
+        if (site.ForServers is null && site.Settings.BackupTarget is null && !keepsEarlierOptions)
             session.Host.Note("The region makes no backups yet. Set server.backups.target with: pbm machine upgrade -server-config <file>");
         if (recoveryKey is not null)
             session.Host.Note("Services start as soon as their volumes are restored. To follow that: pbm status");

@@ -24,10 +24,27 @@ public sealed record SiteFiles(string? ForAll, string? ForServers, SiteSettings 
 {
     public const string AllFile = "site.hocon";
     public const string ServersFile = "site_servers.hocon";
+    public const string OptionsFile = "setup_servers.hocon";
+
+    /// <summary>The server settings from the options of <c>machine init</c>, or null. A new <see cref="ForServers"/> keeps them.</summary>
+    public string? FromOptions { get; init; }
 
     /// <summary>With the files of a machine in the place of those that are not given.</summary>
-    internal SiteFiles Or(MachineFacts machine) =>
-        this with { ForAll = ForAll ?? machine.ReadFile(AllFile), ForServers = ForServers ?? machine.ReadFile(ServersFile) };
+    internal SiteFiles Or(MachineFacts machine) => this with
+    {
+        ForAll = ForAll ?? machine.ReadFile(AllFile),
+        ForServers = ForServers ?? machine.ReadFile(ServersFile),
+        FromOptions = FromOptions ?? machine.ReadFile(OptionsFile),
+    };
+
+    /// <summary>The setup leaves the settings of a running server alone, so other options would have no effect.</summary>
+    internal IEnumerable<string> FindIgnoredOptions(MachineFacts server)
+    {
+        if (FromOptions is null || !server.IsRunning || FromOptions == server.ReadFile(OptionsFile))
+            yield break;
+        yield return $"{server.Destination} already runs with other values of -email and -backups. "
+            + "Leave them out, and change its settings with: pbm machine upgrade -server-config <file>";
+    }
 
     internal IEnumerable<string> StepsFor(bool isServer)
     {
@@ -35,5 +52,7 @@ public sealed record SiteFiles(string? ForAll, string? ForServers, SiteSettings 
             yield return RemoteShell.Step("configure", AllFile, RemoteShell.Encode(ForAll), "restart");
         if (isServer && ForServers is not null)
             yield return RemoteShell.Step("configure", ServersFile, RemoteShell.Encode(ForServers), "restart");
+        if (isServer && FromOptions is not null)
+            yield return RemoteShell.Step("configure", OptionsFile, RemoteShell.Encode(FromOptions), "restart");
     }
 }

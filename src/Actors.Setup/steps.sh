@@ -30,7 +30,7 @@ facts() {
   [ ! -e $data/tls/cert.pem ] || echo "certificate=yes"
   [ ! -e $data/tls/ca-key.pem ] || echo "signs=yes"
   if systemctl is-active --quiet actors 2>/dev/null; then echo "running=yes"; fi
-  for file in $data/tls/ca.pem /etc/actors/setup.hocon /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/mesh.hocon; do
+  for file in $data/tls/ca.pem /etc/actors/setup.hocon /etc/actors/setup_servers.hocon /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/mesh.hocon; do
     [ ! -e "$file" ] || echo "${file##*/}=$(base64 -w 0 "$file")"
   done
   # An address with a peer has no prefix of its own.
@@ -212,7 +212,8 @@ retire() {
   for table in $(nft list tables | awk '$3 ~ /^actors_/ { print $2 ":" $3 }'); do nft delete table "${table%:*}" "${table#*:}"; done
   ip link delete actors0 2>/dev/null || true
   suffix=removed-$(date -u +%Y%m%d-%H%M%S)
-  for path in $data.master-key $data /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/setup.hocon /etc/actors/mesh.hocon; do
+  for path in $data.master-key $data /etc/actors/site.hocon /etc/actors/site_servers.hocon /etc/actors/setup.hocon /etc/actors/setup_servers.hocon \
+    /etc/actors/mesh.hocon; do
     [ ! -e "$path" ] || mv "$path" "$path.$suffix"
   done
 }

@@ -32,10 +32,12 @@ internal static class MachineCommands
         "machine init",
         "<user@host>...",
         "Set up a cluster (called a region) on Debian or Ubuntu machines: check them, install Docker and Actors, test the network, "
-            + "and save a context.\n\nIt connects with your ssh client, as root or with sudo. If it is interrupted, run it again.",
+            + "and save a context.\n\nIt connects with your ssh client, as root or with sudo. If it is interrupted, run it again. "
+            + "On a terminal, it asks for -email and -backups, unless you pass -yes or a configuration file.",
         [
+            .. InitOptions.Flags,
             Flag.Text("context", "name", $"Name of the new context. Default: {DefaultContext}."),
-            Flag.Text("recover", "path", "Recovery key, for disaster recovery: restores a lost region from the backup target in -server-config."),
+            Flag.Text("recover", "path", "Recovery key, for disaster recovery: restores a lost region from the target in -backups or -server-config."),
             Flag.Switch("mesh", "Encrypt the connections between services with WireGuard. Default: true unless there is a private network."),
             .. SetupFlags,
         ],
@@ -101,7 +103,8 @@ internal static class MachineCommands
     private static async Task<int> InitAsync(Invocation invocation, SetupSession session)
     {
         var name = invocation.Flags.Text("context") ?? DefaultContext;
-        var creation = new RegionCreation(session, name, ReadRecoveryKey(invocation, session.Site));
+        var site = await new InitOptions(invocation, session).ReadAsync();
+        var creation = new RegionCreation(session with { Site = site }, name, ReadRecoveryKey(invocation, site));
         return await creation.RunAsync(invocation.Arguments).ConfigureAwait(false) ? 0 : 1;
     }
 
@@ -204,7 +207,7 @@ internal static class MachineCommands
         if (invocation.Flags.Text("recover") is not { } path)
             return null;
         return site.Settings.BackupTarget is null
-            ? throw new UsageException("-recover needs -server-config with the server.backups.target of the lost region")
+            ? throw new UsageException("-recover needs -server-config with the server.backups.target of the lost region, or -backups")
             : TextFile.Read(invocation.Cli.FullPath(path), path).Trim();
     }
 }

@@ -21,8 +21,7 @@ public sealed class BuildScriptSpecs
     [Theory]
     [InlineData("restore", "dotnet restore {root}/Actors.sln")]
     [InlineData("build", "dotnet build {root}/Actors.sln -c Release")]
-    [InlineData("test", "bash {root}/tests/run")]
-    [InlineData("pack", "bash {root}/src/packaging/build nuget artifacts")]
+    [InlineData("test", "dotnet test {root}/Actors.sln -c Release -p:RunAnalyzers=false")]
     [InlineData("publish", "dotnet publish {root}/src/Actors.Cli -c Release -r linux-x64 --self-contained false -p:PublishReadyToRun=true -o artifacts/pbm-linux-x64")]
     [InlineData("deb", "bash {root}/src/packaging/build deb artifacts")]
     [InlineData("image", "bash {root}/src/packaging/build image artifacts")]
@@ -32,6 +31,15 @@ public sealed class BuildScriptSpecs
         var (calls, errors) = Run(target, exitCode: 0);
         Assert.Empty(errors);
         Assert.Equal([call.Replace("{root}", AppContext.BaseDirectory.TrimEnd('/'), StringComparison.Ordinal)], calls);
+    }
+
+    [Fact]
+    public void Packages_get_the_version_of_the_checkout_without_bash()
+    {
+        var (calls, errors) = Run("pack", exitCode: 0);
+        Assert.Empty(errors);
+        Assert.All(calls, call => Assert.StartsWith("dotnet ", call, StringComparison.Ordinal));
+        Assert.EndsWith("Actors.sln -c Release -o artifacts/packages -p:PackageVersion=1.2.3", calls[^1], StringComparison.Ordinal);
     }
 
     [Fact]
@@ -68,7 +76,7 @@ public sealed class BuildScriptSpecs
         using var shell = NewShell();
         shell.AddScript($$"""
             $global:calls = [System.Collections.Generic.List[string]]::new()
-            function global:dotnet { $global:calls.Add("dotnet $args"); $global:LASTEXITCODE = {{exitCode}} }
+            function global:dotnet { $global:calls.Add("dotnet $args"); $global:LASTEXITCODE = {{exitCode}}; '1.2.3' }
             function global:bash { $global:calls.Add("bash $args"); $global:LASTEXITCODE = {{exitCode}} }
             """).Invoke();
         shell.Commands.Clear();

@@ -34,6 +34,21 @@ public sealed class PackageSpecs
     }
 
     [Fact]
+    public void An_installed_program_finds_its_clone_or_says_that_it_is_gone()
+    {
+        using var folder = new TemporaryFolder();
+        Directory.CreateDirectory(folder.At("clone/src/packaging"));
+        File.WriteAllText(folder.At("clone/src/packaging/build"), "");
+        Assert.Null(CheckoutBuild.FindCheckout(folder.Path));
+
+        File.WriteAllText(folder.At(CheckoutBuild.OriginFile), folder.At("clone/src/Actors.Cli") + "\r\n");
+        Assert.Equal(folder.At("clone"), CheckoutBuild.FindCheckout(folder.Path));
+
+        Directory.Delete(folder.At("clone"), recursive: true);
+        Assert.Contains("install.cs", Assert.Throws<SetupException>(() => CheckoutBuild.FindCheckout(folder.Path)).Message);
+    }
+
+    [Fact]
     public async Task Dpkg_reads_a_package_that_was_written_without_it()
     {
         using var folder = new TemporaryFolder();
