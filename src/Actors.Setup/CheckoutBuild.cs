@@ -45,7 +45,7 @@ internal sealed class CheckoutBuild(SetupSession session, string checkout, strin
         session.Host.Report("Building", $"{name}, which takes a few minutes the first time");
         var build = BuildAsync(package, version);
         while (await Task.WhenAny(build, Task.Delay(ProgressInterval)) != build)
-            session.Host.Report("", $"{watch.Elapsed.TotalSeconds:0} s: {DescribeProgress(package)}");
+            session.Host.Report("", $"{watch.Elapsed.TotalSeconds:0} s: {DescribeProgress(package, watch.Elapsed)}");
         await build;
         session.Host.Report("Built", $"{package} in {watch.Elapsed.TotalSeconds:0} s");
         return package;
@@ -88,12 +88,15 @@ internal sealed class CheckoutBuild(SetupSession session, string checkout, strin
     }
 
     // The SDK prints nothing while it precompiles, which is its longest step.
-    private string DescribeProgress(string package)
+    private string DescribeProgress(string package, TimeSpan elapsed)
     {
         if (File.Exists($"{package}.part"))
             return "compressing";
         var precompiled = Path.Combine(checkout, "src/Actors.Cli/obj/Release/net10.0", Runtime, "R2R");
-        return Directory.Exists(precompiled) ? $"{Directory.GetFiles(precompiled, "*.dll").Length} libraries precompiled" : "restoring and compiling";
+        var begun = DateTime.UtcNow - elapsed;
+        var libraries = Directory.Exists(precompiled) ? Directory.GetFiles(precompiled, "*.dll") : [];
+        var count = libraries.Count(library => File.GetLastWriteTimeUtc(library) > begun);
+        return count == 0 ? "restoring and compiling" : $"precompiling libraries, {count} done";
     }
 
     private async Task<string> RunDotnetAsync(params string[] arguments)
