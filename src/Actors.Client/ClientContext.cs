@@ -1,5 +1,6 @@
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
+using Actors.Client.Consul;
 using Actors.Client.Firewall;
 using Actors.Client.Hosting;
 using Actors.Client.Identity;
@@ -70,6 +71,9 @@ internal sealed record ClientContext
 
     /// <summary>The server that speaks Vault's API; null: there is none.</summary>
     public VaultClient? Vault { get; init; }
+
+    /// <summary>The Consul agent of this machine, or null if the node uses none.</summary>
+    public NodeConsul? Consul { get; init; }
 
     /// <summary>The sockets through which tasks reach the HTTP API; null: the agent has none.</summary>
     public TaskSockets? TaskSockets { get; init; }

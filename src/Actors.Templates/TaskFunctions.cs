@@ -10,13 +10,18 @@ public static class TaskFunctions
 
     public static IReadOnlyList<string> OfVariables { get; } = ["nomadVar", "nomadVarExists", "nomadVarList", "nomadVarListSafe"];
 
+    /// <summary>They read Consul's key-value store, or variables on a node without Consul.</summary>
+    public static IReadOnlyList<string> OfKeys { get; } = ["key", "keyExists", "keyOrDefault", "ls", "safeLs", "safeTree", "tree"];
+
+    /// <summary>They work only with Consul.</summary>
+    public static IReadOnlyList<string> OfCatalog { get; } = ["datacenters", "node", "nodes"];
+
     private static Dictionary<string, string> Refusals { get; } = new (string Names, string Reason)[]
     {
         ("executeTemplate", "is not allowed: this node's operator would have to trust every job"),
         ("plugin", "is not allowed: it runs programs of the node"),
         ("writeToFile", "is not allowed: it writes outside of the template's destination"),
         ("pkiCert secrets", "is not supported: read single secrets with the function secret"),
-        ("key keyExists keyOrDefault ls safeLs tree safeTree datacenters node nodes", "needs Consul, which this client does not talk to"),
         ("caLeaf caRoots connect", "is not supported: tasks do not join Consul's service mesh"),
         ("exportedServices importedServices partitions peerings", "is not supported: it needs Consul's partitions or peering"),
         ("spew_dump spew_printf spew_sdump spew_sprintf", "is not supported: print the value with toJSONPretty"),
@@ -24,7 +29,23 @@ public static class TaskFunctions
 
     /// <summary>All names beside Go's own, including the refused ones.</summary>
     public static IReadOnlySet<string> Names { get; } = new HashSet<string>(
-        [.. TextFunctions.AllNames, .. OfServices, .. OfVariables, .. Refusals.Keys, Secret, Sockaddr, "env", "envOrDefault", "file", "mustEnv"]);
+    [
+        .. TextFunctions.AllNames, .. OfServices, .. OfVariables, .. OfKeys, .. OfCatalog, .. Refusals.Keys,
+        Secret, Sockaddr, "env", "envOrDefault", "file", "mustEnv",
+    ]);
+
+    /// <summary>The calls of a template, or none if it has a syntax error.</summary>
+    public static IEnumerable<TemplateCall> FindCalls(string template, string left, string right)
+    {
+        try
+        {
+            return GoTemplate.Parse(template, left, right).FindCalls();
+        }
+        catch (TemplateException)
+        {
+            return [];
+        }
+    }
 
     /// <summary>Why a call fails on every node, or null.</summary>
     /// <param name="hasVault">The task has a <c>vault</c> block.</param>

@@ -144,7 +144,7 @@ public sealed class TemplateTests
     }
 
     [Theory]
-    [InlineData("{{ key \"a/b\" }}", "key needs Consul")]
+    [InlineData("{{ nodes }}", "nodes needs Consul")]
     [InlineData("{{ secret \"a\" }}", "secret needs a vault block in the task")]
     [InlineData("{{ plugin \"sh\" }}", "plugin is not allowed")]
     [InlineData("{{ file \"../../../../etc/passwd\" }}", "leaves the allocation's directory")]
@@ -253,6 +253,47 @@ public sealed class TemplateTests
         await client.StartAgainAsync();
 
         await TestClient.Until(() => client.LogOf(allocation.Id, "main") is "old new " ? "" : null, "the task to start again", () => client.LogOf(allocation.Id, "main"));
+    }
+
+    [Fact]
+    public async Task Without_Consul_the_key_functions_read_variables()
+    {
+        await using var client = await StartAsync();
+        foreach (var path in (string[])["nomad/consul/app", "nomad/consul/app/a~2Eb", "nomad/consul/apple"])
+            client.Server.Variables[path] = new TaskVariable { Namespace = "default", Path = path, Items = EquatableMap.Of(("x", "1")) };
+        var data = "{{ key `app/a.b/x` }} {{ keyOrDefault `app/y` `none` }} {{ keyExists `x` }} {{ ls `app` | explode }} {{ tree `app/` | explode }}";
+        var allocation = Run(client, Given.Shell("main", "cat local/x") with { Templates = Of(new Template { Data = data, Destination = "local/x" }) });
+
+        await client.Until(allocation.Id, AllocationClientStatus.Complete);
+
+        Assert.Equal("1 none false map[x:1] map[a.b:map[x:1] x:1]", client.LogOf(allocation.Id, "main"));
+    }
+
+    [Fact]
+    public async Task A_Consul_that_has_never_responded_holds_up_keys_but_not_services()
+    {
+        var consul = new Consul.ConsulClientOptions { Address = $"127.0.0.1:{Testing.FreePorts.Take(1)[0]}" };
+        await using var client = await TestClient.StartAsync(o => o with { Consul = consul });
+        var services = RunWith("services", "{{ service `db|any` }}");
+        var key = RunWith("key", "{{ keyOrDefault `a` `b` }}");
+        var escape = RunWith("escape", "{{ key `a/../../agent/self` }}");
+
+        await client.Until(services.Id, AllocationClientStatus.Complete);
+        await client.Until(escape.Id, AllocationClientStatus.Failed);
+        var waiting = await client.UntilReport(key.Id, SaysUnreachable, "the task to say why it waits");
+        Assert.Equal(AllocationClientStatus.Pending, waiting.ClientStatus);
+
+        Allocation RunWith(string id, string data)
+        {
+            var task = Given.Shell("main", "true") with { Templates = Of(new Template { Data = data, Destination = "x" }) };
+            var job = Given.Batch(task) with { Id = id };
+            var allocation = Given.Allocation(job);
+            client.Server.Want(allocation, job);
+            return allocation;
+        }
+
+        static bool SaysUnreachable(AllocationReport report) =>
+            report.TaskStates.Values.SelectMany(task => task.Events).Any(e => e.DisplayMessage.Contains("is unreachable"));
     }
 
     private static Task<TestClient> StartAsync() => TestClient.StartAsync(o => o with { TemplateInterval = TimeSpan.FromMilliseconds(50) });

@@ -105,6 +105,18 @@ public sealed class AccessRuleSpecs
     }
 
     [Fact]
+    public void A_task_reads_the_shared_keys_of_its_namespace_unless_a_policy_denies_it()
+    {
+        var own = new PolicyWorkload("default", "web", "app", "server");
+        var rights = Rights.Of([], own);
+
+        Assert.True(AllowsVariable(rights, "nomad/consul/app", "read"));
+        Assert.False(AllowsVariable(rights, "nomad/consul/app", "write"));
+        Assert.False(AllowsVariable(rights, "nomad/consul/app", "read", "other"));
+        Assert.False(AllowsVariable(Rights.Of([Policy("a", Variables("default", "nomad/consul/*", "deny"))], own), "nomad/consul/app", "read"));
+    }
+
+    [Fact]
     public void A_pattern_matches_as_a_regular_expression_would() => Gen.Select(Gen.String[Gen.Char["ab*"], 0, 8], Gen.String[Gen.Char["ab"], 0, 12]).Sample((pattern, name) =>
         RuleSet.Matches(pattern, name) == System.Text.RegularExpressions.Regex.IsMatch(name, $"^{pattern.Replace("*", ".*", StringComparison.Ordinal)}$", System.Text.RegularExpressions.RegexOptions.NonBacktracking));
 

@@ -67,6 +67,7 @@ public sealed class VariableSpecs
 
     [Theory]
     [InlineData("nomad/jobs/web", true)]
+    [InlineData("nomad/consul/app", true)]
     [InlineData("nomad/job-templates/web", true)]
     [InlineData("nomad/job-templates/web/x", false)]
     [InlineData("nomad", false)]

@@ -1,3 +1,4 @@
+using Actors.Client.Consul;
 using Actors.Client.Vault;
 using Actors.ObjectStore;
 using Actors.Server.Backups;
@@ -55,6 +56,7 @@ internal static class IneffectiveSettings
         var hasIngressKeys = services.Ingress.Proxy is not { Address: "", Certificates: "", TrustedProxies.Count: 0 };
         yield return (settings is { ServerEnabled: false, AkkaConfig: not null }, "akka", "server.enabled");
         yield return (client.Vault.Address is null && client.Vault != new VaultOptions(), "client.vault", "client.vault.address");
+        yield return (client.Consul.Address.Length == 0 && client.Consul != new ConsulClientOptions(), "client.consul", "client.consul.address");
         yield return (client.Networks is { Firewall: false, AllowFrom.Count: > 0 }, "client.allow-from", "client.firewall");
         yield return (services is { Enabled: false, Consul: not null }, "client.services.consul", Services);
         yield return (services is { Enabled: false, Dns.OnBridge: true }, "client.services.dns", Services);

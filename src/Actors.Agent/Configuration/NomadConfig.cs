@@ -78,6 +78,12 @@ internal static class NomadConfig
             {
                 if (IsUnset(member.Value) && !key.TakesZero)
                     continue;
+                if (key.IsLenient && key.Convert(member.Value) is null)
+                {
+                    warn($"{member.KeyPlace}: \"{shown}\" has no effect: expected {key.Expected}");
+                    continue;
+                }
+
                 var value = key.Convert(member.Value) ?? throw new ConfigException(member.Value.Place, $"found {SettingsReader.Show(member.Value)} for \"{shown}\", expected {key.Expected}");
                 Set(target, key.Target, here, member with { Value = value });
             }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Client.Consul;
 using Actors.Hocon;
 
 namespace Actors.Agent.Configuration;
@@ -9,7 +10,11 @@ namespace Actors.Agent.Configuration;
 /// <param name="Convert">Its value there; null from it: the value is not what was expected.</param>
 /// <param name="Expected">What its value must be, for people.</param>
 /// <param name="TakesZero">0 is a value like others. For most keys, it means the default.</param>
-internal sealed record NomadKey(string Path, string Target, Func<HoconNode, HoconNode?> Convert, string Expected, bool TakesZero = false);
+internal sealed record NomadKey(string Path, string Target, Func<HoconNode, HoconNode?> Convert, string Expected, bool TakesZero = false)
+{
+    /// <summary>Another value is only a warning, because earlier releases have started with it.</summary>
+    public bool IsLenient { get; init; }
+}
 
 /// <summary>Every key of Nomad's agent configuration.</summary>
 internal static class NomadKeys
@@ -34,6 +39,10 @@ internal static class NomadKeys
         Same("server.oidc_issuer", "keyring.issuer"),
         Same("vault.address", "client.vault.address"), Same("vault.namespace", "client.vault.namespace"), Same("vault.jwt_auth_backend_path", "client.vault.auth-path"),
         Same("vault.create_from_role", "client.vault.role"), Same("vault.ca_file", "client.vault.ca-file"),
+
+        new("consul.address", "client.consul.address", ConsulAddress, "host:port (sockets and templates are not supported)") { IsLenient = true },
+        Same("consul.token", "client.consul.token"), Same("consul.ssl", "client.consul.ssl"), Same("consul.ca_file", "client.consul.ca-file"),
+        Same("consul.cert_file", "client.consul.cert-file"), Same("consul.key_file", "client.consul.key-file"),
 
         Same("server.enabled"), Same("server.bootstrap_expect"), Same("server.heartbeat_grace"), Same("server.min_heartbeat_ttl"),
         Same("server.authoritative_region", "server.regions.authoritative"), Same("server.max_heartbeats_per_second"), Same("server.failover_heartbeat_ttl"),
@@ -77,7 +86,7 @@ internal static class NomadKeys
         ("leave_on_interrupt leave_on_terminate server.rejoin_after_leave autopilot", "a server stays a member until \"pbm <server>:4646 cluster leave\" or \"pbm server force-leave\" removes it"),
         ("client.drain_on_shutdown", "run \"pbm node drain -enable -self\" before stopping the agent"),
         ("client.default_ineligible", "run \"pbm node eligibility -disable -self\" after the start"),
-        ("consul client.consul", "Actors has its own service discovery: use provider = \"nomad\" in jobs"),
+        ("consul client.consul", "see client.consul in hocon/client.hocon for what can be set"),
         ("vault", "see client.vault in hocon/client.hocon for what can be set"),
         ("ui http_api_response_headers limits rpc", "put a reverse proxy in front of the HTTP API"),
         ("audit", "use audit.file in a HOCON file"),
@@ -107,6 +116,8 @@ internal static class NomadKeys
     private static double ToLimit(double bytes) => bytes == 0 ? int.MaxValue : Math.Max(1, Math.Floor(bytes / Megabyte));
 
     private static HoconNode? WithoutTemplate(HoconNode node) => node is HoconScalar text && text.Text.Contains("{{", StringComparison.Ordinal) ? null : node;
+
+    private static HoconNode? ConsulAddress(HoconNode node) => node is HoconScalar text && ConsulClientOptions.ParseAddress(text.Text) is not null ? node : null;
 
     private static NomadKey Address(string path, string target) => new(
         path, target, node => node is HoconScalar text && !text.Text.Contains("{{", StringComparison.Ordinal) ? text with { Text = WithoutPort(text.Text) } : null, "an IP address (templates such as {{ GetInterfaceIP }} are not evaluated)");

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net;
 using System.Text.Json.Nodes;
 using Actors.Client.Artifacts;
+using Actors.Client.Consul;
 using Actors.Client.Dns;
 using Actors.Client.Hosting;
 using Actors.Client.Ingress;
@@ -183,6 +184,15 @@ internal static class SettingsSchema
         ConfigKey.Text("client.vault.auth-path", (s, value) => Vault(s, o => o with { AuthPath = value.Trim('/') })),
         ConfigKey.Text("client.vault.role", (s, value) => Vault(s, o => o with { Role = value })),
         ConfigKey.Text("client.vault.ca-file", (s, value) => Vault(s, o => o with { CaFile = value })),
+        new("client.consul.address", "a URL such as http://127.0.0.1:8500", (s, node, _) =>
+            node is HoconScalar text && ConsulClientOptions.ParseAddress(text.Text) is not null ? Consul(s, o => o with { Address = text.Text }) : null),
+        ConfigKey.TextOrEmpty("client.consul.token", (s, value) => Consul(s, o => o with { Token = value })),
+        ConfigKey.Flag("client.consul.ssl", (s, value) => Consul(s, o => o with { UsesTls = value })),
+        ConfigKey.Text("client.consul.ca-file", (s, value) => Consul(s, o => o with { CaFile = value })),
+        ConfigKey.Text("client.consul.cert-file", (s, value) => Consul(s, o => o with { CertFile = value })),
+        ConfigKey.Text("client.consul.key-file", (s, value) => Consul(s, o => o with { KeyFile = value })),
+        new("client.consul.dns", "an IP address with a port, such as 127.0.0.1:8600", (s, node, _) =>
+            node is HoconScalar text && IsEndPoint(text.Text) ? Consul(s, o => o with { Dns = IPEndPoint.Parse(text.Text) }) : null),
         ConfigKey.Flag("client.services.enabled", (s, value) => Client(s, o => o with { Services = o.Services with { Enabled = value } })),
         new("client.services.consul", "an IP address with a port, such as 127.0.0.1:8500", (s, node, _) => node is HoconScalar text && IsEndPoint(text.Text) ? Client(s, o => o with { Services = o.Services with { Consul = IPEndPoint.Parse(text.Text) } }) : null),
         ConfigKey.List("client.services.dns.listen", "a list of IP addresses with ports, such as [\"127.0.0.1:8600\"]", (s, value) => Dns(s, o => o with { Listen = [.. value.Select(IPEndPoint.Parse)] }), IsEndPoint),
@@ -302,6 +312,9 @@ internal static class SettingsSchema
     }
 
     private static AgentSettings Vault(AgentSettings settings, Func<VaultOptions, VaultOptions> change) => Client(settings, client => client with { Vault = change(client.Vault) });
+
+    private static AgentSettings Consul(AgentSettings settings, Func<ConsulClientOptions, ConsulClientOptions> change) =>
+        Client(settings, client => client with { Consul = change(client.Consul) });
 
     private static AgentSettings Dns(AgentSettings settings, Func<DnsOptions, DnsOptions> change) =>
         Client(settings, client => client with { Services = client.Services with { Dns = change(client.Services.Dns) } });

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Actors.Client.Allocations;
+using Actors.Client.Consul;
 using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
 using Actors.Client.Leftovers;
@@ -84,6 +85,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         Receive<HostNotFound>(failed => { _log.Error(failed.Cause, "Cannot fingerprint this machine"); _status.Failed(failed.Cause); });
         Receive<CloudFound>(found => { _facts.Take(found.Attributes); Compose(); });
         Receive<VaultFound>(found => { _facts.Take(found); Compose(); });
+        Receive<ConsulFingerprintDue>(_ => FingerprintConsul());
         Receive<NetworkFound>(found => { _facts.Take(found); Compose(); });
         Receive<IngressFound>(found => { _facts.Take(found); Compose(); });
         Receive<ClockCompared>(compared => { _facts.Take(compared.Offset); Compose(); });
@@ -122,6 +124,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
         LookAtHost();
         AskCloudAsync(_context.Options.CloudMetadata, _life.Token).PipeTo(Self, success: found => new CloudFound(found));
         AskVault();
+        FingerprintConsul();
         foreach (var driver in _context.Drivers.Values)
             DriverWatch.Begin(driver, _context.Options.DriverOptions.GetValueOrDefault(driver.Name), Self, _life.Token);
         Timers.StartSingleTimer(nameof(FingerprintDeadline), new FingerprintDeadline(), FingerprintWithin);
@@ -140,6 +143,13 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     }
 
     private void AskVault() => _context.Vault?.FindVersionAsync(_life.Token).PipeTo(Self, success: version => new VaultFound(version));
+
+    private void FingerprintConsul()
+    {
+        if (_context.Consul is not { } consul) return;
+        if (_facts.TakeConsul(consul.Fingerprint())) Compose();
+        Timers.StartSingleTimer(nameof(ConsulFingerprintDue), new ConsulFingerprintDue(), NodeConsul.SyncInterval);
+    }
 
     private void LookAtVolumes()
     {
@@ -445,6 +455,7 @@ internal sealed partial class AgentActor : ReceiveActor, IWithTimers
     private void OnRemoved(AllocationRemoved removed)
     {
         _context.Claims.Release(removed.Id);
+        _context.Consul?.Registrar.Remove(removed.Id);
         if (_allocations.Remove(removed.Id)) ForgetJobs();
         _reports.Tell(new ForgetReports(removed.Id));
         _status.Allocations = _allocations.Count;

@@ -25,6 +25,8 @@ internal sealed record HostNotFound(Exception Cause) : IAgentEvent;
 /// <summary>The machine's cloud was asked about it.</summary>
 internal sealed record CloudFound(IReadOnlyDictionary<string, string> Attributes) : IAgentEvent;
 
+internal sealed record ConsulFingerprintDue : IAgentEvent;
+
 /// <summary>Vault was asked for its version; null: it did not answer.</summary>
 internal sealed record VaultFound(string? Version) : IAgentEvent;
 

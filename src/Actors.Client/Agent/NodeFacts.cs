@@ -21,6 +21,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
     private HostFacts? _host;
     private IReadOnlyDictionary<string, string> _cloud = new Dictionary<string, string>();
     private IReadOnlyDictionary<string, string> _ingress = new Dictionary<string, string>();
+    private IReadOnlyDictionary<string, string> _consul = new Dictionary<string, string>();
     private NetworkFound _network = new(new Dictionary<string, string>());
     private readonly Dictionary<string, string> _own = new() { [NodeKeys.Instance] = instance };
 
@@ -51,6 +52,14 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         _own["vault.accessible"] = "true";
     }
 
+    /// <returns>True if the attributes have changed.</returns>
+    public bool TakeConsul(IReadOnlyDictionary<string, string> attributes)
+    {
+        var hasChanged = !attributes.SequenceEqual(_consul);
+        _consul = attributes;
+        return hasChanged;
+    }
+
     /// <summary>Another agent runs on a copy of the data directory; null: none does any more.</summary>
     public void TakeCopy(string? agent) => NodeKeys.CopiedTo.Write(_own, agent);
 
@@ -74,7 +83,7 @@ internal sealed class NodeFacts(NodeId id, string secret, string instance, Clien
         NodeKeys.Standbys.Write(_own, volumes.Standbys);
         NodeKeys.LeasedVolumes.Write(_own, volumes.Leased);
         NodeKeys.EmptyVolumes.Write(_own, EmptyVolumes.Ids);
-        var attributes = _host.Attributes.Concat(_cloud).Concat(_network.Attributes).Concat(_ingress).Concat(_own);
+        var attributes = _host.Attributes.Concat(_cloud).Concat(_network.Attributes).Concat(_ingress).Concat(_consul).Concat(_own);
         var offered = volumes.Shown.Where(volume => !missing.Contains(volume.Value.Id)).ToDictionary();
         var host = _host with { Attributes = attributes.DistinctBy(attribute => attribute.Key).ToDictionary() };
         if (_network.Mesh is { } mesh) host = host with { Networks = [.. host.Networks, mesh] };

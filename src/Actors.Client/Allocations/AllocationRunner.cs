@@ -391,6 +391,7 @@ internal sealed partial class AllocationRunner : ReceiveActor, IWithTimers
         {
             Services = _services.Current(_scope, _states, IsStopping, _checks?.Results ?? []),
         };
+        _context.Consul?.Registrar.Set(_scope, report.Services);
         var terminal = Over;
         _registered.Ended = terminal;
         if (terminal && !_ended)

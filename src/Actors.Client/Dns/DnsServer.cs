@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Actors.AkkaSupport;
+using Actors.Client.Consul;
 using Actors.Client.Services;
 using Actors.Ingress.Dns;
 using Actors.Machine;
@@ -25,14 +26,20 @@ internal sealed partial class DnsServer : IAsyncDisposable
     private readonly CancellationTokenSource _stop = new();
     private readonly Task _running;
     private readonly DnsStreams _streams;
+    private readonly NodeConsul? _consul;
+    private readonly DnsForwarder _consulForwarder;
+    private volatile bool _holdsConsulPort;
 
     /// <summary>Begins to listen. An address that is in use is tried again until it is free.</summary>
     /// <param name="listen">Where.</param>
-    public DnsServer(DnsOptions options, IReadOnlyList<IPEndPoint> listen, ServiceTable table, TimeProvider time, ILogger log)
+    /// <param name="consul">Gets the queries for unknown services and nodes, or null.</param>
+    public DnsServer(DnsOptions options, IReadOnlyList<IPEndPoint> listen, ServiceTable table, TimeProvider time, ILogger log, NodeConsul? consul = null)
     {
         (_table, _time, _log, _ttl) = (table, time, log, (uint)options.TimeToLive.TotalSeconds);
         _names = new ServiceNames(options.Zones);
         _forwarder = new DnsForwarder(options.Resolvers, [.. listen]);
+        _consul = consul;
+        _consulForwarder = new DnsForwarder(consul is null ? [] : [consul.Dns], []);
         _streams = new DnsStreams(AnswerStreamAsync, _stop.Token);
         _running = Task.WhenAll(listen.Select(address => BackgroundLoop.Start(() => RunAsync(address), $"answer DNS queries at {address}", log, _stop.Token)));
     }
@@ -49,6 +56,8 @@ internal sealed partial class DnsServer : IAsyncDisposable
         var isTold = false;
         while (!_stop.IsCancellationRequested)
         {
+            // Consul could not start again if its port were taken while it is down.
+            if (IsConsulPort(address) && _consul!.WasFound) return;
             using var datagrams = NewSocket(address, SocketType.Dgram, ProtocolType.Udp);
             using var streams = NewSocket(address, SocketType.Stream, ProtocolType.Tcp);
             try
@@ -56,18 +65,24 @@ internal sealed partial class DnsServer : IAsyncDisposable
                 datagrams.Bind(address);
                 streams.Bind(address);
                 streams.Listen();
+                if (IsConsulPort(address)) _holdsConsulPort = true;
                 LogListening(address);
                 await Task.WhenAll([.. Enumerable.Range(0, Environment.ProcessorCount).Select(_ => AnswerDatagramsAsync(datagrams, address)), AcceptAsync(streams)]).ConfigureAwait(false);
             }
             catch (SocketException e)
             {
-                if (!isTold) LogNotListening(address, e.Message);
+                if (!isTold && !IsConsulPort(address)) LogNotListening(address, e.Message);
                 isTold = true;
             }
 
             await Task.Delay(ListenAgain, _time, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
+
+    private bool IsConsulPort(IPEndPoint address) =>
+        address.Port == _consul?.Dns.Port && (address.Equals(_consul.Dns) || address.Address.Equals(IPAddress.Any));
+
+    private bool IsForConsul(DnsQuery query) => _consul?.WasFound == true && !_holdsConsulPort && _names.IsInFirstZone(query.Name);
 
     private static Socket NewSocket(IPEndPoint address, SocketType type, ProtocolType protocol)
     {
@@ -102,7 +117,7 @@ internal sealed partial class DnsServer : IAsyncDisposable
                 if (found is not null && !NeedsAddresses(query, found))
                 {
                     var written = Write(query, found, answer, limit);
-                    if (_table.Known.IsCompleted) recent.Add(request.AsSpan(0, length), answer.AsSpan(0, written));
+                    if (_table.Known.IsCompleted && _consul?.WasFound != false) recent.Add(request.AsSpan(0, length), answer.AsSpan(0, written));
                     Send(socket, own, caller, answer.AsSpan(0, written));
                     continue;
                 }
@@ -169,14 +184,19 @@ internal sealed partial class DnsServer : IAsyncDisposable
             : Written(query, found, ushort.MaxValue);
     }
 
-    private async Task<byte[]> ForwardAsync(DnsQuery query, byte[] request, bool isStream, CancellationToken cancellationToken) =>
-        await _forwarder.AskAsync(request, isStream, cancellationToken).ConfigureAwait(false) ?? Written(query, DnsAnswer.Failed(DnsStatus.ServerFailure), PlainDatagram);
+    private async Task<byte[]> ForwardAsync(DnsQuery query, byte[] request, bool isStream, CancellationToken cancellationToken)
+    {
+        var forwarder = IsForConsul(query) ? _consulForwarder : _forwarder;
+        var answer = await forwarder.AskAsync(request, isStream, cancellationToken).ConfigureAwait(false);
+        return answer ?? Written(query, DnsAnswer.Failed(DnsStatus.ServerFailure), PlainDatagram);
+    }
 
     /// <summary>Answers from the table of services; null: the name belongs to others.</summary>
     private DnsAnswer? Find(DnsQuery query, ServiceSnapshot services)
     {
         if (query.Operation != 0) return DnsAnswer.Failed(DnsStatus.NotImplemented);
         if (_names.Answer(query, services) is not { } answer) return null;
+        if (answer.Status == DnsStatus.NoSuchName && IsForConsul(query)) return null;
 
         // "There is no such name" would be remembered, and nobody knows it yet.
         return _table.Known.IsCompleted ? answer : DnsAnswer.Failed(DnsStatus.ServerFailure);

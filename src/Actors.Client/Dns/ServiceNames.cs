@@ -51,6 +51,8 @@ internal sealed class ServiceNames(IReadOnlyList<string> zones)
     /// <summary>Whether a name belongs to one of the zones.</summary>
     public bool IsOwn(string name) => ZoneOf(name.TrimEnd('.')) is not null;
 
+    public bool IsInFirstZone(string name) => ZoneOf(name) == zones[0];
+
     private string? ZoneOf(string name) => zones.Append(NomadZone).FirstOrDefault(zone =>
         name.EndsWith(zone, StringComparison.OrdinalIgnoreCase) && (name.Length == zone.Length || name[^(zone.Length + 1)] == '.'));
 

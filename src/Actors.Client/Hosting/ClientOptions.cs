@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Actors.Client.Artifacts;
+using Actors.Client.Consul;
 using Actors.Client.Fingerprints;
 using Actors.Client.Networks;
 using Actors.Client.Services;
@@ -50,6 +51,8 @@ public sealed record ClientOptions
 
     /// <summary>The server that speaks Vault's API.</summary>
     public VaultOptions Vault { get; init; } = new();
+
+    public ConsulClientOptions Consul { get; init; } = new();
 
     /// <summary>Only these drivers are offered; empty: all that are found.</summary>
     public IReadOnlyList<string> DriverAllowList { get; init; } = [];

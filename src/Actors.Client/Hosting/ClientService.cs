@@ -1,6 +1,7 @@
 using Actors.AkkaSupport;
 using Actors.Client.Agent;
 using Actors.Client.Allocations;
+using Actors.Client.Consul;
 using Actors.Client.Dns;
 using Actors.Client.Fingerprints;
 using Actors.Client.Firewall;
@@ -56,6 +57,7 @@ internal sealed class ClientService(
     private VariableReader? _variables;
     private ProxySupervisor? _proxy;
     private VaultClient? _vault;
+    private NodeConsul? _consul;
     private IReadOnlyList<PluginDriver> _plugins = [];
     private IActorRef _agent = ActorRefs.Nobody;
 
@@ -100,6 +102,8 @@ internal sealed class ClientService(
             status.Ingress = () => _proxy?.Status;
         }
 
+        if (UsesConsul())
+            _consul = new NodeConsul(options.Consul, status.NodeId.Value, remembered.Select(record => record.Allocation.Id), _store, time, logger);
         var context = new ClientContext
         {
             Options = options,
@@ -121,6 +125,7 @@ internal sealed class ClientService(
             Images = new ImageSource(options, status.NodeId.Value, secret, time),
             TaskSockets = ThisMachine.HasNamespaces ? sockets : null,
             Vault = _vault = options.Vault.Address is null ? null : new VaultClient(options.Vault),
+            Consul = _consul,
             Volumes = volumes,
             Freezer = freezer,
             Metadata = new NodeMetadata(options.Meta, _store),
@@ -145,7 +150,7 @@ internal sealed class ClientService(
         if (options.Services is { Enabled: true, Dns: var dns })
         {
             IReadOnlyList<System.Net.IPEndPoint> listen = dns.OnBridge ? [.. dns.Listen, BridgeDns.Address(options)] : dns.Listen;
-            _dns = new DnsServer(dns, listen, services, time, logger);
+            _dns = new DnsServer(dns, listen, services, time, logger, _consul);
         }
 
         _proxy?.Start();
@@ -175,6 +180,7 @@ internal sealed class ClientService(
         if (_dns is { } dns) await dns.DisposeAsync().ConfigureAwait(false);
         await _system.Terminate().ConfigureAwait(false);
         _system = null;
+        if (_consul is { } consul) await consul.DisposeAsync().ConfigureAwait(false);
         if (_store is { } store) await store.DisposeAsync().ConfigureAwait(false);
         status.ConnectedServer = "";
     }
@@ -184,6 +190,9 @@ internal sealed class ClientService(
         await StopAsync(CancellationToken.None).ConfigureAwait(false);
         foreach (var driver in (IEnumerable<ITaskDriver>)[.. drivers, .. _plugins]) await driver.DisposeAsync().ConfigureAwait(false);
     }
+
+    // Where the agent itself has taken the place of Consul's API, there is no Consul.
+    private bool UsesConsul() => ConsulClientOptions.ParseAddress(options.Consul.Address) is { } url && url.Port != options.Services.Consul?.Port;
 
     private async Task StopForShutdownAsync(NodeVolumes volumes, CancellationToken cancellationToken)
     {

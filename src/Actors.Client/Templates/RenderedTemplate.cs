@@ -23,6 +23,7 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     private readonly string _destination = TaskPlaces.OnHost(start, start.Replace(template.Destination), "template.destination");
     private IReadOnlyDictionary<string, FileStamp> _files = new Dictionary<string, FileStamp>();
     private ServiceFunctions? _services;
+    private ConsulReads? _consul;
     private int? _variables;
     private string? _text;
     private string? _substitute;
@@ -48,7 +49,9 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     private string Digest => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(_text ?? "")));
 
     /// <summary>It is made from files or services that may change, and is made again when they do.</summary>
-    public bool MayChange => template.Once != true && (_files.Count > 0 || UsesServices || _variables is not null);
+    public bool MayChange => template.Once != true && (_files.Count > 0 || UsesServices || UsesVariables || UsesConsul);
+
+    private bool UsesConsul => _consul?.IsUsed == true;
 
     /// <summary>It was made from variables or secrets, which change for all allocations at once.</summary>
     public bool UsesVariables => _variables is not null;
@@ -63,15 +66,21 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
     public bool Misses(string service) => _services?.Misses(service) == true;
 
     /// <summary>A file or a service that it was made from is another one now.</summary>
-    public bool Outdated => _services?.IsOutdated == true || (_variables is { } version && version != variables.Version) || _files.Any(f => FileStamp.Of(f.Key) != f.Value);
+    public bool Outdated => _consul?.IsOutdated == true || _services?.IsOutdated == true || HasOldVariables || HasOldFiles;
+
+    private bool HasOldVariables => UsesVariables && _variables != variables.Version;
+
+    private bool HasOldFiles => _files.Any(f => FileStamp.Of(f.Key) != f.Value);
 
     /// <summary>Makes it again; true when something else came out. Writes nothing yet.</summary>
     /// <exception cref="TaskHookException">It can't be made.</exception>
     /// <exception cref="MissingVariablesException">It needs variables that were not read yet.</exception>
     /// <exception cref="MissingSecretException">It needs a secret of Vault that was not read yet.</exception>
+    /// <exception cref="MissingDataException">It needs a key, or a response from Consul.</exception>
     public bool Render()
     {
-        var functions = new TaskTemplateFunctions(start, variables);
+        _consul = new ConsulReads(start);
+        var functions = new TaskTemplateFunctions(start, variables, _consul);
         var seen = variables.Version;
         try
         {
@@ -89,7 +98,9 @@ internal sealed class RenderedTemplate(Template template, TaskStart start, Templ
         }
         finally
         {
-            (_files, _services, _variables) = (functions.Files, functions.Services, functions.Variables.IsUsed || functions.Vault.IsUsed ? seen : null);
+            _files = functions.Files;
+            _services = functions.Services;
+            _variables = functions.Variables.IsUsed || functions.Vault.IsUsed || functions.Keys.IsUsed ? seen : null;
         }
     }
 

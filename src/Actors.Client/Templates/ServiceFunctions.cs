@@ -10,9 +10,9 @@ namespace Actors.Client.Templates;
 
 /// <summary>
 /// The template functions that find services: Nomad's (all instances), Consul's (ready instances, unless asked for others) and <c>readyService</c>. They see the task's
-/// namespace as this node knows it, so they work without a server. Notes what was looked at.
+/// namespace as this node knows it, so they work without a server. Consul's functions also see what Consul knows. Notes what was looked at.
 /// </summary>
-internal sealed partial class ServiceFunctions(TaskStart start)
+internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads consul)
 {
     // Read before the snapshot: services that arrive during the rendering are not in it.
     private readonly bool _isKnown = start.Client.Services.Known.IsCompleted;
@@ -45,7 +45,7 @@ internal sealed partial class ServiceFunctions(TaskStart start)
             "readyService" => Find(given.Exactly(1), 0).Where(i => i.Service.Ready).Select(ToNomad).ToList(),
             "service" => OfConsul(given.AtLeast(1)),
             "serviceUrl" => Url(given.Exactly(1)),
-            _ => All(given),
+            _ => All(given, withConsul: name == "services" && consul.IsEnabled),
         };
     }
 
@@ -71,25 +71,53 @@ internal sealed partial class ServiceFunctions(TaskStart start)
     {
         var filter = given.Count > 1 ? given.Text(1) : given.Text(0).Split('|').ElementAtOrDefault(1);
         var wanted = (filter ?? "passing").Split(',', StringSplitOptions.TrimEntries);
-        var (ready, unready) = (wanted.Contains("passing") || wanted.Contains("any"), wanted.Contains("critical") || wanted.Contains("any"));
-        return [.. Find(given, 0).Where(i => i.Service.Ready ? ready : unready).Select(ToConsul)];
+        var instances = consul.IsEnabled ? FindWithConsul(given) : Find(given, 0).Select(ToConsul);
+        return [.. instances.Where(instance => wanted.Contains("any") || wanted.Contains((string)instance["Status"]!))];
     }
 
-    private List<object?> All(TemplateArguments given)
+    private List<Dictionary<string, object?>> FindWithConsul(TemplateArguments given)
     {
-        if (given.Count > 0) CheckRegion(given, given.Text(0).TrimStart('@'));
-        _sawAll = true;
-        var own = _services.All.Where(IsOwn).GroupBy(i => i.Service.Name).OrderBy(s => s.Key, StringComparer.Ordinal);
-        return [.. own.Select(s => new Dictionary<string, object?> { ["Name"] = s.Key, ["Tags"] = Texts(s.SelectMany(i => i.Service.Tags).Distinct()) })];
+        var (tag, name, where) = ParseQuery(given, 0);
+        if (name.Contains('?')) throw given.Wrong("does not support Consul's namespaces, partitions and peers");
+        var datacenter = ToConsulDatacenter(where);
+        var own = datacenter.Length > 0 && consul.WasFound ? [] : Find(given, 0);
+        var others = consul.ReadInstances(name, datacenter, given)
+            .Where(instance => tag.Length == 0 || ((List<object?>)instance["Tags"]!).Contains(tag))
+            .OrderBy(instance => $"{instance["Node"]} {instance["ID"]}", StringComparer.Ordinal);
+        var instances = own.Select(ToConsul).Concat(others).ToList();
+        foreach (var instance in instances) instance["ServiceMeta"] = new StringMap(instance["ServiceMeta"]);
+        return instances;
+    }
+
+    private string ToConsulDatacenter(string where) => where == start.Origin.Region ? "" : where;
+
+    private List<object?> All(TemplateArguments given, bool withConsul)
+    {
+        var where = given.Count > 0 ? given.Text(0).TrimStart('@') : "";
+        var datacenter = ToConsulDatacenter(where);
+        var services = withConsul ? consul.ReadServices(datacenter).ToList() : [];
+        if (!withConsul || datacenter.Length == 0)
+        {
+            CheckRegion(given, where);
+            _sawAll = true;
+            services.AddRange(_services.All.Where(IsOwn).Select(i => (i.Service.Name, i.Service.Tags.AsEnumerable())));
+        }
+
+        var byName = services.GroupBy(service => service.Name).OrderBy(s => s.Key, StringComparer.Ordinal);
+        return [.. byName.Select(s => new Dictionary<string, object?> { ["Name"] = s.Key, ["Tags"] = Texts(s.SelectMany(i => i.Tags).Distinct()) })];
+    }
+
+    private static (string Tag, string Name, string Where) ParseQuery(TemplateArguments given, int place)
+    {
+        var match = Query().Match(given.Text(place));
+        if (!match.Success) throw given.Wrong($"takes [tag.]name[@where], found \"{given.Text(place)}\"");
+        return (match.Groups["tag"].Value, match.Groups["name"].Value, match.Groups["where"].Value);
     }
 
     /// <summary>The instances that <c>[tag.]name[@region or datacenter]</c> means.</summary>
     private List<ServiceRegistration> Find(TemplateArguments given, int place)
     {
-        var match = Query().Match(given.Text(place));
-        if (!match.Success) throw given.Wrong($"takes [tag.]name[@where], found \"{given.Text(place)}\"");
-
-        var (tag, name, where) = (match.Groups["tag"].Value, match.Groups["name"].Value, match.Groups["where"].Value);
+        var (tag, name, where) = ParseQuery(given, place);
         var instances = _seen[name] = _services.InstancesOf(name);
         var wanted = instances.Where(i => IsOwn(i) && i.Service.Name == name && (tag.Length == 0 || i.Service.Tags.Contains(tag))).ToList();
         if (where.Length == 0 || where == start.Origin.Region) return wanted;
@@ -119,7 +147,7 @@ internal sealed partial class ServiceFunctions(TaskStart start)
         ["AllocID"] = instance.AllocationId.ToString(),
     };
 
-    private static object? ToConsul(ServiceRegistration instance) => new Dictionary<string, object?>
+    private static Dictionary<string, object?> ToConsul(ServiceRegistration instance) => new()
     {
         ["ID"] = instance.Id,
         ["Name"] = instance.Service.Name,
@@ -138,4 +166,19 @@ internal sealed partial class ServiceFunctions(TaskStart start)
 
     [GeneratedRegex(@"^(?:(?<tag>[^@|~]+)\.)?(?<name>[^.@|~]+)(?:@(?<where>[^|~]+))?(?:[~|].*)?$")]
     private static partial Regex Query();
+
+    /// <summary>Go's <c>map[string]string</c>, in which a missing key is the empty string.</summary>
+    private sealed class StringMap : Dictionary<string, object?>, IReadOnlyDictionary<string, object?>
+    {
+        public StringMap(object? map)
+        {
+            foreach (var (key, value) in TemplateValues.Items(map, 0)) Add(TemplateValues.Show(key), value);
+        }
+
+        bool IReadOnlyDictionary<string, object?>.TryGetValue(string key, out object? value)
+        {
+            if (!TryGetValue(key, out value)) value = "";
+            return true;
+        }
+    }
 }

@@ -8,7 +8,7 @@ using Actors.Templates;
 namespace Actors.Client.Templates;
 
 /// <summary>What a task's templates can look at: its environment, what its node is known by, the files of its allocation, and the region's services; beside that, the helpers. Notes which files were looked at.</summary>
-internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables variables) : ITemplateFunctions
+internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables variables, ConsulReads consul) : ITemplateFunctions
 {
     private const int MaxFileBytes = 8 << 20;
 
@@ -18,7 +18,9 @@ internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables v
     public Dictionary<string, FileStamp> Files { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The services that were looked for.</summary>
-    public ServiceFunctions Services { get; } = new(start);
+    public ServiceFunctions Services { get; } = new(start, consul);
+
+    public KeyFunctions Keys { get; } = new(start, variables, consul);
 
     /// <summary>The variables that were looked for.</summary>
     public VariableFunctions Variables { get; } = new(start, variables);
@@ -35,6 +37,8 @@ internal sealed class TaskTemplateFunctions(TaskStart start, TemplateVariables v
         if (TaskFunctions.FindRefusal(name, given.Count, start.Origin.Task.Vault is not null) is { } reason) throw given.Wrong(reason);
         if (TaskFunctions.OfServices.Contains(name)) return Services.Call(name, given);
         if (TaskFunctions.OfVariables.Contains(name)) return Variables.Call(name, given);
+        if (TaskFunctions.OfKeys.Contains(name)) return Keys.Call(name, given);
+        if (TaskFunctions.OfCatalog.Contains(name)) return consul.Call(name, given);
         return name switch
         {
             TaskFunctions.Secret => Vault.Call(given),

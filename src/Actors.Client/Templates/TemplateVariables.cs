@@ -26,6 +26,9 @@ internal sealed class TemplateVariables(TaskStart start)
     /// <summary>Changes with every variable or secret that has changed.</summary>
     public int Version => _version + start.VaultSecrets.Version;
 
+    /// <summary>The last results of the function <c>key</c>. A running task keeps the value of a deleted key.</summary>
+    public Dictionary<string, string> LastKeys { get; } = [];
+
     /// <summary>The variables of a query as they were last read.</summary>
     /// <param name="mustExist">There has to be one: the template waits for it.</param>
     /// <exception cref="MissingVariablesException">They were not read yet.</exception>
@@ -51,6 +54,7 @@ internal sealed class TemplateVariables(TaskStart start)
     /// <summary>Renders something, and reads the variables that it needs. Waits for a variable that must exist.</summary>
     public async Task RenderAsync(Action render, CancellationToken cancellationToken)
     {
+        string? reported = null;
         while (true)
         {
             try
@@ -61,6 +65,17 @@ internal sealed class TemplateVariables(TaskStart start)
             catch (MissingVariablesException missing)
             {
                 await LoadAsync(missing, cancellationToken).ConfigureAwait(false);
+            }
+            catch (MissingDataException missing) when (missing.Request is not null)
+            {
+                await missing.Request.WaitAsync(cancellationToken).ConfigureAwait(false);
+            }
+            catch (MissingDataException missing)
+            {
+                if (missing.Message != reported) start.Control.Tell(TaskEventTypes.Template, start.Secrets.Apply(missing.Message));
+                reported = missing.Message;
+                await Task.Delay(start.Client.Options.TemplateInterval, start.Client.Time, cancellationToken).ConfigureAwait(false);
+                await RefreshAsync(cancellationToken).ConfigureAwait(false);
             }
             catch (MissingSecretException missing)
             {

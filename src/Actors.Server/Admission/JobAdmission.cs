@@ -83,6 +83,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             .. AwaitedServices.Check(state, job),
             .. KillTimeoutRules.Check(state, job),
             .. VaultRules.Check(state, job),
+            .. ConsulRules.Check(state, job),
             .. ImagePins.Check(state, job),
             .. Resizing.FindProblems(job).Select(problem => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, problem)),
         ]);

@@ -26,6 +26,7 @@ public static class ProblemRules
         .. ServiceProblems.FindBrokenSources(facts),
         .. ScheduleProblems.FindSkippedCommands(facts),
         .. AddressProblems.Find(facts),
+        .. ConsulProblems.Find(facts.State),
         .. CertificateProblems.Find(facts),
         .. VolumeProblems.Find(facts),
         .. InterruptionProblems.FindFailovers(facts),

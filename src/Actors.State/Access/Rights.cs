@@ -56,8 +56,9 @@ public sealed class Rights
     /// <summary>The rule that decides about a thing; null: there is none, so nothing is granted.</summary>
     public MergedRule? Decisive(string kind, string name)
     {
-        if (!_kinds.TryGetValue(kind, out var rules)) return OwnVariable(kind, name);
-        return kind == AccessKinds.Variable ? rules.FindExact(name) ?? OwnVariable(kind, name) ?? rules.FindPattern(name) : rules.Find(name);
+        if (!_kinds.TryGetValue(kind, out var rules)) return OwnVariable(kind, name) ?? SharedKeys(kind, name);
+        if (kind != AccessKinds.Variable) return rules.Find(name);
+        return rules.FindExact(name) ?? OwnVariable(kind, name) ?? rules.FindPattern(name) ?? SharedKeys(kind, name);
     }
 
     /// <summary>All rules of a kind.</summary>
@@ -69,6 +70,14 @@ public sealed class Rights
     private MergedRule OwnLock(string name) => _kinds[AccessKinds.Variable].FindPattern(name) is { } rule && rule.Capabilities.Contains(Capabilities.Deny)
         ? rule
         : new MergedRule(name, LockCapabilities, ["(workload identity)"]);
+
+    // These variables replace Consul's keys, which all tasks could read.
+    private MergedRule? SharedKeys(string kind, string name)
+    {
+        if (kind != AccessKinds.Variable || Workload is null) return null;
+        if (!$"{name}/".StartsWith(VariableName(Workload.Namespace, "nomad/consul/"), StringComparison.Ordinal)) return null;
+        return new MergedRule(name, new HashSet<string> { Capabilities.Read, Capabilities.List }, ["(workload identity)"]);
+    }
 
     // A workload reads the variables of its job, group and task, but not what is below them.
     private MergedRule? OwnVariable(string kind, string name)

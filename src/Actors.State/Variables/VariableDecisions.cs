@@ -43,8 +43,8 @@ public static partial class VariableDecisions
     {
         if (!Path().IsMatch(path)) return $"invalid path \"{path}\": expected 1 to 128 letters, digits, -, _, ~ and /";
         var parts = path.Split('/');
-        return parts[0] != "nomad" || ReservedVariables.Contains(path) || parts is ["nomad", "jobs", ..] or ["nomad", "job-templates", _] or ["nomad", "ingress", ..] ? null
-            : $"below \"nomad\", only \"nomad/jobs\", \"nomad/job-templates/<name>\" and \"nomad/ingress\" are valid, found \"{path}\"";
+        return parts[0] != "nomad" || ReservedVariables.Contains(path) || parts is ["nomad", "jobs", ..] or ["nomad", "job-templates", _] or ["nomad", "ingress" or "consul", ..] ? null
+            : $"below \"nomad\", only \"nomad/jobs\", \"nomad/job-templates/<name>\", \"nomad/consul\" and \"nomad/ingress\" are valid, found \"{path}\"";
     }
 
     private static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));

@@ -112,6 +112,17 @@ public sealed class NomadConfigSpecs : IDisposable
         Assert.False(ReadFile("agent", "# nothing yet\n").IsAccessControlChosen);
     }
 
+    [Theory]
+    [InlineData("127.0.0.1:8501", "127.0.0.1:8501", 1)]
+    [InlineData("unix:///run/consul.sock", "", 2)]
+    public void The_consul_block_is_used_and_never_keeps_the_agent_from_starting(string address, string expected, int warnings)
+    {
+        var consul = Read(("agent.hcl", $"consul {{\n address = \"{address}\"\n ssl = true\n token = \"t\"\n auto_advertise = true\n}}")).Client.Consul;
+
+        Assert.Equal((expected, true, "t"), (consul.Address, consul.UsesTls, consul.Token));
+        Assert.Equal(warnings, _warnings.Count);
+    }
+
     [Fact]
     public void The_tls_block_means_the_same()
     {

@@ -66,7 +66,7 @@ internal sealed class TemplateHook : ITaskHook
                 // Without all services it would seem to have changed.
                 if (template.IsNews && template.IsTooEarly) later.Add((template, known));
             }
-            catch (Exception e) when (e is MissingVariablesException or MissingSecretException)
+            catch (Exception e) when (e is MissingVariablesException or MissingSecretException or MissingDataException)
             {
                 // The agent was restarted and has to read the variables again.
                 later.Add((template, known));

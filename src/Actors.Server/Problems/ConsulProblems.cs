@@ -1,0 +1,39 @@
+using Actors.Contracts.Jobs;
+using Actors.State;
+using Actors.State.Operators;
+using Actors.Templates;
+
+namespace Actors.Server.Problems;
+
+/// <summary>Nodes whose requests to Consul fail, with the jobs that depend on them.</summary>
+internal static class ConsulProblems
+{
+    private static readonly string[] Functions = [.. TaskFunctions.OfKeys, .. TaskFunctions.OfCatalog, "service", "services"];
+
+    public static IEnumerable<Problem> Find(RegionState state)
+    {
+        foreach (var node in state.Nodes)
+        {
+            if (!node.Attributes.TryGetValue(ConsulAttributes.Problem, out var cause)) continue;
+            var jobs = state.AllocationsOfNode(node.Id).Where(allocation => !allocation.ClientTerminal).Select(allocation => allocation.JobId);
+            foreach (var id in jobs.Distinct())
+            {
+                if (state.IsConfined(id.Namespace) || state.FindJob(id)?.Job is not { } job || !UsesConsul(job)) continue;
+                var title = $"Job {id.Name()} depends on Consul, which fails on node {node.Name}";
+                var reason = $"{cause}. Running tasks keep their last rendered files, and the services in Consul can be out of date.";
+                yield return Problem.OfJob(id, ProblemKind.NodeUnhealthy, Severity.Warning, title, reason) with { Machine = node.Name };
+            }
+        }
+    }
+
+    private static bool UsesConsul(Job job)
+    {
+        if (AppJobs.IsGenerated(job)) return false;
+        var tasks = job.TaskGroups.SelectMany(group => group.Tasks).ToList();
+        var services = job.TaskGroups.SelectMany(group => group.Services).Concat(tasks.SelectMany(task => task.Services));
+        return services.Any(service => service.Provider == "consul") || tasks.SelectMany(task => task.Templates).Any(MayReadConsul);
+    }
+
+    private static bool MayReadConsul(Template template) => template.Source.Length > 0
+        || TaskFunctions.FindCalls(template.Data, template.LeftDelimiter, template.RightDelimiter).Any(call => Functions.Contains(call.Function));
+}
