@@ -10,6 +10,7 @@ using Actors.Commands.Images;
 using Actors.Commands.Ingress;
 using Actors.Commands.Jobs;
 using Actors.Commands.Mcp;
+using Actors.Commands.Migration;
 using Actors.Commands.Nodes;
 using Actors.Commands.Operators;
 using Actors.Commands.Petabridge;
@@ -161,6 +162,7 @@ internal static class Catalogue
         new("server force-leave", "Remove a failed server", ServerForceLeaveCommand.Make),
         new("agent-info", "Show agent status", AgentInfoCommand.Make),
         new("operator debug", "Create an archive with state and logs for support", OperatorDebugCommand.Make),
+        new("operator import", "Copy jobs, variables and policies from Nomad", ImportCommand.Make),
         new("operator metrics", "Show agent metrics", OperatorMetricsCommand.Make),
         new("system reconcile summaries", "Recount the allocations of all jobs", SystemCommands.MakeReconcile),
         new("system gc", "Run garbage collection", SystemCommands.MakeGc),

@@ -146,11 +146,15 @@ internal static class JobStartCommand
         if (versions.Count > 0 && !versions[0].Stop)
             throw new CommandFailedException($"job \"{id}\" is not stopped: it is {versions[0].Status}");
         var earlier = versions.Find(version => !version.Stop);
-        if (earlier is null)
-            throw new CommandFailedException($"job \"{id}\" has no version to start. Run its job file again");
-        var change = await api.Jobs.RevertAsync(id, (ulong)earlier.Version, versions[0].Version, ns, invocation.Cancellation).ConfigureAwait(false);
+        var change = earlier is null
+            ? await StartFirstTimeAsync(api, versions[0].ToJob(), invocation.Cancellation).ConfigureAwait(false)
+            : await api.Jobs.RevertAsync(id, (ulong)earlier.Version, versions[0].Version, ns, invocation.Cancellation).ConfigureAwait(false);
         return await FollowUp.RunAsync(invocation, api, change, $"Job \"{id}\" started").ConfigureAwait(false);
     }
+
+    // An imported job has only stopped versions.
+    private static Task<ApiChange> StartFirstTimeAsync(ApiClient api, Contracts.Jobs.Job job, CancellationToken cancellation) =>
+        api.Jobs.RegisterAsync(new RegisterRequest(job with { Stop = false }) { ExpectedIndex = job.JobModifyIndex }, job.Namespace, cancellation);
 }
 
 /// <summary><c>pbm job promote</c>.</summary>

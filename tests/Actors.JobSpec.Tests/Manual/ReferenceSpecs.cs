@@ -39,7 +39,7 @@ public sealed class ReferenceSpecs
             [Drivers](drivers.md) lists the keys of a task's `config`. A duration is a string such as `"1h30m"`. A map may be written as a block.
 
             All keys below are read, but some, such as those of CSI,
-                have no effect: see the [comparison with Nomad](nomad.md). `pbm job validate` checks a file.
+                have no effect: see the [comparison with Nomad](nomad-reference.md). `pbm job validate` checks a file.
             {{new KeyReference(remarks).Write("job", JobDecoder.Job)}}
             ## Functions
 

@@ -1,0 +1,105 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Templates;
+
+namespace Actors.Commands.Migration;
+
+/// <summary>Rules about jobs in the form that Nomad's API returns.</summary>
+internal static class NomadJobs
+{
+    private const string ProxyPort = "connect-proxy-";
+
+    private static readonly string[] ImplicitTargets =
+        ["${attr.consul.version}", "${attr.consul.grpc}", "${attr.plugins.cni.version.", "${attr.nomad.bridge."];
+
+    /// <summary>The job without its tokens, and without the constraints and Envoy sidecars that Nomad's servers have added.</summary>
+    public static Job AsWritten(Job job) => job with
+    {
+        Region = "",
+        Stop = false,
+        ConsulToken = "",
+        VaultToken = "",
+        NomadTokenId = "",
+        TaskGroups = job.TaskGroups.Map(AsWritten),
+    };
+
+    public static bool MayReadKeys(Job job) => TemplatesOf(job).Any(template => template.Source.Length > 0) || Calls(job, TaskFunctions.OfKeys);
+
+    public static bool UsesConsulCatalog(Job job) => ServicesOf(job).Any(service => service.Provider != "nomad") || Calls(job, ["service", "services"]);
+
+    public static IEnumerable<string> WrittenVolumes(Job job) =>
+        job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.Type != "csi" && !volume.ReadOnly).Select(volume => volume.Source);
+
+    public static IEnumerable<string> FindNotes(Job job)
+    {
+        var hasStaticPort = job.TaskGroups.SelectMany(group => group.Networks).Any(network => !network.ReservedPorts.IsEmpty);
+        if (job.Stop == true) yield return "It is stopped in Nomad.";
+        else if (job.Periodic is not null) yield return "It is periodic: stop it in Nomad first.";
+        else if (job.Status == JobStatuses.Dead) yield return "It has finished in Nomad. Starting it runs it again.";
+        else if (hasStaticPort) yield return "It has a static port: on a shared machine, stop it in Nomad first.";
+
+        if (ServicesOf(job).Any(service => service.Provider == "nomad") || Calls(job, ["nomadService", "nomadServices"]))
+            yield return "Services with provider \"nomad\" are visible in one cluster only: move them together with their clients.";
+        if (ServicesOf(job).Any(service => service.Connect?.SidecarService is not null))
+            yield return "Connect upstreams work in one cluster only, and Consul's intentions do not apply: move both ends together.";
+        foreach (var template in TemplatesOf(job).Where(template => template.Source.Length > 0))
+            yield return $"The template \"{template.Destination}\" comes from a file, and was not checked.";
+    }
+
+    public static IEnumerable<string> FindData(Job job)
+    {
+        foreach (var volume in WrittenVolumes(job)) yield return $"host volume \"{volume}\"";
+        foreach (var group in job.TaskGroups)
+        {
+            if (group.EphemeralDisk?.Sticky == true || group.EphemeralDisk?.Migrate == true)
+                yield return $"sticky disk of group \"{group.Name}\" (it is not copied)";
+            foreach (var source in group.Tasks.SelectMany(FindWritableMounts)) yield return $"mount \"{source}\"";
+        }
+    }
+
+    private static IEnumerable<string> FindWritableMounts(JobTask task)
+    {
+        foreach (var parts in ItemsOf("volumes").Select(volume => (volume.ToText() ?? "").Split(':')))
+        {
+            var isReadOnly = parts[^1].Split(',').Contains("ro");
+            if (!isReadOnly && (IsOnHost(parts[0]) || task.Config.ContainsKey("volume_driver"))) yield return parts[0];
+        }
+
+        foreach (var mount in ItemsOf("mount").Concat(ItemsOf("mounts")).Select(block => block.AsMap()))
+        {
+            var source = mount.GetValueOrDefault("source")?.ToText();
+            if (source is null || mount.GetValueOrDefault("readonly")?.AsBool() == true) continue;
+            if (IsOnHost(source) || mount.GetValueOrDefault("type")?.ToText() is null or "volume") yield return source;
+        }
+
+        IEnumerable<ConfigValue> ItemsOf(string key) => task.Config.GetValueOrDefault(key)?.AsList() ?? [];
+
+        static bool IsOnHost(string source) => source.StartsWith('/') || source.StartsWith("${meta.", StringComparison.Ordinal);
+    }
+
+    private static TaskGroup AsWritten(TaskGroup group)
+    {
+        var tasks = group.Tasks.Where(task => !task.Kind.StartsWith("connect-proxy:", StringComparison.Ordinal));
+        return group with
+        {
+            Constraints = WithoutImplicit(group.Constraints),
+            Networks = group.Networks.Map(WithoutProxyPorts),
+            Tasks = [.. tasks.Select(task => task with { Constraints = WithoutImplicit(task.Constraints) })],
+        };
+    }
+
+    private static NetworkResource WithoutProxyPorts(NetworkResource network) =>
+        network with { DynamicPorts = [.. network.DynamicPorts.Where(port => !port.Label.StartsWith(ProxyPort, StringComparison.Ordinal))] };
+
+    private static EquatableList<Constraint> WithoutImplicit(EquatableList<Constraint> constraints) =>
+        [.. constraints.Where(constraint => !ImplicitTargets.Any(target => constraint.LeftTarget.StartsWith(target, StringComparison.Ordinal)))];
+
+    private static IEnumerable<Service> ServicesOf(Job job) =>
+        job.TaskGroups.SelectMany(group => group.Services.Concat(group.Tasks.SelectMany(task => task.Services)));
+
+    private static IEnumerable<Template> TemplatesOf(Job job) => job.TaskGroups.SelectMany(group => group.Tasks).SelectMany(task => task.Templates);
+
+    private static bool Calls(Job job, IReadOnlyList<string> functions) => TemplatesOf(job)
+        .SelectMany(template => TaskFunctions.FindCalls(template.Data, template.LeftDelimiter, template.RightDelimiter))
+        .Any(call => functions.Contains(call.Function));
+}
