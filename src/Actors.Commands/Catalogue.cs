@@ -52,7 +52,7 @@ internal static class Catalogue
         new("remove", "Remove an application with its data", RemoveCommand.Make),
         new("change status", "Show the progress of an application's changes", ChangeCommands.MakeStatus),
         new("change cancel", "Cancel an application's running change", ChangeCommands.MakeCancel),
-        new("init", "Create a sample job file", JobInitCommand.Make),
+        new("init", "Create deploy.hcl for an application", InitCommand.Make),
         new("run", "Run or update a job", JobRunCommand.Make),
         new("plan", "Preview the changes of a deployment or job file", PlanCommand.Make),
         new("status", "List jobs, or show any object by its ID", StatusCommand.Make),
