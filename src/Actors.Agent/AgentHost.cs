@@ -169,6 +169,8 @@ internal sealed class AgentHost : IAsyncDisposable
     {
         try
         {
+            // The host would log an invalid driver option with a stack trace.
+            _ = _app.Services.GetServices<IHostedService>();
             await _app.StartAsync(cancellation).ConfigureAwait(false);
         }
         catch (StorageException e)

@@ -17,7 +17,7 @@ internal static class GroupDefaults
             Spreads = group.Spreads.Map(Defaults.Of),
             Volumes = group.Volumes.IsEmpty ? group.Volumes : group.Volumes.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.Name.Length > 0 ? entry.Value : entry.Value with { Name = entry.Key })).ToEquatableMap(),
             RestartPolicy = Policies.Merge(Policies.DefaultRestart(job.Type), group.RestartPolicy),
-            ReschedulePolicy = Policies.Reschedule(job.Type, job.Reschedule, group.ReschedulePolicy),
+            ReschedulePolicy = Reschedule(group, job),
             Migrate = Policies.Migrate(job.Type, job.Migrate, group.Migrate),
             Update = Update(job.Update, group.Update),
             EphemeralDisk = Defaults.Of(group.EphemeralDisk),
@@ -28,6 +28,14 @@ internal static class GroupDefaults
         group = Disconnect(group);
         group = group with { Scaling = Scaling(group, job) };
         return group with { Tasks = group.Tasks.Map(task => TaskDefaults.Canonicalize(task, group, job)) };
+    }
+
+    // Nomad exports a policy of zeros for jobs that cannot have one.
+    private static ReschedulePolicy? Reschedule(TaskGroup group, Job job)
+    {
+        var policy = Policies.Reschedule(job.Type, job.Reschedule, group.ReschedulePolicy);
+        var isAllZeros = policy?.Attempts == 0 && policy.Unlimited == false && policy.Delay == TimeSpan.Zero;
+        return isAllZeros && job.Type is JobTypes.System or JobTypes.SysBatch ? null : policy;
     }
 
     private static UpdateStrategy? Update(UpdateStrategy? job, UpdateStrategy? group)
