@@ -61,6 +61,7 @@ find_missing_programs() {
         need vde_switch vde-switch; need wirefilter vde-wirefilter; need_compiler; need_postgres; need tcpdump tcpdump; need_engine
         need prometheus prometheus; need_conda pg_combinebackup postgresql=18; need docker-registry docker-registry; need igzip isal
         need knotd knot; need knsupdate knot-dnsutils; need keepalived keepalived
+        need dig bind9-dnsutils; need_conda nomad nomad=1.6.3; need_conda consul consul=1.7.3; need_conda traefik traefik
         ls /usr/lib/postgresql/*/lib/pg_cron.so >/dev/null 2>&1 || missing+=('^postgresql-[0-9]+-cron$') ;;
       Actors.Releases.Tests) need_processes; need python3 python3; need restic restic ;;
       Actors.Windows.Tests) need_processes; need_wine; need zip zip ;;
