@@ -1,4 +1,5 @@
 using System.Globalization;
+using Actors.Commands.Allocations;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Terminal;
@@ -34,15 +35,21 @@ internal static class WhyCommand
     private static async Task<int> RunAsync(Invocation invocation)
     {
         using var api = new ApiClient(invocation);
-        var explanation = await FindAsync(invocation, api, invocation.Arguments[0]).ConfigureAwait(false);
+        var prefix = invocation.Arguments[0];
+        var job = invocation.Flags.IsOn("if-lost") ? null : await Lookup.FindJobAsync(api, prefix, invocation.Cancellation);
+        var explanation = job is var (id, home)
+            ? await api.Jobs.ExplainAsync(id, home, invocation.Cancellation, invocation.Flags.IsOn("nodes"))
+            : await FindOtherAsync(invocation, api, prefix);
         if (Output.TryRaw(invocation, explanation))
             return 0;
         foreach (var line in explanation.Text)
             await invocation.Cli.Out.WriteLineAsync(invocation.Cli.QualifyHints(line)).ConfigureAwait(false);
+        if (job is var (jobId, jobNamespace) && !invocation.AcceptsStale)
+            await FrequentException.ShowAsync(invocation, api, jobId, jobNamespace);
         return await NodesAsync(invocation, explanation).ConfigureAwait(false);
     }
 
-    private static async Task<ApiExplanation> FindAsync(Invocation invocation, ApiClient api, string prefix)
+    private static async Task<ApiExplanation> FindOtherAsync(Invocation invocation, ApiClient api, string prefix)
     {
         var cancellation = invocation.Cancellation;
         if (invocation.Flags.IsOn("if-lost"))
@@ -52,8 +59,6 @@ internal static class WhyCommand
         }
 
         var withNodes = invocation.Flags.IsOn("nodes");
-        if (await Lookup.FindJobAsync(api, prefix, cancellation).ConfigureAwait(false) is var (job, home))
-            return await api.Jobs.ExplainAsync(job, home, cancellation, withNodes).ConfigureAwait(false);
         foreach (var kind in (ThingKind[])[ThingKind.Allocation, ThingKind.Evaluation, ThingKind.Deployment])
         {
             if ((await Lookup.MatchesAsync(api, kind, prefix, cancellation).ConfigureAwait(false)).Count == 0)

@@ -24,9 +24,9 @@ public sealed class UnsavedFileTests : IDisposable
     [Theory]
     [InlineData("/app/app.db /app/app.db-wal /app/app.db-shm", "/app/app.db", "/app")]
     [InlineData("/app/a.json /app/b.json /app/c.json /app/d.json", "/app", "/app")]
-    [InlineData("/app/App_Data/site.db", "/app/App_Data", "/app/App_Data")]
+    [InlineData("/app/App_Data/site.db", "/app/App_Data/site.db", "/app/App_Data")]
     [InlineData("/app/wwwroot/uploads/2026/03/a.png /app/wwwroot/uploads/2026/04/b.png", "/app/wwwroot/uploads/2026", "/app/wwwroot/uploads")]
-    [InlineData("/home/app/.local/share/notes/notes.db", "/home/app/.local/share/notes", "/home/app/.local/share/notes")]
+    [InlineData("/home/app/.local/share/notes/notes.db", "/home/app/.local/share/notes/notes.db", "/home/app/.local/share/notes")]
     [InlineData("/var/lib/notes/queue", "/var/lib/notes", "/var/lib/notes")]
     [InlineData("/app/a\"\nb/c.png", "/app", "/app")]
     [InlineData("/app.db", "/app.db", "/")]
@@ -41,6 +41,7 @@ public sealed class UnsavedFileTests : IDisposable
     public async Task Caches_logs_keys_empty_folders_mounts_and_disposable_paths_are_no_data()
     {
         _rules = new FileRules(new ContainerLayout("/app", ["/app/Data", "/app/settings.json"], Created, IsRoot: true), ["/app/thumbnails"]);
+        _container.Add("/app/.next/server/route-cache/index.html");
         _container.Add("/tmp/a.db", "/app/Logs/today.txt", "/app/log-20260301.txt", "/app/web.log", "/root/.cache/fonts", "/etc/ssl/a.pem");
         _container.Add("/root/.aspnet/DataProtection-Keys/key.xml", "/app/uploads/", "/app/Data/", "/app/settings.json", "/app/thumbnails/a.png");
 
@@ -63,7 +64,7 @@ public sealed class UnsavedFileTests : IDisposable
         Assert.Empty(await FindAsync());
 
         _container.Ship("/app/Data/app.db", isListed: true, Created.AddSeconds(5));
-        Assert.Equal("/app/Data", Assert.Single(await FindAsync()).Path);
+        Assert.Equal("/app/Data/app.db", Assert.Single(await FindAsync()).Path);
     }
 
     [Fact]

@@ -88,7 +88,13 @@ internal static class JobPlanner
     private static async Task<List<FileNoticeModel>> CheckFilesAsync(ApiRequest request, RegionState state, JobId id, Job job, PlanAnnotations annotations)
     {
         var notices = await UnsavedFileCheck.RunAsync(request.Region, state, id, job, IsReplaced, request.Time, request.Aborted);
-        return [.. notices.Select(notice => new FileNoticeModel(notice.Text, notice.Volumes, notice.Node?.Id.ToString() ?? "", notice.Node?.Name ?? ""))];
+        return [.. notices.Select(ToModel)];
+
+        static FileNoticeModel ToModel(FileNotice notice) => new(notice.Text, notice.Volumes, notice.Node?.Id.ToString() ?? "", notice.Node?.Name ?? "")
+        {
+            DatabaseGroup = notice.DatabaseGroup ?? "",
+            DropsDatabase = notice.DropsDatabase,
+        };
 
         bool IsReplaced(string group) =>
             annotations.DesiredUpdates.GetValueOrDefault(group) is { } updates && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0;

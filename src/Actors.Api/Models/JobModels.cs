@@ -387,4 +387,9 @@ internal sealed record TaskGroupScaleStatusModel
 }
 
 /// <param name="Volumes">The volumes that get the files, and must be created on their node. None: the text is a warning.</param>
-internal sealed record FileNoticeModel(string Text, IReadOnlyList<string> Volumes, [property: JsonPropertyName("NodeID")] string NodeId, string NodeName);
+internal sealed record FileNoticeModel(string Text, IReadOnlyList<string> Volumes, [property: JsonPropertyName("NodeID")] string NodeId, string NodeName)
+{
+    public string DatabaseGroup { get; init; } = "";
+
+    public bool DropsDatabase { get; init; }
+}

@@ -28,6 +28,8 @@ public sealed class ApiPlan : ApiObject
 /// <summary>What becomes of files outside of volumes. Without volumes that get them, it is a warning.</summary>
 public sealed class ApiFileNotice : ApiObject
 {
+    public string DatabaseGroup => Json.Text("DatabaseGroup");
+    public bool DropsDatabase => Json.Flag("DropsDatabase");
     public string NodeId => Json.Text("NodeID");
     public string NodeName => Json.Text("NodeName");
     public string Text => Json.Text("Text");

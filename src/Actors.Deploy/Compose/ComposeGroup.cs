@@ -60,7 +60,7 @@ internal sealed class ComposeGroup(ComposeReader reader, ComposeTarget target, C
 
     private void RefuseKeysOfSolutions(ComposeService service)
     {
-        if (service.Settings is not { Image: "", Volume: "", DataName: "", Run: "", Connection: "", Discovery: null, Migrate: null, LocalPort: null })
+        if (service.Settings is not { Image: "", Volume: "", DataName: "", Run: "", Connection: "", Discovery: null, Migrate: not true, LocalPort: null })
         {
             var problem = $"{DeployFile.Name} has a key for {service.Name} that is only for solutions and Dockerfiles: "
                 + "image, volume, data_name, run, connection, discovery, migrate or local_port";

@@ -98,6 +98,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (input.Kind is ApplicationKinds.Source or ApplicationKinds.Aspire)
             job = await StandbyConnections.DeferPoolSizesAsync(job, _target.JobBefore, PlanChangesAsync, user.ShowNote).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);
+        RefuseDroppedDatabases(changes);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
         volumes = VolumePlan.NearFiles(volumes, [.. sources]);
         _upgrade = await new VersionCheck(_target, user).RunAsync(job, changes).ConfigureAwait(false);
@@ -110,6 +111,13 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(release.Report.Describe)],
             Upgrade = _upgrade is null ? null : await _upgrade.RehearseAsync().ConfigureAwait(false),
         };
+    }
+
+    private static void RefuseDroppedDatabases(ApiPlan changes)
+    {
+        var losses = changes.UnsavedFiles.Where(files => files.DropsDatabase).Select(files => files.Text).ToList();
+        if (losses.Count > 0)
+            throw new DeployException($"This update would drop a database, so nothing was changed.\n{string.Join('\n', losses)}");
     }
 
     private Task<ApiPlan> PlanChangesAsync(Job job) => _target.Region.Jobs.PlanAsync(job, _target.Namespace, _target.Cancellation);
@@ -153,9 +161,22 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             await _guard.CheckLatestAsync((ulong)registration.Change.JobModifyIndex).ConfigureAwait(false);
 
         var result = end == RolloutEnd.Succeeded
-            ? new DeploymentResult(end, [.. (await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false)).Select(report.Review)])
+            ? new DeploymentResult(end, await ObserveAsync(plan, job, report).ConfigureAwait(false))
             : await ReadRemainsAsync(plan, registration, end).ConfigureAwait(false);
         return result with { SchemaNote = await _releases.ReadSchemaNoteAsync().ConfigureAwait(false) };
+    }
+
+    private async Task<List<GroupVerdict>> ObserveAsync(DeploymentPlan plan, Job job, AppReport report)
+    {
+        // A program may create its database with the first request.
+        var verdicts = await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false);
+        foreach (var finding in await new DataObservation(_target, job, report).FindAsync(plan).ConfigureAwait(false))
+        {
+            report.Add(finding);
+            user.ShowNote(report.Describe(finding));
+        }
+
+        return [.. verdicts.Select(report.Review)];
     }
 
     // After a rollback, the earlier version may still be starting.

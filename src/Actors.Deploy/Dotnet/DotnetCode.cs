@@ -10,6 +10,8 @@ internal sealed partial class DotnetCode
 {
     private static readonly string[] HubMethods = ["MapHub", "MapBlazorHub", "AddInteractiveServerRenderMode"];
     private static readonly string[] SchemaMethods = ["Migrate", "MigrateAsync", "EnsureCreated", "EnsureCreatedAsync"];
+    private static readonly string[] HostBuilders = ["WebApplicationBuilder", "HostApplicationBuilder", "IHostBuilder"];
+    private static readonly string[] LegacyHostBuilders = ["WebHost", "WebHostBuilder"];
     private static readonly string[] ClientAssemblies = ["System.Net.Http", "Microsoft.Extensions.Http"];
     private static readonly string[] ClientPackages =
     [
@@ -56,6 +58,7 @@ internal sealed partial class DotnetCode
             ListenCalls = isAspNet ? FindInMethods(files, (metadata, body) => new ListenCalls(metadata).Read(body)) : [],
             LocalUris = FindInMethods(files, LocalAddresses.ReadUris),
             ConnectionNames = FindInMethods(files, ReadConnectionNames),
+            BuildsGenericHost = members.Overlaps(HostBuilders) && !members.Overlaps(LegacyHostBuilders),
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
             HasFileDatabase = assemblies.Overlaps(DatabaseFiles.Libraries),

@@ -19,6 +19,9 @@ public sealed record DotnetProgram
     /// <summary>The ports in the <c>launchSettings.json</c> of its project.</summary>
     public IReadOnlyList<int> LaunchPorts { get; init; } = [];
 
+    /// <summary>It builds a generic host, where <see cref="StartupHook"/> can end it before it starts any work.</summary>
+    public bool BuildsGenericHost { get; init; }
+
     /// <summary>It serves SignalR or Blazor Server.</summary>
     public bool HasHubs { get; init; }
 

@@ -1,6 +1,5 @@
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Findings;
-using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Source;
@@ -54,9 +53,10 @@ internal static class Migrations
     }
 
     /// <exception cref="DeployException">A service has the name that a migration needs.</exception>
-    public static List<AppService> Add(IReadOnlyList<AppService> services, StoredImage? hook, AppReport report)
+    public static List<AppService> Add(AppModel app, AppReport report)
     {
-        if (hook is null)
+        var services = app.Services;
+        if (app.MigrationHook is null)
             return [.. services];
         foreach (var service in services.Where(service => service.Migrates))
         {
@@ -72,7 +72,7 @@ internal static class Migrations
         foreach (var service in services.Where(service => service.Migrates && !NeedsVolume(service)))
         {
             var databases = service.After.Union(service.OwnDatabases).Intersect(first);
-            runs.Add(new AppService(NameOf(service), [WithoutVolumes(Copy(service, hook))], Patient(new AppUpdates(service.Updates.Limits)))
+            runs.Add(new AppService(NameOf(service), [WithoutVolumes(Copy(app, service))], Patient(new AppUpdates(service.Updates.Limits)))
             {
                 RunsOnce = true,
                 After = [.. databases, .. runs.Select(run => run.Name)],
@@ -84,7 +84,7 @@ internal static class Migrations
         AppService Wait(AppService service) => service.Main.Build is null || first.Contains(service.Name)
             ? service
             : service with { After = [.. service.After, .. runs.Select(run => run.Name)] };
-        return [.. runs, .. services.Select(service => service.Migrates && NeedsVolume(service) ? InOwnGroup(service, hook) : service).Select(Wait)];
+        return [.. runs, .. services.Select(service => service.Migrates && NeedsVolume(service) ? InOwnGroup(app, service) : service).Select(Wait)];
     }
 
     /// <summary>The databases, and all that they wait for. These cannot wait for migrations.</summary>
@@ -154,7 +154,7 @@ internal static class Migrations
         {
             var missing = Finding.Doubt(service.Name, Evidence.Guessed, $"{service.Name} creates its tables only in Development, so they are missing here.");
             var advice = "Add a migration with \"dotnet ef migrations add Initial\", or call EnsureCreated in every environment.";
-            return isLacking && SkipsOwnMigration(service) ? missing with { Advice = advice } : null;
+            return isLacking && SkipsOwnMigration(service) ? missing with { Advice = advice, EndsWithWorkingDatabase = true } : null;
         }
 
         var isOnlyInDevelopment = SkipsOwnMigration(service);
@@ -209,25 +209,35 @@ internal static class Migrations
     }
 
     // The old version must have closed the file of its database.
-    private static AppService InOwnGroup(AppService service, StoredImage hook)
+    private static AppService InOwnGroup(AppModel app, AppService service)
     {
-        var copy = Copy(service, hook);
+        var copy = Copy(app, service);
         if (service.Programs.Any(program => !program.IsMain))
             copy = copy.WithDefault(StartupHook.AfterVariable, $"${{NOMAD_ALLOC_DIR}}/{FilledFile}");
         var first = copy with { Task = copy.Task with { Lifecycle = new TaskLifecycle { Hook = "prestart" } } };
         return service with { Programs = [.. service.Programs, first], Updates = Patient(service.Updates) };
     }
 
-    private static AppProgram Copy(AppService service, StoredImage hook)
+    private static AppProgram Copy(AppModel app, AppService service)
     {
         var main = service.Main;
         var task = KeyRing.RemoveFrom(main.Task) with
         {
             Name = NameOf(service),
-            Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = StoreAddress.OfLayer(hook.Repository, hook.Layers[0]), Destination = Folder }],
+            Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = ChooseHook(app, service), Destination = Folder }],
             Env = main.Task.Env.SetItem(HookVariable, HookPath),
         };
         return main with { Task = EndAtFirstFailure(task), Dotnet = null };
+    }
+
+    // Another release of pbm, or another SDK, compiles another hook. That alone must not replace a task.
+    private static string ChooseHook(AppModel app, AppService service)
+    {
+        var main = service.Main;
+        var running = FindRunning(app, service);
+        var isUnchanged = running is not null && ServiceJob.HasImage(running, main.Build!, main.Executable);
+        var kept = isUnchanged ? running!.Artifacts.FirstOrDefault(artifact => artifact.Destination == Folder) : null;
+        return kept?.Source ?? StoreAddress.OfLayer(app.MigrationHook!.Repository, app.MigrationHook.Layers[0]);
     }
 
     private static AppUpdates Patient(AppUpdates updates) =>

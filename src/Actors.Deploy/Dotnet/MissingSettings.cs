@@ -66,7 +66,7 @@ internal static partial class MissingSettings
         var keys = local.ConvertAll(setting => setting.Key);
         var place = local.Exists(setting => setting.Value.Length > 0) ? "the developer's machine" : "no server";
         var problem = $"{service.Name} uses {provider.Name}, and its settings name {place} in {string.Join(" and ", keys)}.";
-        var finding = Finding.Doubt(service.Name, Evidence.Guessed, problem);
+        var finding = Finding.Doubt(service.Name, Evidence.Guessed, problem) with { EndsWithWorkingDatabase = true };
         var secrets = AsSecrets(service, keys);
         if (app.Kind != ApplicationKinds.Source || service.Settings.Discovery == false)
             return finding.FixedBy(secrets) with { Remark = "Then set that secret to the connection string of your database." };

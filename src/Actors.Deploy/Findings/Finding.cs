@@ -35,6 +35,9 @@ public sealed record Finding(string Service, Evidence Evidence, string Problem)
     /// <summary>Only the user can decide whether the fixes are wanted.</summary>
     public bool NeedsDecision { get; init; }
 
+    /// <summary>It is refuted if the running service reaches its database and finds its tables.</summary>
+    public bool EndsWithWorkingDatabase { get; init; }
+
     /// <summary>What to do, or null for the usual wording of <see cref="Fixes"/>.</summary>
     public string? Advice { get; init; }
 

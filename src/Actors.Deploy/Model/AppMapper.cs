@@ -29,7 +29,8 @@ public static class AppMapper
         Migrations.ExplainAbsence(app, report);
         var dotnet = new DotnetRules(app, report);
         var completed = app.Services.Select(service => SqlServerRules.Apply(app, dotnet.Apply(service), report));
-        var services = Migrations.Add([.. completed], app.MigrationHook, report);
+        var services = Migrations.Add(app with { Services = [.. completed] }, report);
+        report.Services = services;
         var groups = services.Select(service => service.Customize(DatabaseLimit.Apply(Group(app, service, report), report))).ToList();
         groups.ForEach(KeptFolders.CheckDatabases);
         return new Job

@@ -22,6 +22,9 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
 
     public IEnumerable<string> Details => Findings.Where(finding => finding.Level == FindingLevel.Detail).Select(Describe).Distinct();
 
+    /// <summary>The services as they were mapped, for the checks after their start.</summary>
+    internal IReadOnlyList<AppService> Services { get; set; } = [];
+
     /// <summary>The services that lose their tick for a doubt about the whole application.</summary>
     internal IReadOnlyList<string> EntryServices { get; set; } = [];
 
@@ -50,6 +53,8 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
     }
 
     internal void Add(params IEnumerable<Finding> findings) => _findings.AddRange(findings);
+
+    internal void ConfirmDatabase(string service) => _findings.RemoveAll(finding => finding.Service == service && finding.EndsWithWorkingDatabase);
 
     internal void AddFound(string service, string text) => _found.Add((service, text));
 

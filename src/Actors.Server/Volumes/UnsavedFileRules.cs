@@ -16,6 +16,12 @@ public sealed record FileNotice(string Text)
 
     /// <summary>The node that has the files, and on which those volumes must be; or null.</summary>
     public Node? Node { get; init; }
+
+    /// <summary>The group that has a database file outside of its volumes, or null.</summary>
+    public string? DatabaseGroup { get; init; }
+
+    /// <summary>The version replaces a running instance that has such a file.</summary>
+    public bool DropsDatabase { get; init; }
 }
 
 /// <summary>What one instance of a watched task has outside of its volumes.</summary>
@@ -25,6 +31,9 @@ internal sealed record InstanceFiles(Allocation Allocation, JobTask Task, Unsave
 /// <summary>Says which files an application would lose, and which line keeps them.</summary>
 internal static class UnsavedFileRules
 {
+    /// <summary>The type of the task event that says where a node has put the files of an ended container.</summary>
+    internal const string KeptEvent = "Files Kept";
+
     /// <summary>The last reports of the instances. A group without any has that of its last one, whose files the node still keeps.</summary>
     public static IEnumerable<InstanceFiles> FindReports(RegionState state, Job job, DateTimeOffset now)
     {
@@ -71,6 +80,9 @@ internal static class UnsavedFileRules
             : reports.GroupBy(report => (report.Allocation.TaskGroup, report.Task.Name))
                 .SelectMany(instances => new TaskPlan(state, next, syntax, [.. instances], isReplaced(instances.Key.TaskGroup)).Describe());
 
+    private static bool IsDatabase(UnsavedPath unsaved) =>
+        unsaved.Path != unsaved.Folder && Path.GetExtension(unsaved.Path).ToLowerInvariant() is ".db" or ".db3" or ".sqlite" or ".sqlite3";
+
     private static IEnumerable<Allocation> FindLatest(List<Allocation> allocations, DateTimeOffset now)
     {
         var alive = allocations.FindAll(allocation => !allocation.Terminal);
@@ -116,7 +128,12 @@ internal static class UnsavedFileRules
             if (Task is not { } task) return new FileNotice($"{found} This version removes it. {DescribeCopies(instances)}");
             var isGone = isReplaced || instances[0].Allocation.Terminal;
             var effect = isGone ? $"This version starts without them. {DescribeCopies(instances)}" : "It loses them with its next update or restart.";
-            return new FileNotice($"{found} {effect}\n{AdviseKeeping(syntax, task, paths)}\n{AdviseDiscarding(syntax, task, paths)}");
+            var hasDatabase = paths.Exists(IsDatabase);
+            return new FileNotice($"{found} {effect}\n{AdviseKeeping(syntax, task, paths)}\n{AdviseDiscarding(syntax, task, paths)}")
+            {
+                DatabaseGroup = hasDatabase ? _group!.Name : null,
+                DropsDatabase = hasDatabase && isReplaced && !instances[0].Allocation.Terminal,
+            };
         }
 
         private IEnumerable<FileNotice> DescribeTakeover(List<UnsavedPath> paths)
@@ -139,9 +156,28 @@ internal static class UnsavedFileRules
                 Volumes = volumes,
                 Node = node,
             };
+            if (paths.Find(IsDatabase) is { } database && OfferCopies(source, database) is { } offer) yield return new FileNotice(offer);
             if (owners.Count == 1) yield break;
             yield return new FileNotice($"{owners.Count} instances of {_name} have their own files. The volume gets only those of allocation "
                 + $"{source.Allocation.Id.Short}. {DescribeCopies(owners[1..])}");
+        }
+
+        // After a restart or an earlier update, the database that the volume gets is a new one.
+        private string? OfferCopies(InstanceFiles source, UnsavedPath database)
+        {
+            const int Shown = 3;
+            var others = state.AllocationsOfJob(new(next.Namespace, next.Id)).Where(other => other.TaskGroup == _group!.Name && other.Terminal);
+            var copies = (
+                from allocation in others.Prepend(source.Allocation).DistinctBy(known => known.Id)
+                from kept in allocation.TaskStates.GetValueOrDefault(_name)?.Events ?? []
+                where kept.Type == KeptEvent
+                orderby kept.At descending
+                select $"\n  {allocation.NodeName}: {kept.DisplayMessage}").Skip(source.Allocation.Terminal ? 1 : 0).Take(Shown).ToList();
+            if (copies.Count == 0) return null;
+            var mount = MountOf(database.Path)!;
+            return $"{_name} has lost files before, so {database.Path} may lack earlier data.{string.Concat(copies)}\n"
+                + $"To return to a copy, pack it on its node: tar -C <copy>{mount.Destination} -cf data.tar .\n"
+                + $"After this deployment, load it: pbm volume import {_group!.Volumes[mount.Volume].Source} data.tar";
         }
 
         private string? FindObstacle(VolumeMount mount, Node? node)

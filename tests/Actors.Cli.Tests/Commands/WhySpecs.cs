@@ -8,6 +8,25 @@ public sealed class WhySpecs
     private const string Deployment = "11c5cdc8-aaaa-bbbb-cccc-ddddeeeeffff";
 
     [Fact]
+    public async Task The_most_frequent_exception_of_the_running_instances_is_shown()
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+        agent.Answers("/v1/jobs", """[{"ID":"web","Namespace":"default"}]""").Answers("/v1/job/web/explain", """{"Text":["Job web is running."]}""")
+            .Answers("/v1/job/web/allocations", """[{"ID":"new","ClientStatus":"running"},{"ID":"old","ClientStatus":"complete"}]""")
+            .Answers("/v1/jobs/logs", """
+                {"Lines":[
+                  {"Allocation":"old","Task":"api","Text":"System.TimeoutException: Late."},
+                  {"Allocation":"new","Task":"api","Text":"System.TimeoutException: Late."},
+                  {"Allocation":"new","Task":"api","Text":"      Shop.StockException (0x80004005): No item 17."},
+                  {"Allocation":"new","Task":"api","Text":"      Shop.StockException (0x80004005): No item 18."}]}
+                """);
+
+        var run = await agent.PbmAsync("why", "web");
+
+        Assert.Contains("(2 in the log of api):\n  Shop.StockException (0x80004005): No item 18.\n", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_job_is_explained_by_the_beginning_of_its_name()
     {
         await using var agent = await RecordedAgent.StartAsync();

@@ -2,8 +2,10 @@ using System.Reflection.Metadata;
 using System.Reflection.PortableExecutable;
 using System.Text.Json.Nodes;
 using Actors.Deploy.Building;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
+using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Microsoft.Extensions.Hosting;
 
@@ -46,6 +48,29 @@ public sealed class DetectedDefaultSpecs : TestSource
         Assert.Contains(first.TaskGroups, group => group.Name == "web-migrate");
         Assert.Equal(first, Map(Target(Database) with { Running = first }, Web(dotnet: InDevelopment)));
         Assert.Empty(Report.Notes);
+    }
+
+    [Theory]
+    [InlineData("docker")]
+    [InlineData("exec")]
+    public void Another_migration_hook_alone_changes_nothing(string driver)
+    {
+        var first = Map(Target(Database, driver), Web(dotnet: InDevelopment));
+        var model = Read(Target(Database, driver) with { Running = first }, Web(dotnet: InDevelopment));
+
+        Assert.Equal(first, AppMapper.ToJob(model with { MigrationHook = Built("newer", null).Image }, Report));
+    }
+
+    [Fact]
+    public void A_dashboard_with_HTTPS_gets_forwarded_headers_when_it_is_new_or_with_the_next_build()
+    {
+        const string Address = "https://traces.test";
+        var running = Map(Target($"service \"dashboard\" {{ address = \"{Address}\" }}"), Web(), Built("dashboard", 80) with { IsAspNet = false });
+        var same = Map(Target(), Web());
+
+        Assert.True(DashboardGroup.NeedsForwardedHeaders(Address, same, running: null));
+        Assert.False(DashboardGroup.NeedsForwardedHeaders(Address, same, running));
+        Assert.True(DashboardGroup.NeedsForwardedHeaders(Address, Map(Target(), Web("api")), running));
     }
 
     [Fact]

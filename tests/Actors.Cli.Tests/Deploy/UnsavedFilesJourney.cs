@@ -47,6 +47,10 @@ public sealed partial class UnsavedFilesJourney : IAsyncLifetime
             "the status names the line",
             RunningAgent.Patience);
 
+        Write("version", "two");
+        var (exitCode, refusal) = await _agent.PbmAsync("up", "-yes", Source);
+        Assert.True(exitCode == 1 && refusal.Contains("would drop a database", StringComparison.Ordinal), refusal);
+
         Write("deploy.hcl", $"service \"diary\" {{\n  {Line().Match(plan).Value}\n}}");
         Assert.Contains("Keep     diary: /app/app.db", await UpAsync("two"), StringComparison.Ordinal);
         Assert.Equal("two two shipped one row stopped photo mail", await RunAsync("cat version wwwroot/uploads/logo app.db wwwroot/uploads/a.png /data/q"));

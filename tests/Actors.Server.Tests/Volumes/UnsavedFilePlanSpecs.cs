@@ -54,6 +54,15 @@ public sealed class UnsavedFilePlanSpecs
     }
 
     [Fact]
+    public void Only_a_replaced_instance_with_an_unkept_database_drops_it()
+    {
+        Assert.True(Plan(Shop(), On(_one, Written))[0].DropsDatabase);
+        Assert.False(Plan(Shop("/app"), On(_one, Written))[0].DropsDatabase);
+        Assert.False(Plan(Shop(), On(_one, new UnsavedFiles([Written.Paths[1]])))[0].DropsDatabase);
+        Assert.False(UnsavedFileRules.Plan(_state, Shop(), [On(_one, Written)], _ => false).Single().DropsDatabase);
+    }
+
+    [Fact]
     public void A_further_folder_is_added_to_the_line()
     {
         var notices = Plan(Shop("/app/wwwroot/uploads"), On(_one, Written));

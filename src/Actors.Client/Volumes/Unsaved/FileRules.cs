@@ -62,9 +62,14 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
     {
         var names = files.Select(file => DatabaseOf(file) ?? file).Distinct().Order(StringComparer.Ordinal).ToList();
         if (IsGeneral(folder) && names.Count <= MaxNamedFiles && names.TrueForAll(IsPrintable)) return names.Select(name => new UnsavedPath(name, folder));
+
+        // A deployment does not drop a database, so the plan must know them by name.
+        var databases = names.Where(name => DatabaseFile().IsMatch(name) && IsPrintable(name)).Take(MaxNamedFiles).ToList();
+        var named = databases.Select(name => new UnsavedPath(name, folder));
+        if (databases.Count == names.Count) return named;
         var common = ParentOf(names[0]);
         while (!IsPrintable(common) || !names.TrueForAll(name => UnsavedFiles.IsWithin(name, common))) common = ParentOf(common);
-        return [new UnsavedPath(common, folder)];
+        return [new UnsavedPath(common, folder), .. named];
     }
 
     /// <summary>The folder that needs a volume if a line of the log says that the program may not write there, or null.</summary>
@@ -92,8 +97,9 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
         + "|var/(tmp|run|lock|log|cache|spool|lib/(apt|dpkg|apk|rpm|nginx|php|systemd)))(/|$)", Options)]
     private static partial Regex SystemPath();
 
-    // The keys of ASP.NET Core in .aspnet are kept in a variable.
-    [GeneratedRegex(@"/(\.?(logs?|caches?|te?mp)|__pycache__|node_modules|\.(aspnet|dotnet|net|nuget|npm|pki|pm2))/", Options)]
+    // The keys of ASP.NET Core in .aspnet are kept in a variable. A kept folder of build output, such as .next, would serve the old release.
+    [GeneratedRegex(@"/(\.?(logs?|caches?|te?mp)|__pycache__|node_modules|\.(aspnet|dotnet|net|nuget|npm|pki|pm2)"
+        + @"|\.(next|nuxt|output|svelte-kit|astro|angular|vite|turbo|parcel-cache))/", Options)]
     private static partial Regex ScratchFolder();
 
     [GeneratedRegex(@"\.(log(\.\d+)?(\.gz)?|pid|lock|te?mp|sock|swp|cache|dmp)$|/(log[-_\d]*\.(txt|json)|core(\.\d+)?|nohup\.out|\.\w+_history)$", Options)]
@@ -101,6 +107,9 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
 
     [GeneratedRegex(@"\.(dll|pdb|so|pyc|jar|deps\.json|runtimeconfig\.json)$", Options)]
     private static partial Regex ProgramFile();
+
+    [GeneratedRegex(@"[^/]\.(db3?|sqlite3?)$", Options)]
+    private static partial Regex DatabaseFile();
 
     [GeneratedRegex("-(wal|shm|journal)$", Options)]
     private static partial Regex SqliteSuffix();
