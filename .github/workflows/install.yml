@@ -27,9 +27,9 @@ jobs:
       - uses: actions/setup-dotnet@v5
         with:
           dotnet-version: 10.0.x
-      - run: dotnet run install.cs
+      - run: dotnet run src/install.cs
       - name: Install over the first installation
-        run: dotnet run install.cs
+        run: dotnet run src/install.cs
       - run: Join-Path $HOME .dotnet tools >> $env:GITHUB_PATH
       - run: pbm version
       - name: Complete a command

@@ -23,7 +23,7 @@ internal sealed class CheckoutBuild(SetupSession session, string checkout, strin
             return FindAbove(programFolder);
         var origin = File.ReadAllText(originFile).Trim();
         return FindAbove(origin) ?? throw new SetupException(
-            $"Cannot build the Debian package, because {origin} no longer exists. Run \"dotnet run install.cs\" in a clone again, or add -package.");
+            $"Cannot build the Debian package, because {origin} no longer exists. Run \"dotnet run src/install.cs\" in a clone again, or add -package.");
     }
 
     /// <returns>Its path.</returns>

@@ -1,6 +1,6 @@
 // Builds pbm from this clone, and installs it as a .NET tool of the current user:
 //
-//   dotnet run install.cs [folder]
+//   dotnet run src/install.cs [folder]
 #:property PublishAot=false
 #:property RunAnalyzers=false
 #:property UseSharedCompilation=false
@@ -11,11 +11,12 @@ const string Package = "Actors.Cli";
 
 if (args.Length > 1 || args.Any(argument => argument.StartsWith('-')))
 {
-    Console.Error.WriteLine("Usage: dotnet run install.cs [folder]");
+    Console.Error.WriteLine("Usage: dotnet run src/install.cs [folder]");
     return 2;
 }
 
-var clone = (string)AppContext.GetData("EntryPointFileDirectoryPath")!;
+var sources = (string)AppContext.GetData("EntryPointFileDirectoryPath")!;
+var clone = Path.GetFullPath("..", sources);
 var packages = Path.Combine(clone, "artifacts", "install");
 var home = Environment.GetEnvironmentVariable("DOTNET_CLI_HOME") ?? Environment.GetFolderPath(Environment.SpecialFolder.UserProfile);
 var folder = Path.GetFullPath(args.FirstOrDefault() ?? Path.Combine(home, ".dotnet", "tools"));
@@ -25,7 +26,7 @@ var isInstalled = Directory.Exists(Path.Combine(folder, ".store", Package.ToLowe
 
 if (File.Exists(program) && !isInstalled)
 {
-    Console.Error.WriteLine($"{program} is another program, such as Petabridge.Cmd. Choose another folder: dotnet run install.cs <folder>");
+    Console.Error.WriteLine($"{program} is another program, such as Petabridge.Cmd. Choose another folder: dotnet run src/install.cs <folder>");
     return 1;
 }
 
