@@ -60,7 +60,7 @@ internal static class VarSetCommand
         var file = invocation.Arguments[^1];
         try
         {
-            var items = EnvFile.Parse(await AclFiles.ReadAsync(invocation, file).ConfigureAwait(false), invocation.Cli.Variable);
+            var items = await ReadItemsAsync(invocation, file);
             if (items.Count == 0)
                 throw new CommandFailedException($"{file} has no variables");
             var path = invocation.Arguments.Count == 2 ? invocation.Arguments[0] : PathOfFolder(invocation, "file");
@@ -70,6 +70,14 @@ internal static class VarSetCommand
         {
             throw new CommandFailedException($"{file}: {e.Message}", 1, e);
         }
+    }
+
+    // Only Compose gives "$" a meaning. For other applications, it may be a part of a password.
+    private static async Task<IReadOnlyDictionary<string, string>> ReadItemsAsync(Invocation invocation, string file)
+    {
+        var text = await AclFiles.ReadAsync(invocation, file);
+        string[] folders = [invocation.Cli.FullPath("."), Path.GetDirectoryName(invocation.Cli.FullPath(file))!];
+        return folders.Any(EnvFile.HasComposeFile) ? EnvFile.ParseForCompose(text, invocation.Cli.Variable) : EnvFile.Parse(text);
     }
 
     private static string PathOfFolder(Invocation invocation, string next) => invocation.Folder?.Job is { } job

@@ -6,16 +6,26 @@ namespace Actors.Deploy.Jobs;
 /// <summary>Reads <c>.env</c> files as Docker Compose does: <c>NAME=value</c> or <c>NAME: value</c>. Quoted values may have several lines.</summary>
 public static partial class EnvFile
 {
+    /// <exception cref="DeployException">A line is no variable: the message names it.</exception>
+    public static IReadOnlyDictionary<string, string> Parse(string text)
+    {
+        ArgumentNullException.ThrowIfNull(text);
+        var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var (name, value, line) in Entries(text, escapesDollars: false))
+            variables[name] = value ?? throw NoVariable(line, name);
+        return variables;
+    }
+
     /// <summary>The values that a compose file would get from this text.</summary>
-    /// <param name="variable">Finds the environment variables that values refer to, or null.</param>
+    /// <param name="variable">Finds the environment variables that values refer to.</param>
     /// <exception cref="DeployException">A line is no variable, or refers to one that is not set: the message names it.</exception>
-    public static IReadOnlyDictionary<string, string> Parse(string text, Func<string, string?>? variable = null)
+    public static IReadOnlyDictionary<string, string> ParseForCompose(string text, Func<string, string?> variable)
     {
         ArgumentNullException.ThrowIfNull(text);
         var reader = new ComposeVariables(FindOuter, new TextBudget(), new EnvironmentSecrets(new Dictionary<string, string>()));
         reader.Read(text);
         var variables = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var (name, _, line) in Entries(text))
+        foreach (var (name, _, line) in Entries(text, escapesDollars: true))
         {
             var value = reader.Own.GetValueOrDefault(name) ?? throw NoVariable(line, name);
 
@@ -27,17 +37,20 @@ public static partial class EnvFile
 
         return variables;
 
-        Expanded? FindOuter(string name) => variable?.Invoke(name) is { } found ? new Expanded(found) : null;
+        Expanded? FindOuter(string name) => variable(name) is { } found ? new Expanded(found) : null;
     }
 
+    public static bool HasComposeFile(string folder) => ComposeFile.DefaultNames.Any(name => File.Exists(Path.Combine(folder, name)));
+
     /// <summary>The variables in the order of the file. A name that stands alone has no value.</summary>
-    /// <remarks>A literal dollar sign becomes <c>$$</c>, because the caller replaces references.</remarks>
+    /// <param name="escapesDollars">A literal dollar sign becomes <c>$$</c>, for a caller that replaces references.</param>
     /// <param name="isRaw">Quotes, comments and dollar signs in values have no meaning.</param>
-    internal static IEnumerable<(string Name, string? Value, int Line)> Entries(string text, bool isRaw = false)
+    internal static IEnumerable<(string Name, string? Value, int Line)> Entries(string text, bool escapesDollars, bool isRaw = false)
     {
         text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
         if (!text.TrimEnd().Contains('\n', StringComparison.Ordinal))
             text = text.Replace('\r', '\n');
+        var dollar = escapesDollars ? "$$" : "$";
         for (int position = 0, line = 1, end; position < text.Length; line += text.AsSpan(position, end - position).Count('\n') + 1, position = end + 1)
         {
             end = EndOfLine(text, position);
@@ -54,13 +67,13 @@ public static partial class EnvFile
             }
             else if (isRaw)
             {
-                yield return (name, rest.Replace("$", "$$", StringComparison.Ordinal), line);
+                yield return (name, rest.Replace("$", dollar, StringComparison.Ordinal), line);
             }
             else if (rest.TrimStart() is [var quote and ('"' or '\''), ..] quoted)
             {
                 var start = end - quoted.Length;
                 var closing = ClosingQuote(text, start) ?? throw new DeployException($"Line {line}: a quote is opened and never closed.");
-                yield return (name, Unescape(text[(start + 1)..closing], quote), line);
+                yield return (name, Unescape(text[(start + 1)..closing], quote, dollar), line);
                 end = EndOfLine(text, closing);
             }
             else
@@ -83,11 +96,11 @@ public static partial class EnvFile
         return null;
     }
 
-    private static string Unescape(string value, char quote) => quote == '\''
-        ? value.Replace("\\'", "'", StringComparison.Ordinal).Replace("$", "$$", StringComparison.Ordinal)
+    private static string Unescape(string value, char quote, string dollar) => quote == '\''
+        ? value.Replace("\\'", "'", StringComparison.Ordinal).Replace("$", dollar, StringComparison.Ordinal)
         : Escape().Replace(value, found => found.Value[1] switch
         {
-            '$' => "$$",
+            '$' => dollar,
             '0' => $"{(char)Convert.ToInt32(found.Value[1..], 8)}",
             var letter => $"{"\a\b\f\n\r\t\v\"\\"["abfnrtv\"\\".IndexOf(letter, StringComparison.Ordinal)]}",
         });

@@ -21,7 +21,15 @@ public sealed class EnvFileSpecs
 
     [Fact]
     public void Dollar_signs_mean_what_they_mean_for_a_compose_file() =>
-        Assert.Equal(["pa$word", "app:pa$word@db"], EnvFile.Parse("A=pa$$word\nB=app:$A@${HOST}", name => name == "HOST" ? "db" : null).Values);
+        Assert.Equal(["pa$word", "app:pa$word@db"], EnvFile.ParseForCompose("A=pa$$word\nB=app:$A@${HOST}", name => name == "HOST" ? "db" : null).Values);
+
+    [Fact]
+    public void Only_compose_takes_a_dollar_sign_for_a_reference()
+    {
+        Assert.Equal(["pa$word", "pa$$word"], EnvFile.Parse("A=pa$word\nB=pa$$word").Values);
+        var refusal = Assert.Throws<DeployException>(() => EnvFile.ParseForCompose("A=pa$word", _ => null));
+        Assert.StartsWith("Line 1: A refers to a variable that is not set.", refusal.Message, StringComparison.Ordinal);
+    }
 
     [Fact]
     public void Lines_may_end_with_a_carriage_return_alone() => Assert.Equal(["1", "2"], EnvFile.Parse("A=1\rB=2\r").Select(variable => variable.Value));
@@ -33,7 +41,6 @@ public sealed class EnvFileSpecs
     [Theory]
     [InlineData("A=1\nnonsense", "Line 2: expected NAME=value, found \"nonsense\".")]
     [InlineData("A=1\n\nB=\"x", "Line 3: a quote is opened and never closed.")]
-    [InlineData("A=pa$word", "Line 1: A refers to a variable that is not set. To keep its $, put the value in single quotes.")]
     [InlineData("=x", "Line 1: expected NAME=value, found \"=x\".")]
     public void A_wrong_line_is_named(string text, string problem) => Assert.Equal(problem, Assert.Throws<DeployException>(() => EnvFile.Parse(text)).Message);
 }

@@ -59,7 +59,7 @@ internal sealed class ComposeVariables(Func<string, Expanded?> outer, TextBudget
     /// <exception cref="DeployException">A line is invalid: the message names it.</exception>
     public void Read(string text, bool isRaw = false)
     {
-        foreach (var (name, value, line) in EnvFile.Entries(text, isRaw))
+        foreach (var (name, value, line) in EnvFile.Entries(text, escapesDollars: true, isRaw))
         {
             try
             {
