@@ -80,7 +80,8 @@ internal static class NomadConfig
                     continue;
                 if (key.IsLenient && key.Convert(member.Value) is null)
                 {
-                    warn($"{member.KeyPlace}: \"{shown}\" has no effect: expected {key.Expected}");
+                    warn($"{member.KeyPlace}: \"{shown}\" must be {key.Expected}");
+                    Set(target, key.Target, here, member);
                     continue;
                 }
 

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Actors.Client.Consul;
 using Actors.Hocon;
 
 namespace Actors.Agent.Configuration;
@@ -40,10 +39,6 @@ internal static class NomadKeys
         Same("vault.address", "client.vault.address"), Same("vault.namespace", "client.vault.namespace"), Same("vault.jwt_auth_backend_path", "client.vault.auth-path"),
         Same("vault.create_from_role", "client.vault.role"), Same("vault.ca_file", "client.vault.ca-file"),
 
-        new("consul.address", "client.consul.address", ConsulAddress, "host:port (sockets and templates are not supported)") { IsLenient = true },
-        Same("consul.token", "client.consul.token"), Same("consul.ssl", "client.consul.ssl"), Same("consul.ca_file", "client.consul.ca-file"),
-        Same("consul.cert_file", "client.consul.cert-file"), Same("consul.key_file", "client.consul.key-file"),
-
         Same("server.enabled"), Same("server.bootstrap_expect"), Same("server.heartbeat_grace"), Same("server.min_heartbeat_ttl"),
         Same("server.authoritative_region", "server.regions.authoritative"), Same("server.max_heartbeats_per_second"), Same("server.failover_heartbeat_ttl"),
         Same("server.job_gc_interval", "server.gc.interval"), Same("server.job_gc_threshold", "server.gc.jobs"), Same("server.node_gc_threshold", "server.gc.nodes"),
@@ -52,7 +47,7 @@ internal static class NomadKeys
         Addresses("server.server_join.start_join", "server.join", ClusterPort), Addresses("server.server_join.retry_join", "server.join", ClusterPort),
 
         Same("client.enabled"), Same("client.node_class"), Same("client.node_pool"), Same("client.meta"),
-        new("client.network_interface", "client.network-interface", WithoutTemplate, "the name of an interface (templates are not evaluated)"),
+        new("client.network_interface", "client.network-interface", WithoutTemplate, "an interface name, not a template") { IsLenient = true },
         Addresses("client.servers", "client.servers", RpcPort),
         Addresses("client.server_join.start_join", "client.servers", RpcPort), Addresses("client.server_join.retry_join", "client.servers", RpcPort),
         Same("client.min_dynamic_port"), Same("client.max_dynamic_port"), Same("client.max_kill_timeout"),
@@ -86,7 +81,7 @@ internal static class NomadKeys
         ("leave_on_interrupt leave_on_terminate server.rejoin_after_leave autopilot", "a server stays a member until \"pbm <server>:4646 cluster leave\" or \"pbm server force-leave\" removes it"),
         ("client.drain_on_shutdown", "run \"pbm node drain -enable -self\" before stopping the agent"),
         ("client.default_ineligible", "run \"pbm node eligibility -disable -self\" after the start"),
-        ("consul client.consul", "see client.consul in hocon/client.hocon for what can be set"),
+        ("consul client.consul", "to use Consul, set client.consul in a HOCON file"),
         ("vault", "see client.vault in hocon/client.hocon for what can be set"),
         ("ui http_api_response_headers limits rpc", "put a reverse proxy in front of the HTTP API"),
         ("audit", "use audit.file in a HOCON file"),
@@ -116,8 +111,6 @@ internal static class NomadKeys
     private static double ToLimit(double bytes) => bytes == 0 ? int.MaxValue : Math.Max(1, Math.Floor(bytes / Megabyte));
 
     private static HoconNode? WithoutTemplate(HoconNode node) => node is HoconScalar text && text.Text.Contains("{{", StringComparison.Ordinal) ? null : node;
-
-    private static HoconNode? ConsulAddress(HoconNode node) => node is HoconScalar text && ConsulClientOptions.ParseAddress(text.Text) is not null ? node : null;
 
     private static NomadKey Address(string path, string target) => new(
         path, target, node => node is HoconScalar text && !text.Text.Contains("{{", StringComparison.Ordinal) ? text with { Text = WithoutPort(text.Text) } : null, "an IP address (templates such as {{ GetInterfaceIP }} are not evaluated)");

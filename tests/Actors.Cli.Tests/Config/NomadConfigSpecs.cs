@@ -112,15 +112,21 @@ public sealed class NomadConfigSpecs : IDisposable
         Assert.False(ReadFile("agent", "# nothing yet\n").IsAccessControlChosen);
     }
 
-    [Theory]
-    [InlineData("127.0.0.1:8501", "127.0.0.1:8501", 1)]
-    [InlineData("unix:///run/consul.sock", "", 2)]
-    public void The_consul_block_is_used_and_never_keeps_the_agent_from_starting(string address, string expected, int warnings)
+    [Fact]
+    public void A_leftover_consul_block_does_not_turn_on_Consul()
     {
-        var consul = Read(("agent.hcl", $"consul {{\n address = \"{address}\"\n ssl = true\n token = \"t\"\n auto_advertise = true\n}}")).Client.Consul;
+        var settings = Read(("agent.hcl", "consul { address = \"127.0.0.1:8500\" }"));
 
-        Assert.Equal((expected, true, "t"), (consul.Address, consul.UsesTls, consul.Token));
-        Assert.Equal(warnings, _warnings.Count);
+        Assert.Empty(settings.Client.Consul.Address);
+        Assert.Contains("set client.consul", Assert.Single(_warnings), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_template_as_network_interface_gets_a_warning()
+    {
+        Read(("agent.hcl", "client { network_interface = \"{{ x }}\" }"));
+
+        Assert.Contains(_warnings, warning => warning.Contains("not a template", StringComparison.Ordinal));
     }
 
     [Fact]
@@ -163,7 +169,6 @@ public sealed class NomadConfigSpecs : IDisposable
     [InlineData("ports {\n  http = \"many\"\n}", ":2: found \"many\" for \"actors.ports.http\", expected a whole number from 0 to 65535")]
     [InlineData("bind_addr = \"{{ GetPrivateIP }}\"", ":1: found \"{{ GetPrivateIP }}\" for \"bind_addr\", expected an IP address")]
     [InlineData("client {\n  servers = [\"provider=aws\"]\n}", ":2: found a list for \"client.servers\", expected a list of addresses")]
-    [InlineData("client { network_interface = \"{{ x }}\" }", ":1: found \"{{ x }}\" for \"client.network_interface\", expected the name")]
     [InlineData("region = eu", ":1: found eu, expected a value; a string needs quotes: \"eu\"")]
     [InlineData("server {\n  enabled = true\n", ":3: found the end of the file, expected \"}\"")]
     public void What_is_wrong_is_reported_with_its_file_and_line(string text, string message)

@@ -55,8 +55,7 @@ public sealed class ReferenceSpecs
         {
             var files = samples.Where(sample => Mentions(sample.Value, key.Path)).Select(sample => Path.GetFileName(sample.Key)).ToList();
             if (files.Count == 0) unexplained.Add(key.Path);
-            var value = key.Expected.Replace("text", "string", StringComparison.Ordinal);
-            page.Append($"| `{key.Path}` | {Escape(value)} | {string.Join(", ", files.Select(file => $"[{file}](../../hocon/{file})"))} |\n");
+            page.Append($"| `{key.Path}` | {Escape(key.Expected)} | {string.Join(", ", files.Select(file => $"[{file}](../../hocon/{file})"))} |\n");
         }
 
         AssertCurrent("configuration.md", page.ToString());
