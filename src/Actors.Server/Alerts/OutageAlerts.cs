@@ -1,6 +1,7 @@
 using Actors.Contracts;
 using Actors.Operations.Health;
 using Actors.Server.Problems;
+using Actors.State.Jobs;
 using Actors.State.Volumes;
 
 namespace Actors.Server.Alerts;
@@ -23,7 +24,7 @@ public static class OutageAlerts
     {
         var findings = ProblemRules.Find(facts).Where(problem => problem.Alert is not null).Select(problem => new Finding(problem)).ToList();
         var jobs = findings.Where(finding => finding.Problem.Service is not null)
-            .GroupBy(finding => finding.Problem.Jobs[0], (id, services) => new UnhealthyJob(id, [.. services]));
+            .GroupBy(finding => finding.Problem.Jobs[0], (id, services) => new UnhealthyJob(id, [.. services], services.Any(service => IsOutage(facts, service))));
         var byMachine = findings.Where(finding => finding.Problem.Machine is not null).ToLookup(finding => finding.Problem.Machine);
         var origins = jobs.Where(job => job.Root.Origin is not null).GroupBy(job => job.Root.Origin!.Node ?? $"job {job.Id}").ToList();
         var outages = origins.Count > MaxOutages
@@ -35,6 +36,14 @@ public static class OutageAlerts
 
         var combined = outages.SelectMany(outage => outage.Parts.Prepend(outage)).Select(finding => finding.Policy.Key).ToHashSet();
         return [.. outages, .. findings.Where(finding => !combined.Contains(finding.Policy.Key))];
+    }
+
+    // Nobody misses a finished migration. A service that waits for one is down itself.
+    private static bool IsOutage(ProblemFacts facts, Finding finding)
+    {
+        var problem = finding.Problem;
+        var group = facts.State.FindJob(problem.Jobs[0])?.Job.GroupNamed(problem.Service!.Group);
+        return problem.Kind == ProblemKind.ServiceDown && group?.IsReleaseStep() != true;
     }
 
     private static bool IsLostNode(Finding finding) => finding.Problem.Kind == ProblemKind.NodeLost;
@@ -70,10 +79,8 @@ public static class OutageAlerts
     }
 
     /// <param name="Services">The groups that are not healthy, the first cause first.</param>
-    private sealed record UnhealthyJob(JobId Id, IReadOnlyList<Finding> Services)
+    private sealed record UnhealthyJob(JobId Id, IReadOnlyList<Finding> Services, bool IsDown)
     {
         public GroupHealth Root => Services[0].Problem.Service!;
-
-        public bool IsDown => Services.Any(service => service.Problem.Kind == ProblemKind.ServiceDown);
     }
 }

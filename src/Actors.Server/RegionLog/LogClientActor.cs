@@ -195,7 +195,7 @@ internal sealed class LogClientActor : UntypedActor, IWithTimers
             var silence = _log is null ? "the region has no leader" : "the region's log does not answer";
             var message = $"{silence}: after {pending.Age.TotalSeconds:0.0} s it is not known whether it was written";
             Complete(pending.Sent == 0
-                ? LogAnswer.Reject(pending.Request.Id, RefusalKind.Unavailable, $"the region has no leader since {pending.Age.TotalSeconds:0.0} s")
+                ? LogAnswer.Reject(pending.Request.Id, RefusalKind.Unavailable, $"the region has no leader after {pending.Age.TotalSeconds:0.0} s")
                 : LogAnswer.Fail(pending.Request.Id, RefusalKind.Timeout, message));
         }
 

@@ -55,6 +55,23 @@ public sealed class IncidentTests
     }
 
     [Fact]
+    public void A_machine_that_ran_only_a_migration_does_not_take_its_job_down()
+    {
+        var shop = new RunningShop(_region);
+        var job = _region.State.FindJob(RunningShop.Id)!.Job;
+        var group = job.TaskGroups[0];
+        var migration = group.Tasks[0] with { Lifecycle = new TaskLifecycle { Hook = "prestart" } };
+        var placeholder = group.Tasks[0] with { Name = $"{migration.Name}-done" };
+        job = job with { Version = 1, TaskGroups = [group with { Tasks = [migration, placeholder] }] };
+        _region.Append(Samples.Registered(job, new EvaluationId(_region.NewId())));
+
+        shop.Break("node");
+        Run(100);
+
+        Assert.Equal(["Node node-1 is lost"], Messages);
+    }
+
+    [Fact]
     public void A_degraded_service_is_reported_again_when_it_is_down()
     {
         var shop = new RunningShop(_region);

@@ -1,9 +1,9 @@
 using Actors.Contracts.Jobs;
 
-namespace Actors.Web.Jobs;
+namespace Actors.State.Jobs;
 
 /// <summary>Distinguishes services from groups that run once per release, such as migrations.</summary>
-internal static class ReleaseSteps
+public static class ReleaseSteps
 {
     public static bool IsReleaseStep(this TaskGroup group) => group.Tasks.All(MustComplete) || group.Tasks.Any(task => HasPlaceholder(group, task));
 
