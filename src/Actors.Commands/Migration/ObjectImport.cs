@@ -65,7 +65,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, bool
         var path = string.Concat(folder.Split('/', StringSplitOptions.RemoveEmptyEntries).Select(name => $"{Uri.EscapeDataString(name)}/"));
         try
         {
-            var response = await consul.GetAsync($"/v1/kv/{path}", cancellation, ("recurse", "true"));
+            var response = await consul.ListConsulKeysAsync(path, cancellation);
             var pairs = response.Body.Entries().Where(pair => !pair.Text("Key").EndsWith('/'));
             return pairs.Select(pair => (pair.Text("Key"), Convert.FromBase64String(pair.Text("Value"))));
         }

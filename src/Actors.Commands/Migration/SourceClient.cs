@@ -27,6 +27,9 @@ internal sealed class SourceClient : RegionClient
         return client;
     }
 
+    public Task<Answer> ListConsulKeysAsync(string escapedFolder, CancellationToken cancellation) =>
+        GetAsync($"/v1/kv/{escapedFolder}", cancellation, ("recurse", "true"));
+
     protected override Task OnChangingAsync(string? jobNamespace, CancellationToken cancellation) =>
         throw new InvalidOperationException("The source of an import is read-only.");
 

@@ -9,6 +9,9 @@ public sealed class RouteSpecs
         // It passes on the path that the user typed.
         "Actors.Commands/Operators/OperatorApiCommand.cs",
 
+        // It is the client of Consul's API.
+        "Actors.Commands/Migration/SourceClient.cs",
+
         // Their texts show a route to the user.
         "Actors.Commands/Access/AclExplainCommand.cs",
         "Actors.Commands/Upgrades/UpgradeRules.cs",
