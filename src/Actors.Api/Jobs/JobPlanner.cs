@@ -96,8 +96,14 @@ internal static class JobPlanner
             DropsDatabase = notice.DropsDatabase,
         };
 
-        bool IsReplaced(string group) =>
-            annotations.DesiredUpdates.GetValueOrDefault(group) is { } updates && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0;
+        bool IsReplaced(string group)
+        {
+            var updates = annotations.DesiredUpdates.GetValueOrDefault(group);
+            if (updates is not null && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0) return true;
+
+            // The plan counts no updates for a group that waits for another one.
+            return job.GroupNamed(group) is not null && TasksUpdated.Reason(state.FindJob(id)?.Job, job, group) is not null;
+        }
     }
 
     private static RegionState Apply(RegionState state, JobId id, Decision decision)

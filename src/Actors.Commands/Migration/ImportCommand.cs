@@ -31,6 +31,8 @@ internal static class ImportCommand
         var cancellation = invocation.Cancellation;
         if (flags.Text("from") is not { Length: > 0 } address) throw new UsageException("-from is required, such as -from http://127.0.0.1:4646");
         if (flags.Has("consul-prefix") && !flags.Has("consul")) throw new UsageException("-consul-prefix needs -consul");
+        if (flags.Has("consul") && !flags.Has("consul-prefix"))
+            throw new UsageException("-consul needs -consul-prefix, because every task of a namespace can read the copies. For all keys: -consul-prefix /");
         if (flags.Has("namespace")) throw new UsageException("-namespace does not apply, because all namespaces are copied");
         using var nomad = SourceClient.OfNomad(address, invocation.Cli);
         using var target = new ApiClient(invocation);

@@ -37,7 +37,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, bool
     public async Task ReadKeysAsync(SourceClient consul, IReadOnlyList<string> folders, IReadOnlyList<string> namespaces)
     {
         var variables = new Dictionary<string, Dictionary<string, string>>();
-        foreach (var folder in folders.DefaultIfEmpty(""))
+        foreach (var folder in folders)
         {
             foreach (var (key, value) in await ListKeysAsync(consul, folder))
             {

@@ -76,8 +76,8 @@ internal static class VarSetCommand
     private static async Task<IReadOnlyDictionary<string, string>> ReadItemsAsync(Invocation invocation, string file)
     {
         var text = await AclFiles.ReadAsync(invocation, file);
-        string[] folders = [invocation.Cli.FullPath("."), Path.GetDirectoryName(invocation.Cli.FullPath(file))!];
-        return folders.Any(EnvFile.HasComposeFile) ? EnvFile.ParseForCompose(text, invocation.Cli.Variable) : EnvFile.Parse(text);
+        var isForCompose = invocation.Arguments.Count == 1 && invocation.Folder?.Kind == AppKind.Compose;
+        return isForCompose ? EnvFile.ParseForCompose(text, invocation.Cli.Variable) : EnvFile.Parse(text);
     }
 
     private static string PathOfFolder(Invocation invocation, string next) => invocation.Folder?.Job is { } job

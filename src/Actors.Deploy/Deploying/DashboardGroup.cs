@@ -72,7 +72,11 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
         var hasAddress = dashboard?.Services.Any(service => IngressMeta.Address.Read(service.Meta) == address) == true;
         if (!hasAddress || dashboard!.Tasks.Any(task => task.Env.ContainsKey(ForwardedHeaders)))
             return true;
-        return BuildsOf(job).Except(BuildsOf(running!)).Any();
+
+        // The region may have pinned tags to digests.
+        var deployed = BuildsOf(running!).ToList();
+        var unpinned = deployed.Select(image => image.Split('@')[0]);
+        return BuildsOf(job).Except(deployed).Except(unpinned).Any();
 
         static IEnumerable<string> BuildsOf(Job version) => version.TaskGroups.SelectMany(group => group.Tasks)
             .SelectMany(task => task.Artifacts.Select(artifact => artifact.Source).Append(task.Config.GetValueOrDefault("image")?.AsString() ?? ""));

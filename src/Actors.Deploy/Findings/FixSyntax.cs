@@ -52,7 +52,9 @@ internal static class FixSyntax
             ("env", Map(settings.Env)),
             ("build_env", Map(settings.BuildEnv)),
         ];
-        return all.FindAll(attribute => attribute.Value.Length > 0);
+        return all.FindAll(attribute => attribute.Value.Length > 0).ConvertAll(attribute => (attribute.Key, EscapeTemplates(attribute.Value)));
+
+        static string EscapeTemplates(string hcl) => hcl.Replace("${", "$${").Replace("%{", "%%{");
     }
 
     public static string Indent(IEnumerable<string> lines) => string.Concat(lines.Select(line => $"\n  {line}"));

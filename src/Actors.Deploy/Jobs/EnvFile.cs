@@ -40,8 +40,6 @@ public static partial class EnvFile
         Expanded? FindOuter(string name) => variable(name) is { } found ? new Expanded(found) : null;
     }
 
-    public static bool HasComposeFile(string folder) => ComposeFile.DefaultNames.Any(name => File.Exists(Path.Combine(folder, name)));
-
     /// <summary>The variables in the order of the file. A name that stands alone has no value.</summary>
     /// <param name="escapesDollars">A literal dollar sign becomes <c>$$</c>, for a caller that replaces references.</param>
     /// <param name="isRaw">Quotes, comments and dollar signs in values have no meaning.</param>

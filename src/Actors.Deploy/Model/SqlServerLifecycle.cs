@@ -50,7 +50,11 @@ internal static class SqlServerLifecycle
     {
         var task = service.Main.Task;
         var before = running?.Tasks.FirstOrDefault(candidate => candidate.Name == task.Name);
-        var isNew = before?.Config.GetValueOrDefault("image")?.AsString() != task.Config["image"].AsString();
+        var deployedImage = before?.Config.GetValueOrDefault("image")?.AsString();
+        var image = task.Config["image"].AsString();
+
+        // The region may have pinned the tag to a digest.
+        var isNew = deployedImage != image && deployedImage?.Split('@')[0] != image;
         if (!CommandKeys.Any(task.Config.ContainsKey) && (isNew || before!.Config.ContainsKey("entrypoint")))
         {
             service = service.WithMain(main => main

@@ -56,6 +56,18 @@ public sealed class SqlServerSpecs : TestCompose
     }
 
     [Fact]
+    public void A_pinned_digest_is_no_reason_to_add_the_start_script()
+    {
+        var earlier = Valid(Server(Accepted).Replace(Image, "azure-sql-edge", StringComparison.Ordinal)).Job;
+        var pinned = $"{Image}@sha256:{new string('a', 64)}";
+        var running = Stored(JobHcl.Write(earlier).Replace("azure-sql-edge", pinned, StringComparison.Ordinal));
+
+        var job = Valid(Server(Accepted), Target with { Running = running }).Job;
+
+        Assert.DoesNotContain("entrypoint", job.TaskGroups[0].Tasks[0].Config.Keys);
+    }
+
+    [Fact]
     public void A_limit_below_the_minimum_is_deployed_with_a_note() => Assert.Contains(
         Valid(Server($"{Accepted}, mem_limit: 1g")).Report.Notes, note => note.Contains("is limited to 1024 MB", StringComparison.Ordinal));
 
