@@ -102,10 +102,13 @@ internal static class QuickstartCommand
         return settings with { HttpPort = 0, RpcPort = 0, ClusterPort = 0 };
     }
 
-    // Another agent may have the usual port.
-    private static ServiceOptions Services(ServiceOptions services, IPAddress bind) => AgentAddresses.IsFree(services.Dns.Listen[0].Port, bind)
-        ? services
-        : services with { Dns = services.Dns with { Listen = [new IPEndPoint(bind, AgentAddresses.Port(0, bind))] } };
+    // Another agent may take the usual port before this one listens. So the sample uses the first address, which is this agent's alone.
+    private static ServiceOptions Services(ServiceOptions services, IPAddress bind)
+    {
+        var own = new IPEndPoint(bind, AgentAddresses.Port(0, bind));
+        var usual = services.Dns.Listen.Where(address => AgentAddresses.IsFree(address.Port, bind));
+        return services with { Dns = services.Dns with { Listen = [own, .. usual] } };
+    }
 
     private static async Task<int> RunSampleAsync(Invocation invocation, AgentHost agent, ApiClient api, SampleChoice choice)
     {
