@@ -81,6 +81,8 @@ internal static class ReleaseChanges
             ["Resources", "MemoryMB"] => WithUnit("Memory", row, Format.Memory),
             ["Resources", "MemoryMaxMB"] => WithUnit("Maximum memory", row, Format.Memory),
             ["Service", "Meta[ingress]"] => row with { Place = "Address" },
+            ["Meta[postgres_standby]" or "Meta[volume_standby]"] => row with { Place = "Standby" },
+            [.., var name] when name.StartsWith("Meta[", StringComparison.Ordinal) => row with { Place = name["Meta[".Length..^1] },
             ["Template", "EmbeddedTmpl"] => WithoutValues("Template"),
             [var name] when name.StartsWith("Env[", StringComparison.Ordinal) => row with { Place = name["Env[".Length..^1] },
             [.., var name] when IsDuration(name) => WithUnit(row.Place, row, FormatNanoseconds),

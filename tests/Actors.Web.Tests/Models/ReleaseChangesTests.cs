@@ -13,7 +13,7 @@ public sealed class ReleaseChangesTests
             "Meta": {"task_completion": "required", "migrations": "1_First"}}]},
           {"Name": "web", "Count": 2, "Tasks": [{"Name": "web", "Config": {"image": "localhost:4646/default/web@WEB"}, "Env": {"LEVEL": "info"},
             "KillTimeout": 30000000000, "Resources": {"MemoryMB": 512}, "Templates": [{"DestPath": "app.env", "EmbeddedTmpl": "A=1"}]}]},
-          {"Name": "worker", "Tasks": [{"Name": "worker", "Env": {"LEVEL": "info"},
+          {"Name": "worker", "Tasks": [{"Name": "worker", "Env": {"LEVEL": "info"}, "Meta": {"volume_standby": "1m", "owner": "sales"},
             "Artifacts": [{"GetterSource": "http://localhost:4646/v2/default/worker/blobs/LAYER"}]}]},
           {"Name": "db", "Tasks": [{"Name": "db", "Config": {"image": "postgres:17@POSTGRES"}}]}]}
         """;
@@ -27,6 +27,8 @@ public sealed class ReleaseChangesTests
     [InlineData("30000000000", "90000000000", "web · KillTimeout", "30 s", "1 min 30 s")]
     [InlineData("info", "debug", "web and worker · LEVEL", "info", "debug")]
     [InlineData("A=1", "A=2", "web · Template", "", "changed")]
+    [InlineData("1m", "5m", "worker · Standby", "1m", "5m")]
+    [InlineData("sales", "support", "worker · owner", "sales", "support")]
     [InlineData("1_First", "1_First;2_Drop=drops a column;migrate@5ea9de7f1d46", "Breaking migration", "", "2_Drop")]
     public void A_change_is_one_row_without_digests(string text, string replacement, string place, string before, string after)
     {
