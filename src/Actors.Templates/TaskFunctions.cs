@@ -13,7 +13,7 @@ public static class TaskFunctions
     /// <summary>They read Consul's key-value store, or variables on a node without Consul.</summary>
     public static IReadOnlyList<string> OfKeys { get; } = ["key", "keyExists", "keyOrDefault", "ls", "safeLs", "safeTree", "tree"];
 
-    /// <summary>They work only with Consul.</summary>
+    /// <summary>Functions that query Consul's catalog, and have no fallback without it.</summary>
     public static IReadOnlyList<string> OfCatalog { get; } = ["datacenters", "node", "nodes"];
 
     private static Dictionary<string, string> Refusals { get; } = new (string Names, string Reason)[]

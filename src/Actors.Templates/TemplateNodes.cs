@@ -14,7 +14,7 @@ internal sealed record ConditionNode(int Line, Pipeline Pipeline, IReadOnlyList<
 /// <summary>Prints its body for each item, or the other body when there is none.</summary>
 internal sealed record RangeNode(int Line, Pipeline Pipeline, string? KeyVariable, IReadOnlyList<TemplateNode> Body, IReadOnlyList<TemplateNode> Else) : TemplateNode(Line);
 
-/// <summary>Prints a named template.</summary>
+/// <summary>The action <c>{{ template "name" pipeline }}</c>.</summary>
 /// <param name="Pipeline">The value of its dot, or null for none.</param>
 internal sealed record IncludeNode(int Line, string Name, Pipeline? Pipeline) : TemplateNode(Line);
 

@@ -94,7 +94,8 @@ public sealed partial class TextFunctions(TimeProvider time) : ITemplateFunction
     private readonly Scratchpad _scratchpad = new();
 
     /// <summary>The names of all helpers.</summary>
-    public static IReadOnlyCollection<string> AllNames { get; } = new HashSet<string>([.. Functions.Keys, .. Scratchpad.Names, Timestamp], StringComparer.Ordinal);
+    public static IReadOnlyCollection<string> AllNames { get; } =
+        new HashSet<string>([.. Functions.Keys, .. Scratchpad.Names, Timestamp], StringComparer.Ordinal);
 
     public IReadOnlyCollection<string> Names => AllNames;
 

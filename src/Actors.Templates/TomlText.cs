@@ -35,8 +35,9 @@ internal static class TomlText
 
     private static string FormatEntry(string key, object? value) => $"{FormatKey(key)} = {FormatValue(value)}";
 
-    private static string FormatKey(string key) =>
-        key.Length > 0 && key.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-') ? key : TextFunctions.Json(key);
+    private static string FormatKey(string key) => key.Length > 0 && key.All(IsBareLetter) ? key : TextFunctions.Json(key);
+
+    private static bool IsBareLetter(char letter) => char.IsAsciiLetterOrDigit(letter) || letter is '_' or '-';
 
     private static string FormatValue(object? value) => value switch
     {

@@ -105,7 +105,13 @@ internal static class NomadKeys
 
     private static NomadKey Percent(string path, string target) => new(path, target, node => Number(node) is { } percent ? Scalar(node, percent / 100) : null, "a percentage such as 80");
 
-    private static NomadKey Size(string path, string target) => new(path, target, node => node is HoconScalar text && Bytes(text.Text) is { } bytes ? Scalar(node, ToLimit(bytes)) : null, "a size such as \"100GB\"");
+    private static NomadKey Size(string path, string target) => new(path, target, ConvertSize, "a size such as \"100GB\"");
+
+    private static HoconScalar? ConvertSize(HoconNode node)
+    {
+        var bytes = node is HoconScalar text ? Bytes(text.Text) : null;
+        return bytes is null ? null : Scalar(node, ToLimit(bytes.Value));
+    }
 
     // In Nomad, a size of "0" means no limit.
     private static double ToLimit(double bytes) => bytes == 0 ? int.MaxValue : Math.Max(1, Math.Floor(bytes / Megabyte));

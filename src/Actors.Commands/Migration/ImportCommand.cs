@@ -3,7 +3,6 @@ using Actors.Commands.Http;
 
 namespace Actors.Commands.Migration;
 
-/// <summary><c>pbm operator import</c>.</summary>
 internal static class ImportCommand
 {
     public static Command Make() => new(

@@ -16,7 +16,8 @@ internal static class ConsulRules
             foreach (var template in task.Templates)
             {
                 var calls = TaskFunctions.FindCalls(template.Data, template.LeftDelimiter, template.RightDelimiter);
-                if (calls.Select(call => FindNeed(state, job, call)).FirstOrDefault(need => need is not null) is not { } first) continue;
+                var first = calls.Select(call => FindNeed(state, job, call)).FirstOrDefault(need => need is not null);
+                if (first is null) continue;
                 if (HasConsul(state, job)) yield break;
                 yield return new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, $"task \"{task.Name}\": \"{template.Destination}\", {first}");
             }

@@ -24,7 +24,8 @@ public static class OutageAlerts
     {
         var findings = ProblemRules.Find(facts).Where(problem => problem.Alert is not null).Select(problem => new Finding(problem)).ToList();
         var jobs = findings.Where(finding => finding.Problem.Service is not null)
-            .GroupBy(finding => finding.Problem.Jobs[0], (id, services) => new UnhealthyJob(id, [.. services], services.Any(service => IsOutage(facts, service))));
+            .GroupBy(finding => finding.Problem.Jobs[0])
+            .Select(services => new UnhealthyJob(services.Key, [.. services], services.Any(service => IsOutage(facts, service))));
         var byMachine = findings.Where(finding => finding.Problem.Machine is not null).ToLookup(finding => finding.Problem.Machine);
         var origins = jobs.Where(job => job.Root.Origin is not null).GroupBy(job => job.Root.Origin!.Node ?? $"job {job.Id}").ToList();
         var outages = origins.Count > MaxOutages
@@ -38,7 +39,7 @@ public static class OutageAlerts
         return [.. outages, .. findings.Where(finding => !combined.Contains(finding.Policy.Key))];
     }
 
-    // Nobody misses a finished migration. A service that waits for one is down itself.
+    // A release step serves no requests. A service that waits for one is down itself.
     private static bool IsOutage(ProblemFacts facts, Finding finding)
     {
         var problem = finding.Problem;

@@ -12,13 +12,19 @@ internal static class ConsulProblems
 
     public static IEnumerable<Problem> Find(RegionState state)
     {
-        foreach (var node in state.Nodes)
+        var nodesByJob =
+            from node in state.Nodes
+            where node.Attributes.ContainsKey(ConsulAttributes.Problem)
+            from allocation in state.AllocationsOfNode(node.Id)
+            where !allocation.ClientTerminal && !state.IsConfined(allocation.JobId.Namespace)
+            group node by allocation.JobId;
+        foreach (var nodes in nodesByJob)
         {
-            if (!node.Attributes.TryGetValue(ConsulAttributes.Problem, out var cause)) continue;
-            var jobs = state.AllocationsOfNode(node.Id).Where(allocation => !allocation.ClientTerminal).Select(allocation => allocation.JobId);
-            foreach (var id in jobs.Distinct())
+            var id = nodes.Key;
+            if (state.FindJob(id)?.Job is not { } job || !UsesConsul(job)) continue;
+            foreach (var node in nodes.DistinctBy(node => node.Id))
             {
-                if (state.IsConfined(id.Namespace) || state.FindJob(id)?.Job is not { } job || !UsesConsul(job)) continue;
+                var cause = node.Attributes[ConsulAttributes.Problem];
                 var title = $"Job {id.Name()} depends on Consul, which fails on node {node.Name}";
                 var reason = $"{cause}. Running tasks keep their last rendered files, and the services in Consul can be out of date.";
                 yield return Problem.OfJob(id, ProblemKind.NodeUnhealthy, Severity.Warning, title, reason) with { Machine = node.Name };

@@ -43,8 +43,9 @@ public static partial class VariableDecisions
     {
         if (!Path().IsMatch(path)) return $"invalid path \"{path}\": expected 1 to 128 letters, digits, -, _, ~ and /";
         var parts = path.Split('/');
-        return parts[0] != "nomad" || ReservedVariables.Contains(path) || parts is ["nomad", "jobs", ..] or ["nomad", "job-templates", _] or ["nomad", "ingress" or "consul", ..] ? null
-            : $"below \"nomad\", only \"nomad/jobs\", \"nomad/job-templates/<name>\", \"nomad/consul\" and \"nomad/ingress\" are valid, found \"{path}\"";
+        if (parts[0] != "nomad" || ReservedVariables.Contains(path)) return null;
+        if (parts is [_, "jobs" or "ingress" or "consul", ..] or [_, "job-templates", _]) return null;
+        return $"below \"nomad\", only \"nomad/jobs\", \"nomad/job-templates/<name>\", \"nomad/consul\" and \"nomad/ingress\" are valid, found \"{path}\"";
     }
 
     private static Decision Done(IOperatorEvent happened) => Decision.Of(happened, index => new CommandAccepted(index));

@@ -6,7 +6,6 @@ using Actors.Commands.Terminal;
 
 namespace Actors.Cli.Tests.CommandLine;
 
-/// <summary>What a new user types first.</summary>
 public sealed class FirstScreenSpecs : TwoRegions
 {
     [Fact]
