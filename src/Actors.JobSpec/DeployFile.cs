@@ -51,7 +51,10 @@ public sealed record DeploySettings
     /// <summary>How <see href="build-reference.md#dockerfiles">Dockerfiles</see> are built.</summary>
     public BuildSettings? Build { get; init; }
 
-    /// <summary>Folders with <see href="front-ends.md">front ends</see> to exclude from the application.</summary>
+    /// <summary>Folder of the <see href="dotnet.md#aspire-apphosts">Aspire AppHost</see> to deploy. Default: unchanged; detected for a new job.</summary>
+    public string AppHost { get; init; } = "";
+
+    /// <summary>Folders with <see href="front-ends.md">front ends</see> or an AppHost, and names of AppHost resources, to exclude.</summary>
     public EquatableList<string> LeaveOut { get; init; } = [];
 
     /// <summary>Overrides for <c>pbm up -env</c>. Without a name or namespace, it gets a job such as <c>shop-staging</c>.</summary>
@@ -68,6 +71,7 @@ public sealed record DeploySettings
         Confined = environment.Confined ?? Confined,
         Rollback = environment.Rollback ?? Rollback,
         Build = environment.Build ?? Build,
+        AppHost = environment.AppHost.Length > 0 ? environment.AppHost : AppHost,
         LeaveOut = [.. LeaveOut, .. environment.LeaveOut],
         Login = environment.Login.Count > 0 ? environment.Login : Login,
         Allow = environment.Allow.Count > 0 ? environment.Allow : Allow,

@@ -5,6 +5,7 @@ using Actors.Contracts.Volumes;
 using Actors.Deploy;
 using Actors.Deploy.Databases;
 using Actors.Deploy.Dotnet;
+using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
@@ -29,7 +30,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     public async Task<AppService> ReadAsync(CancellationToken cancellation)
     {
         await ReadValuesAsync(cancellation).ConfigureAwait(false);
-        job.Items.UnionWith(_values.Items);
+        job.Items.UnionWith(_values.Items.Cast<VariableItem>());
         var task = ToTask(await ContainerFiles.ReadAsync(resource, job.Execution.Services, cancellation).ConfigureAwait(false));
         var isOneOff = job.IsAwaitedToComplete(resource);
         var after = job.PrerequisitesOf(resource);
@@ -95,7 +96,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
                 continue;
             if (name.StartsWith("ConnectionStrings__", StringComparison.OrdinalIgnoreCase))
                 RecordConnection(value);
-            var parts = await (IsForServers(name) ? job.Values : job.PublicValues).RenderAsync(value).ConfigureAwait(false);
+            var parts = await (TaskValues.IsForServers(name) ? job.Values : job.PublicValues).RenderAsync(value).ConfigureAwait(false);
             _values.Set(renamed, IsProject(resource) && LeadsToStandby(value) ? [.. parts, new(ChooseStandbyOptions())] : parts);
         }
 
@@ -136,12 +137,7 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     private static bool LeadsToStandby(object? value) => value is ConnectionStringReference reference
         && ((reference.Resource as IResourceWithParent)?.Parent ?? reference.Resource).Annotations.Contains(new StandbyAnnotation(MaxLoss: null));
 
-    // The program itself connects to these, and to the addresses of its own endpoints. Others may reach a browser.
-    private static bool IsForServers(string variable) =>
-        ((string[])["services__", "ConnectionStrings__", "Kestrel__", "ASPNETCORE_URLS"])
-            .Any(start => variable.StartsWith(start, StringComparison.OrdinalIgnoreCase));
-
-    private JobTask ToTask(ContainerFiles files)
+    private JobTask ToTask(JobFiles files)
     {
         var image = resource.RequiresImageBuild() ? AppJob.ImageOf(job.Settings, resource)
             : resource.TryGetContainerImageName(out var name) ? name
@@ -168,9 +164,9 @@ internal sealed partial class ResourceGroup(IResource resource, JobMapper job)
     {
         var databases = Databases.Of(resource, job.Model.Resources);
         foreach (var other in databases.Where(database => !Databases.IsPostgres(database.Resource)))
-            job.Notes.Add($"{resource.Name}: the deployment does not create the database \"{other.Name}\". Let the application or a migration create it.");
+            job.Notes.Add(DatabaseCreation.DescribeUnsupported(resource.Name, other.Name));
         return databases.Where(database => Databases.IsPostgres(database.Resource)).ToList() is { Count: > 0 } postgres
-            ? [Databases.ToTask(server, _values, _ports.All[0].Number, postgres, job.Settings.VariablePath)]
+            ? [DatabaseCreation.ToTask(server, _values, _ports.All[0].Number, postgres.Select(Databases.WithScript), job.Settings.VariablePath)]
             : [];
     }
 

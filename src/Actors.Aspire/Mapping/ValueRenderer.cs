@@ -1,13 +1,11 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Actors.Deploy;
+using Actors.Deploy.Jobs;
 using Aspire.Hosting;
 using Aspire.Hosting.ApplicationModel;
 
 namespace Actors.Aspire.Mapping;
-
-/// <summary>A part of a value: text, or an item of the job's variable.</summary>
-internal sealed record ValuePart(string Text, VariableItem? Item = null);
 
 /// <summary>Evaluates the values of environment variables and arguments as far as they are not secret.</summary>
 /// <param name="ports">The resources of the job.</param>
@@ -60,7 +58,7 @@ internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, Resou
     private async Task<bool> IsTrueAsync(ReferenceExpression choice)
     {
         var condition = await RenderAsync(choice.Condition).ConfigureAwait(false);
-        return condition.FirstOrDefault(part => part.Item is not null)?.Item is { } secret
+        return condition.FirstOrDefault(part => part.Item is not null)?.Item is VariableItem secret
             ? throw new DeployException($"A condition depends on the secret \"{secret.Parameter.Name}\". Use a parameter that is not secret.")
             : string.Concat(condition.Select(part => part.Text)).Equals(choice.MatchValue, StringComparison.OrdinalIgnoreCase);
     }
@@ -82,8 +80,9 @@ internal sealed partial class ValueRenderer(IReadOnlyDictionary<IResource, Resou
     private static ValuePart Encode(ValuePart part, string? format) => format?.ToLowerInvariant() switch
     {
         null => part,
-        "uri" when part.Item is { IsEscaped: true } item => throw new DeployException($"The secret \"{item.Parameter.Name}\" is escaped twice. Use the format \"uri\" only once."),
-        "uri" => new(Uri.EscapeDataString(part.Text), part.Item is null ? null : part.Item with { IsEscaped = true }),
+        "uri" when part.Item is VariableItem { IsEscaped: true } item =>
+            throw new DeployException($"The secret \"{item.Parameter.Name}\" is escaped twice. Use the format \"uri\" only once."),
+        "uri" => new(Uri.EscapeDataString(part.Text), part.Item is VariableItem item ? item with { IsEscaped = true } : null),
         _ => throw new DeployException($"Found the format \"{format}\", expected \"uri\" or none."),
     };
 

@@ -1,18 +1,19 @@
 using System.Text.RegularExpressions;
+using Actors.Deploy.AppHosts;
 using Actors.Deploy.Findings;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Building;
 
-/// <summary>Says what a solution lacks without its Aspire AppHost, which <c>pbm up</c> does not run.</summary>
+/// <summary>Says what a solution lacks without its Aspire AppHost, if that is not deployed.</summary>
 internal static partial class AppHostNote
 {
-    public static string Of(DotnetProject host)
+    private static string Of(DotnetProject host, string folder)
     {
         var resources = Resource().Matches(ReadCode(host)).Select(found => $"{found.Groups["name"]} ({found.Groups["kind"]})").Distinct();
         var lacking = string.Join(", ", resources) is { Length: > 0 } names ? $"{names}, and its references" : "its references and settings";
         return $"It is an Aspire AppHost. pbm up leaves out what it adds: {lacking}. "
-            + "To deploy all of it, add the package Actors.Aspire and builder.AddActorsEnvironment(\"prod\") to it, and run: aspire deploy";
+            + $"To deploy them, with new and empty databases, add to {DeployFile.Name}: apphost = \"{folder}\"";
     }
 
     /// <param name="folder">That of the settings.</param>
@@ -23,11 +24,11 @@ internal static partial class AppHostNote
         {
             var code = ReadCode(host);
             var hasLinks = Resource().IsMatch(code) || code.Contains(".WithReference(", StringComparison.Ordinal);
-            var relative = Path.GetRelativePath(folder, Path.GetDirectoryName(host.Path)!).Replace('\\', '/');
+            var relative = AppHostReader.FolderOf(host, folder);
             yield return new Finding("", Evidence.Observed, $"The resources and references of {host.Name} are not deployed.")
             {
                 Level = hasLinks ? FindingLevel.Doubt : FindingLevel.Note,
-                Advice = Of(host),
+                Advice = Of(host, relative),
                 Remark = $"If {DeployFile.Name} has all that the services need, add: leave_out = [\"{relative}\"]",
             };
         }

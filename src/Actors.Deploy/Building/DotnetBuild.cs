@@ -95,6 +95,16 @@ public sealed partial class DotnetBuild(string root, string folder)
         return new DotnetBuildResult(projects, images, null);
     }
 
+    /// <summary>Builds an Aspire AppHost with the hook that describes its resources.</summary>
+    /// <returns>The path of its assembly.</returns>
+    internal async Task<string> BuildAppHostAsync(string path, CancellationToken cancellation)
+    {
+        Extract("AppHostHook.cs");
+        string[] options = ["-restore", "-target:PbmBuildAppHost", Property("CustomAfterMicrosoftCommonTargets", Extract("pbm.apphost.targets"))];
+        var (code, log) = await RunAsync(path, folder, options, cancellation).ConfigureAwait(false);
+        return code == 0 ? File.ReadLines(Path.Combine(folder, "assembly")).First() : throw Failed(path, log);
+    }
+
     // A project that is left out must not be restored: it may need Windows, or a workload that this machine lacks.
     private async Task<Selection> SelectAsync(string path, CancellationToken cancellation)
     {

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Actors.Contracts;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.AppHosts;
 using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Dotnet;
@@ -33,6 +34,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
     private static readonly NodeSummary ThisMachine = new([]) { Architecture = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "arm64" : "amd64" };
 
     private readonly SettingsDraft _draft = new();
+    private AppHostManifest? _manifest;
 
     /// <exception cref="DeployException">The projects do not compile.</exception>
     public async Task<SettingsDraft> DraftSourceAsync() => await DraftSourceAsync(await BuildSourceAsync().ConfigureAwait(false)).ConfigureAwait(false);
@@ -64,15 +66,18 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
 
     internal async Task<SettingsDraft> DraftSourceAsync(IReadOnlyList<LocalService> programs)
     {
-        var services = ChooseServices(programs, TargetOf(new()), new AppReport());
+        var target = TargetOf(new(), programs);
+        var services = ChooseServices(programs, target, new AppReport());
         services.ForEach(service => _draft.AddService(service.Name));
-        AddAddress([.. services.Where(service => service.Port is not null || app.Kind == AppKind.Dockerfile).Select(service => service.Name)]);
+        var servers = services.Where(service => service.Port is not null || app.Kind == AppKind.Dockerfile).Select(service => service.Name).ToList();
+        var external = servers.FindAll(name => target.AppHost?.IsExternal(name) == true);
+        AddAddress(external.Count > 0 ? external : servers);
         var search = new MissingFrontEnds(app, _draft.Settings);
         var frontEnds = app.Kind == AppKind.Site ? [] : await search.FindAsync(cancellation).ConfigureAwait(false);
         frontEnds.AddRange(search.FindUnusable());
         _draft.ApplyAll(settings =>
         {
-            var report = Inspect(programs, TargetOf(settings));
+            var report = Inspect(programs, TargetOf(settings, programs));
             report.Add(frontEnds.Where(finding => !finding.Fixes.Any(fix => fix.AddsService && settings.Services.ContainsKey(fix.Service))));
             return report;
         });
@@ -104,8 +109,11 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         return report;
     }
 
-    private SourceTarget TargetOf(DeploySettings settings) =>
-        new(app.Name, JobId.DefaultNamespace, Driver, settings) { ContainerDriver = Driver, HasBridge = true };
+    private SourceTarget TargetOf(DeploySettings settings, IReadOnlyList<LocalService> programs)
+    {
+        var host = _manifest is null ? null : new AppHostServices(_manifest, app.Folder, programs, settings, running: null);
+        return new SourceTarget(app.Name, JobId.DefaultNamespace, Driver, settings) { ContainerDriver = Driver, HasBridge = true }.With(host);
+    }
 
     private List<LocalService> ChooseServices(IReadOnlyList<LocalService> programs, SourceTarget target, AppReport report)
     {
@@ -138,13 +146,34 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
             return [.. (await TryBuildAsync(builder => builder.BuildAsync(app, app.Folder, cancellation)).ConfigureAwait(false)).DefaultIfEmpty(unbuilt)];
 
         var built = await new AppBuilder(ThisMachine, "exec", folder) { OmitsRuntime = true }.BuildAsync(app, app.Folder, cancellation).ConfigureAwait(false);
-        foreach (var finding in AppHostNote.Find(built.AppHosts, app.Folder, _draft.Settings))
+        foreach (var finding in await ReadAppHostAsync(built).ConfigureAwait(false))
             _draft.AddOpenPoint(new AppReport().Describe(finding));
         return [.. (await DotnetImage.InspectAsync(built.Services, cancellation).ConfigureAwait(false)).Select(InContainer)];
 
         static LocalService InContainer(LocalService service) =>
             service.Dotnet is { } program ? service with { Dotnet = program with { Folder = "/app" } } : service;
     }
+
+    /// <returns>The findings of the AppHosts that were not read.</returns>
+    private async Task<IEnumerable<Finding>> ReadAppHostAsync(BuiltApp built)
+    {
+        var reader = new AppHostReader(app.Folder, _draft.Settings, running: null);
+        if (reader.Choose(built.AppHosts) is not { } project)
+            return AppHostNote.Find(built.AppHosts, app.Folder, _draft.Settings);
+        try
+        {
+            _manifest = await reader.ReadAsync(project, folder, cancellation).ConfigureAwait(false);
+            _draft.AppHost = AppHostReader.FolderOf(project, app.Folder);
+            return [];
+        }
+        catch (DeployException e)
+        {
+            return [reader.DescribeFailure(project, FirstLineOf(e))];
+        }
+    }
+
+    // The log of a build may have secrets, and the draft is committed.
+    private static string FirstLineOf(DeployException failure) => $"{failure.Message.Split('\n')[0].TrimEnd(':', '.')}.";
 
     // The build may need an engine that this machine lacks, or settings of the file that is being written.
     private async Task<IReadOnlyList<LocalService>> TryBuildAsync(Func<AppBuilder, Task<BuiltApp>> build)
@@ -156,8 +185,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         }
         catch (DeployException e)
         {
-            // The log of a build may have secrets, and this file is committed.
-            _draft.AddOpenPoint($"Databases and folders were not detected, so read the notes of \"pbm up\". {e.Message.Split('\n')[0].TrimEnd(':', '.')}.");
+            _draft.AddOpenPoint($"Databases and folders were not detected, so read the notes of \"pbm up\". {FirstLineOf(e)}");
             return [];
         }
     }

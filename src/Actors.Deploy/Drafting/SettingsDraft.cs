@@ -15,18 +15,24 @@ public sealed class SettingsDraft
     private readonly List<string> _order = [];
     private readonly List<(string Service, string Key, string Text)> _reasons = [];
     private readonly List<string> _open = [];
+    private readonly List<string> _parameters = [];
 
     public DeploySettings Settings { get; private set; } = new();
 
     /// <summary>What is left for the user to do or to decide.</summary>
     public IReadOnlyList<string> OpenPoints => _open;
 
-    public IEnumerable<string> Secrets => Settings.Services.Values.SelectMany(service => service.Secrets).Distinct();
+    public IEnumerable<string> Secrets => Settings.Services.Values.SelectMany(service => service.Secrets).Union(_parameters);
+
+    /// <summary>The folder of the AppHost to deploy, or null.</summary>
+    internal string? AppHost { get; set; }
 
     /// <param name="name">The name of the job.</param>
     public string Write(string name, string input)
     {
         var text = new StringBuilder($"# Settings for \"pbm up\", detected in {input}.\n\nname = \"{name}\"\n");
+        if (AppHost is not null)
+            text.Append("\n# Databases, containers and references come from this Aspire AppHost.\napphost = \"").Append(AppHost).Append("\"\n");
         foreach (var service in _order)
         {
             text.Append("\nservice \"").Append(service).Append("\" {\n");
@@ -64,6 +70,8 @@ public sealed class SettingsDraft
         for (var round = 0; round < MaxRounds && TryApply(report.Findings); round++)
             report = inspect(Settings);
         _open.AddRange(report.Notes);
+        var parameters = report.Services.SelectMany(service => service.Parameters);
+        _parameters.AddRange(parameters.Where(parameter => parameter.IsFromUser).Select(parameter => parameter.Key));
         LeaveLicencesOpen();
     }
 

@@ -99,6 +99,9 @@ public sealed record AppService(string Name, IReadOnlyList<AppProgram> Programs,
     /// <summary>The user's own change of the finished group.</summary>
     public Func<TaskGroup, TaskGroup> Customize { get; init; } = group => group;
 
+    /// <summary>The secrets that it gets from the AppHost of its solution.</summary>
+    internal IReadOnlyList<AppHosts.AppHostParameter> Parameters { get; init; } = [];
+
     /// <summary>Null: it is no database that gets a generated account.</summary>
     internal Source.KnownDatabase? Database { get; init; }
 

@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.AppHosts;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
@@ -37,6 +38,11 @@ public sealed record SourceTarget(string JobId, string Namespace, string Driver,
 
     /// <summary>The drivers of the services that <c>build</c> adds. A Dockerfile needs an engine also beside programs that run without one.</summary>
     public IReadOnlyDictionary<string, string> Drivers { get; init; } = new Dictionary<string, string>();
+
+    /// <summary>The resources of the solution's AppHost, or null if none is deployed.</summary>
+    internal AppHostServices? AppHost { get; private init; }
+
+    internal SourceTarget With(AppHostServices? host) => this with { AppHost = host, Settings = host?.Settings ?? Settings };
 
     internal ServiceSettings SettingsOf(string service) => Settings.Services.GetValueOrDefault(service) ?? new ServiceSettings();
 
@@ -84,10 +90,16 @@ public static class SourceApp
             throw new DeployException($"{DeployFile.Name} names an image for \"{twice.Name}\", which is built from source. Give one of them another name.");
         CheckDataNames([.. own, .. added]);
 
+        // Only the programs that reference a container of the AppHost are connected to it.
+        var referenced = added.FindAll(image => target.AppHost?.Resources.ContainsKey(image.Name) == true && image.Settings.Connection.Length == 0);
+        added.RemoveAll(referenced.Contains);
+
         // A static site calls nothing, and only browsers call it.
         var isSite = own.ToLookup(service => target.Sites.Contains(service.Name));
         var linked = new SourceLinks(target, report).Connect(Ordered([.. isSite[false]], added), added);
-        List<AppService> services = [.. linked, .. isSite[true].Select(AsSite)];
+        List<AppService> services = [.. linked, .. referenced, .. isSite[true].Select(AsSite)];
+        if (target.AppHost is { } host)
+            services = new AppHostLinks(host, target, report).Connect(services);
         var app = new AppModel(target.JobId, target.Namespace, services)
         {
             Constraints = target.Architecture is { } architecture ? [ServiceJob.OnArchitecture(architecture)] : [],

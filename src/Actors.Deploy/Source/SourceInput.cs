@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.AppHosts;
 using Actors.Deploy.Building;
 using Actors.Deploy.Building.Sites;
 using Actors.Deploy.Compose;
@@ -20,6 +21,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     private readonly AppReport _report = new();
     private List<AddedBuild> _added = [];
     private SourceTarget? _source;
+    private AppHostServices? _appHost;
 
     public override string Kind => ApplicationKinds.Source;
 
@@ -29,7 +31,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     private string OwnName => Settings.Values.Name.Length > 0 ? App.NameOf(Settings.Values.Name) : App.Name;
 
-    private IEnumerable<KeyValuePair<string, ServiceSettings>> ImageSettings => Settings.Values.Services.Where(service => service.Value.Image.Length > 0);
+    private IEnumerable<KeyValuePair<string, ServiceSettings>> ImageSettings =>
+        (_appHost?.Settings ?? Settings.Values).Services.Where(service => service.Value.Image.Length > 0);
 
     public override Task CheckRightsAsync() => Target.Rights.CheckSourceAsync(Settings.Values);
 
@@ -61,8 +64,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         if (App.Kind == AppKind.Settings)
             added.Add(await BuildAddedAsync(_added[0], summary, Target.Options.Driver ?? "").ConfigureAwait(false));
         var built = added.Count > 0 ? added[0] with { Services = [] } : await BuildAsync(summary).ConfigureAwait(false);
+        _appHost = await ReadAppHostAsync(built, nodes).ConfigureAwait(false);
         CheckNames(built);
-        _report.Add(AppHostNote.Find(built.AppHosts, App.Folder, Settings.Values));
         foreach (var build in _added.Skip(added.Count))
             added.Add(await BuildAddedAsync(build, summary with { Architecture = built.Architecture }, built.Driver).ConfigureAwait(false));
 
@@ -83,12 +86,56 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     public override async Task<Release> CreateReleaseAsync(IReadOnlyList<BuiltService> uploaded)
     {
         var model = SourceApp.Read(uploaded, _source! with { Counts = await Target.ReadCountsAsync().ConfigureAwait(false) }, _report);
+        List<AppSecret> secrets = [.. ImageServices.CreatePasswords(model), .. await PrepareParametersAsync(model).ConfigureAwait(false)];
         model = await AddMigrationHookAsync(model).ConfigureAwait(false);
         var text = JobHcl.Write(AppMapper.ToJob(model, _report));
         User.ShowReport(_report);
         await User.SaveJobAsync(JobFileName, text).ConfigureAwait(false);
         var document = await User.ParseJobAsync(JobFileName, text).ConfigureAwait(false);
-        return new Release(document) { Backups = BackupPlan.Of(model), Secrets = ImageServices.CreatePasswords(model), Report = _report };
+        return new Release(document) { Backups = BackupPlan.Of(model), Secrets = secrets, Report = _report };
+    }
+
+    private async Task<AppHostServices?> ReadAppHostAsync(BuiltApp built, RegionNodes nodes)
+    {
+        var reader = new AppHostReader(App.Folder, Settings.Values, Target.JobBefore);
+        if (reader.Choose(built.AppHosts) is not { } project)
+        {
+            _report.Add(AppHostNote.Find(built.AppHosts, App.Folder, Settings.Values));
+            return null;
+        }
+
+        try
+        {
+            var manifest = await reader.ReadAsync(project, Target.WorkFolder, Target.Cancellation).ConfigureAwait(false);
+            var host = new AppHostServices(manifest, App.Folder, built.Services, Settings.Values, Target.JobBefore);
+            var hasContainers = NodeSummary.IsContainerDriver(built.Driver) || host.Resources.Values.Any(resource => resource.Image is not null);
+            var canConnect = nodes.Summary.ContainerDriver is { } engine && nodes.HaveBridge(engine);
+            if (hasContainers && !canConnect && !reader.IsRequired)
+                throw new DeployException("They need nodes with Docker Engine or Podman, and with the CNI plugins. \"pbm doctor\" says what is missing.");
+            _report.AddFound(project.Name, $"Aspire AppHost ({string.Join(", ", host.Resources.Keys)})");
+            return host;
+        }
+        catch (DeployException e) when (!reader.IsRequired)
+        {
+            _report.Add(reader.DescribeFailure(project, e.Message));
+            return null;
+        }
+    }
+
+    /// <summary>Checks that the region has the AppHost's parameters, and proposes values for those that Aspire would generate.</summary>
+    private async Task<List<AppSecret>> PrepareParametersAsync(AppModel model)
+    {
+        var path = JobSecrets.PathOf(model.Id);
+        var parameters = model.Services.SelectMany(service => service.Parameters).DistinctBy(parameter => parameter.Key).ToList();
+        var required = parameters.Where(parameter => parameter.IsFromUser).Select(parameter => parameter.Key).ToList();
+        if (required.Count > 0)
+            await Target.Secrets.CheckAsync([new RequiredVariable(path, null, required)]).ConfigureAwait(false);
+        var generated = parameters.FindAll(parameter => parameter.Generated is not null);
+        if (generated.Count == 0)
+            return [];
+        var stored = await Target.Secrets.ReadAsync(path).ConfigureAwait(false);
+        generated.RemoveAll(parameter => stored.ContainsKey(parameter.Key));
+        return generated.ConvertAll(parameter => new AppSecret(path, parameter.Key, parameter.Generate(), IsGiven: false));
     }
 
     private async Task<BuiltApp> BuildAsync(NodeSummary nodes)
@@ -229,6 +276,6 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
             ImageVolumes = volumes,
             Sites = [.. services.Where(service => service.IsSite).Select(service => service.Name)],
             Drivers = added.ToDictionary(other => other.Services[0].Name, other => other.Driver),
-        };
+        }.With(_appHost);
     }
 }

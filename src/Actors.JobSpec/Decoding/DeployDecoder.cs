@@ -25,6 +25,7 @@ internal static class DeployDecoder
         Otlp = Otlp(b),
         Variables = b.TextMap("variables"),
         Build = b.One("build", "Build", BuildSettings.Decode),
+        AppHost = b.Text("apphost"),
         LeaveOut = b.Texts("leave_out"),
         Services = b.ByLabel("service", "Services", Service),
     };

@@ -74,7 +74,10 @@ internal sealed class SiteBuild(FrontEnd site, string name, ServiceSettings sett
 
     // With NODE_ENV=production the bundler is not installed, and with "development" it builds for developers.
     private bool IsWithheld(string variable) => variable == "NODE_ENV" || Secrets.Contains(variable, StringComparer.OrdinalIgnoreCase)
-        || PrivatePrefixes.Any(prefix => variable.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
+        || IsPrivate(variable);
+
+    /// <summary>Whether a variable may hold credentials of the region, which the code of a repository must not get.</summary>
+    internal static bool IsPrivate(string variable) => PrivatePrefixes.Any(prefix => variable.StartsWith(prefix, StringComparison.OrdinalIgnoreCase));
 
     private IEnumerable<(string Folder, DateTime Written)> FindOutputs()
     {

@@ -1,0 +1,132 @@
+using Actors.Contracts.Collections;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Building;
+using Actors.Deploy.Building.Sites;
+using Actors.Deploy.Findings;
+using Actors.Deploy.Source;
+using Actors.JobSpec;
+using Actors.State.Jobs;
+
+namespace Actors.Deploy.AppHosts;
+
+/// <summary>
+/// Decides which service runs each resource of an AppHost. Projects keep the names that they have without it,
+/// and containers become services as if <c>deploy.hcl</c> named their images.
+/// </summary>
+internal sealed class AppHostServices
+{
+    /// <summary>The key in the metadata of these groups, by which later deployments know to read the AppHost.</summary>
+    public const string MetaKey = "apphost_resource";
+
+    private readonly string _root;
+    private readonly DeploySettings _written;
+    private readonly Job? _running;
+
+    /// <param name="root">The folder of the settings.</param>
+    /// <exception cref="DeployException">A container has the name of a project.</exception>
+    public AppHostServices(AppHostManifest manifest, string root, IReadOnlyList<LocalService> projects, DeploySettings written, Job? running)
+    {
+        Manifest = manifest;
+        _root = root;
+        _written = written;
+        _running = running;
+        foreach (var resource in manifest.Resources.Values.Where(resource => !IsLeftOut(resource)))
+        {
+            if (FindService(resource, projects) is { } service)
+                Resources[service] = resource;
+        }
+
+        var defaults = Resources.Select(service => KeyValuePair.Create(service.Key, DefaultsOf(service.Key, service.Value)));
+        Settings = written with { Services = new DeploySettings { Services = defaults.ToEquatableMap() }.In(written).Services };
+    }
+
+    public AppHostManifest Manifest { get; }
+
+    /// <summary>The resources that run, by the name of their service.</summary>
+    public Dictionary<string, ManifestResource> Resources { get; } = [];
+
+    /// <summary>The user's settings, with defaults from the AppHost.</summary>
+    public DeploySettings Settings { get; }
+
+    public static bool IsMarked(TaskGroup group) => group.Meta.ContainsKey(MetaKey);
+
+    /// <summary>The service that runs a resource or its server, or null.</summary>
+    public string? ServiceOf(string resource) => Resources.FirstOrDefault(service => service.Value.Name == Manifest.RootOf(resource)).Key;
+
+    public bool IsExternal(string service) => Resources.GetValueOrDefault(service)?.Bindings.Values.Any(binding => binding.External) == true;
+
+    public bool RunsOnce(ManifestResource resource) => Manifest.Resources.Values.Any(other => other.Details.Completions.Contains(resource.Name));
+
+    /// <summary>Whether a resource and the references to it are omitted on purpose.</summary>
+    public bool IsLeftOut(ManifestResource resource)
+    {
+        var isNamed = _written.LeaveOut.Any(name => name == Manifest.RootOf(resource.Name) || AppHostReader.IsSamePath(name, resource.Source, _root));
+
+        // A database from before the AppHost was deployed keeps its account and its connection strings.
+        var isDeployed = resource.Image is not null && _running?.GroupNamed(App.NameOf(resource.Name)) is { } group && !IsMarked(group);
+        var isReplaced = isDeployed && _written.Services.GetValueOrDefault(App.NameOf(resource.Name))?.Image.Length > 0;
+
+        // The path of SQLite is one on this machine, so the program's own settings apply.
+        return isNamed || isReplaced || resource.Details.Class == "SqliteResource";
+    }
+
+    /// <summary>The Dockerfiles, executables and projects that nothing builds.</summary>
+    public IEnumerable<Finding> FindUnbuilt()
+    {
+        foreach (var resource in Manifest.Resources.Values.Except(Resources.Values).Where(resource => resource.Source is not null && !IsLeftOut(resource)))
+        {
+            var source = Path.GetRelativePath(_root, resource.Source!).Replace('\\', '/');
+            var finding = Finding.Doubt("", Evidence.Observed, $"The AppHost's resource {resource.Name} ({source}) is not deployed.") with
+            {
+                Remark = $"If it is not needed, add to {DeployFile.Name}: leave_out = [\"{resource.Name}\"]",
+            };
+
+            // Front ends have a finding of their own, with their addresses.
+            var isFrontEnd = File.Exists(Path.Combine(resource.Source!, FrontEnd.FileName));
+            var canBuild = resource.IsProject || (HasDockerfile(resource) && !isFrontEnd);
+            yield return canBuild && !Resources.ContainsKey(App.NameOf(resource.Name))
+                ? finding with { Fixes = [new Fix(App.NameOf(resource.Name), new() { Build = source })] }
+                : finding with { Advice = $"Add a service with build = \"{source}\" to {DeployFile.Name}. It needs a Dockerfile or a static site." };
+        }
+    }
+
+    private static bool HasDockerfile(ManifestResource resource) => resource.Source is { } folder && File.Exists(Path.Combine(folder, "Dockerfile"));
+
+    private string? FindService(ManifestResource resource, IReadOnlyList<LocalService> projects)
+    {
+        var name = App.NameOf(resource.Name);
+        if (resource is { Image: null, Source: null })
+            return null;
+        var builds = _written.Services.Where(service => service.Value.Build.Length > 0).ToDictionary(service => service.Key, service => service.Value.Build);
+        if (builds.ContainsKey(name))
+            return name;
+        if (resource.Source is null)
+        {
+            return projects.Any(project => project.Name == name)
+                ? throw new DeployException($"A project and a container of the AppHost would both be the service {name}. Rename the container.")
+                : name;
+        }
+
+        var sources = projects.Select(project => KeyValuePair.Create(project.Name, project.Source)).Concat(builds);
+        return sources.FirstOrDefault(source => !Resources.ContainsKey(source.Key) && AppHostReader.IsSamePath(source.Value, resource.Source, _root)).Key;
+    }
+
+    private ServiceSettings DefaultsOf(string service, ManifestResource resource)
+    {
+        var written = _written.Services.GetValueOrDefault(service) ?? new ServiceSettings();
+        var folders = resource.Volumes.ConvertAll(volume => volume.Target);
+        var hasData = written.Volume.Length > 0 || written.Keep.Count > 0 || folders.Count > 0;
+        var defaults = new ServiceSettings { Count = resource.Details.Replicas > 1 && !hasData ? resource.Details.Replicas : null };
+        var port = resource.Bindings.Values.FirstOrDefault(binding => binding.Protocol == "tcp")?.TargetPort;
+        if (resource.Source is not null || written.Build.Length > 0)
+            return defaults with { Run = RunsOnce(resource) ? ServiceSettings.Once : "", Keep = [.. folders], Port = HasDockerfile(resource) ? port : null };
+
+        defaults = defaults with { Image = resource.Image!, Port = port };
+        if (KnownDatabase.Find(resource.Image!, running: null) is not { } database)
+            return defaults with { Volume = folders.FirstOrDefault(""), Keep = [.. folders.Skip(1)] };
+
+        // A database always gets a volume, at a path that is the same for all its versions.
+        var names = resource.Env.Where(variable => variable.Key == database.NameVariable && !variable.Value.Contains('{'));
+        return defaults with { Env = names.ToEquatableMap() };
+    }
+}
