@@ -35,24 +35,28 @@ public static partial class StandbyConnections
         return string.Create(CultureInfo.InvariantCulture, $"{FailoverOptions};Maximum Pool Size={poolSize}");
     }
 
-    /// <summary>Services that 0.3 has deployed have no pool size. They get it only from a deployment that replaces their instances anyway.</summary>
+    /// <summary>A service that an earlier release has given other options gets the new ones only when its instances are replaced anyway.</summary>
     /// <param name="running">The job that the region has, or null.</param>
     internal static async Task<Job> DeferPoolSizesAsync(Job job, Job? running, Func<Job, Task<ApiPlan>> plan, Action<string> showNote)
     {
-        var limited = job.TaskGroups.Where(group => HasPoolSize(group) && LacksPoolSize(running?.GroupNamed(group.Name))).ToList();
+        if (running is null) return job;
+        var limited = job.TaskGroups.Where(group => HasOutdatedOptions(group, job, running)).ToList();
         if (limited.Count == 0) return job;
 
-        var changes = await plan(WithoutPoolSizes(job, limited)).ConfigureAwait(false);
+        var changes = await plan(WithDeployedOptions(job, running, limited)).ConfigureAwait(false);
         var deferred = limited.FindAll(group => !IsReplaced(group, changes));
         foreach (var group in limited)
         {
             var setting = $"Maximum Pool Size={FindOptions(group).Groups["size"].Value}";
+            var hasOptions = FindOptions(running.GroupNamed(group.Name)).Success;
+            var risk = hasOptions ? "run out of database connections" : "lose a commit that has timed out";
+            var options = hasOptions ? setting : FindOptions(group).Value[1..];
             showNote(deferred.Contains(group)
-                ? $"{group.Name} may run out of database connections after a failover. The next deployment that replaces it sets {setting}."
+                ? $"{group.Name} may {risk} after a failover. The next deployment that replaces it sets {options}."
                 : $"{group.Name} gets {setting}, so that the database has enough connections after a failover.");
         }
 
-        return WithoutPoolSizes(job, deferred);
+        return WithDeployedOptions(job, running, deferred);
     }
 
     private static bool IsReplaced(TaskGroup group, ApiPlan changes)
@@ -66,18 +70,34 @@ public static partial class StandbyConnections
         return startsAllInstances || updates.DestructiveUpdate + updates.Canary > 0;
     }
 
-    private static Job WithoutPoolSizes(Job job, List<TaskGroup> groups)
+    private static bool HasOutdatedOptions(TaskGroup group, Job job, Job running)
     {
-        return job with { TaskGroups = job.TaskGroups.Map(OfGroup) };
+        var wanted = FindOptions(group);
+        if (!wanted.Groups["size"].Success || running.GroupNamed(group.Name) is not { } before) return false;
 
-        TaskGroup OfGroup(TaskGroup group) => groups.Contains(group) ? group with { Tasks = group.Tasks.Map(OfTask) } : group;
-        static JobTask OfTask(JobTask task) => task with { Templates = task.Templates.Map(OfTemplate) };
-        static Template OfTemplate(Template template) => template with { Data = DeployedOptions().Replace(template.Data, FailoverOptions) };
+        // 0.3 set no pool size.
+        var deployed = FindOptions(before);
+        if (deployed.Success && !deployed.Groups["size"].Success) return true;
+
+        // Earlier releases gave the projects of AddDotnetProject no options, and did not count them for the pools of the others.
+        var hasNewStandby = job.TaskGroups.Any(other => HasStandby(other) && !HasStandby(running.GroupNamed(other.Name)));
+        var hasMoreInstances = job.TaskGroups.Sum(other => other.Count ?? 1) > running.TaskGroups.Sum(other => other.Count ?? 1);
+        return job.Application == ApplicationKinds.Aspire && deployed.Value != wanted.Value && !hasNewStandby && !hasMoreInstances;
     }
 
-    private static bool HasPoolSize(TaskGroup? group) => FindOptions(group).Groups["size"].Success;
+    private static bool HasStandby(TaskGroup? group) => group?.Tasks.Any(task => TaskMeta.Standby.Read(task.Meta)) == true;
 
-    private static bool LacksPoolSize(TaskGroup? group) => FindOptions(group).Success && !HasPoolSize(group);
+    private static Job WithDeployedOptions(Job job, Job running, List<TaskGroup> groups) => job with
+    {
+        TaskGroups = job.TaskGroups.Map(group => groups.Contains(group) ? WithOptions(group, FindOptions(running.GroupNamed(group.Name)).Value) : group),
+    };
+
+    private static TaskGroup WithOptions(TaskGroup group, string options)
+    {
+        return group with { Tasks = group.Tasks.Map(task => task with { Templates = task.Templates.Map(OfTemplate) }) };
+
+        Template OfTemplate(Template template) => template with { Data = DeployedOptions().Replace(template.Data, options) };
+    }
 
     private static Match FindOptions(TaskGroup? group)
     {
