@@ -55,6 +55,7 @@ internal sealed class AgentCode : IAgentCode
                 BridgeSubnet = settings.Client.Networks.BridgeSubnet,
                 MeshRange = settings.Client.Networks.Mesh.Range,
                 BackupTarget = settings.Server.Backups.Target,
+                OrdersCertificates = settings.Server.Acme.Directory is not null,
                 MasterKeyFile = settings.Server.Keyring.MasterKeyFile,
             };
         }

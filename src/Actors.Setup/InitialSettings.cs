@@ -12,19 +12,26 @@ public sealed record BucketAccess(string? Endpoint, string Region, string KeyId,
 public sealed record InitialSettings(string? Email, string? BackupTarget, BucketAccess? Bucket)
 {
     private const string LetsEncrypt = "https://acme-v02.api.letsencrypt.org/directory";
+    private const string TargetKey = "backups.target";
 
     public SiteFiles AddTo(SiteFiles site)
     {
         if (Email is null && BackupTarget is null)
             return site;
-        var settings = site.Settings with { BackupTarget = site.Settings.BackupTarget ?? BackupTarget };
+        var settings = site.Settings with
+        {
+            BackupTarget = site.Settings.BackupTarget ?? BackupTarget,
+            OrdersCertificates = site.Settings.OrdersCertificates || Email is not null,
+        };
         return site with { FromOptions = ToHocon(), Settings = settings };
     }
+
+    internal static bool HasBackupTarget(string? hocon) => hocon?.Contains($"{TargetKey} = ", StringComparison.Ordinal) == true;
 
     private string ToHocon() => string.Concat(
         WriteKey("acme.directory", Email is null ? null : LetsEncrypt),
         WriteKey("acme.email", Email),
-        WriteKey("backups.target", BackupTarget),
+        WriteKey(TargetKey, BackupTarget),
         WriteKey("backups.s3.endpoint", Bucket?.Endpoint),
         WriteKey("backups.s3.region", Bucket?.Region),
         WriteKey("backups.s3.access-key-id", Bucket?.KeyId),

@@ -15,6 +15,8 @@ public sealed class RegionCreation(SetupSession session, string name, string? re
         var layout = await session.PlanAsync(destinations).ConfigureAwait(false);
         var setup = new RegionSetup(session, layout);
         await CheckAsync(layout, setup).ConfigureAwait(false);
+        if (recoveryKey is not null && !session.Site.Settings.OrdersCertificates)
+            session.Host.Note("Backups contain no agent settings. If the lost region used Let's Encrypt, add -email, or its certificates will expire.");
         if (!await setup.ConfirmAsync().ConfigureAwait(false))
             return false;
         await setup.ApplyAsync(recoveryKey).ConfigureAwait(false);
@@ -49,9 +51,7 @@ public sealed class RegionCreation(SetupSession session, string name, string? re
 
     private void NoteWhatFollows(RegionLayout layout)
     {
-        var site = session.Site.Or(layout.Machines[0].Facts);
-        var keepsEarlierOptions = session.Site.FromOptions is null && site.FromOptions is not null;
-        if (site.ForServers is null && site.Settings.BackupTarget is null && !keepsEarlierOptions)
+        if (session.Site.Or(layout.Machines[0].Facts).LacksBackups)
             session.Host.Note("The region makes no backups yet. Set server.backups.target with: pbm machine upgrade -server-config <file>");
         if (recoveryKey is not null)
             session.Host.Note("Services start as soon as their volumes are restored. To follow that: pbm status");

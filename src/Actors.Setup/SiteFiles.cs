@@ -14,6 +14,8 @@ public sealed record SiteSettings
 
     public string? BackupTarget { get; init; }
 
+    public bool OrdersCertificates { get; init; }
+
     public string? MasterKeyFile { get; init; }
 }
 
@@ -28,6 +30,9 @@ public sealed record SiteFiles(string? ForAll, string? ForServers, SiteSettings 
 
     /// <summary>The server settings from the options of <c>machine init</c>, or null. A new <see cref="ForServers"/> keeps them.</summary>
     public string? FromOptions { get; init; }
+
+    /// <summary>False if the servers have a file of the operator, which may name a target.</summary>
+    internal bool LacksBackups => ForServers is null && Settings.BackupTarget is null && !InitialSettings.HasBackupTarget(FromOptions);
 
     /// <summary>With the files of a machine in the place of those that are not given.</summary>
     internal SiteFiles Or(MachineFacts machine) => this with

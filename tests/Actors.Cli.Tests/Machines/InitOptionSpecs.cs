@@ -94,6 +94,18 @@ public sealed class InitOptionSpecs
         Assert.Single((await ReadAsync("-backups /second")).FindIgnoredOptions(server));
     }
 
+    [Theory]
+    [InlineData("-email ann@example.com", true, true)]
+    [InlineData("-backups /first", false, false)]
+    public async Task The_setup_knows_which_option_was_left_out(string options, bool ordersCertificates, bool lacksBackups)
+    {
+        var site = await ReadAsync(options);
+        var repeatedWithoutOptions = _files with { FromOptions = site.FromOptions };
+
+        Assert.Equal(ordersCertificates, site.Settings.OrdersCertificates);
+        Assert.Equal(lacksBackups, repeatedWithoutOptions.LacksBackups);
+    }
+
     private static AgentSettings ReadAsAgent(SiteFiles site)
     {
         using var folder = new TemporaryFolder();
