@@ -41,14 +41,20 @@ internal static class ImportCommand
         await objects.ReadAsync();
         var jobImport = new JobImport(nomad, target, cancellation);
         var jobs = await jobImport.ReadAsync();
+        IReadOnlyList<string> consulDependencies = [];
         if (flags.Text("consul") is { Length: > 0 } consulAddress)
         {
             using var consul = SourceClient.OfConsul(consulAddress, invocation.Cli);
-            await objects.ReadKeysAsync(consul, flags.List("consul-prefix"), await jobImport.FindKeyNamespacesAsync(jobs));
+            var folders = flags.List("consul-prefix");
+            var allJobs = await jobImport.ListUnconfinedAsync(jobs);
+            var namespaces = allJobs.Where(NomadJobs.MayReadKeys).Select(job => job.Namespace).Distinct();
+            await objects.ReadKeysAsync(consul, folders, [.. namespaces]);
+            consulDependencies = new ConsulDependencies(allJobs, folders).Find();
         }
 
         List<ImportStep> steps = [.. objects.Steps, .. jobs.Select(job => job.Step).OfType<ImportStep>()];
         PrintJobs(output, jobs);
+        PrintSection(output, "Jobs that still need Consul (change them before you turn it off)", consulDependencies);
         PrintSection(output, "Not copied", objects.Skipped);
         PrintSection(output, "To copy", [.. steps.CountBy(step => step.Kind).Select(kind => $"{kind.Key}: {kind.Value}")]);
         if (steps.Count == 0) output.WriteLine("Nothing to copy.");

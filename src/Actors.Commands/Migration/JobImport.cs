@@ -1,6 +1,7 @@
 using Actors.Connection;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Text;
 using Actors.JobSpec;
 using Actors.Templates;
 
@@ -8,7 +9,7 @@ namespace Actors.Commands.Migration;
 
 internal sealed record JobReport(Job Job)
 {
-    public string Name => Job.Namespace == JobId.DefaultNamespace ? Job.Id : $"{Job.Id} in namespace {Job.Namespace}";
+    public string Name => NomadJobs.NameOf(Job);
 
     /// <summary>What keeps the job from running as it did in Nomad.</summary>
     public IReadOnlyList<string> Needs { get; init; } = [];
@@ -46,8 +47,8 @@ internal sealed class JobImport(SourceClient nomad, RegionClient target, Cancell
         return reports;
     }
 
-    /// <summary>The namespaces whose jobs may read Consul's keys. Nomad has forgotten the jobs that moved some hours ago.</summary>
-    public async Task<IReadOnlyList<string>> FindKeyNamespacesAsync(IEnumerable<JobReport> ofNomad)
+    /// <summary>The jobs of both clusters, outside confined namespaces. Nomad has forgotten the jobs that moved some hours ago.</summary>
+    public async Task<IReadOnlyList<Job>> ListUnconfinedAsync(IEnumerable<JobReport> ofNomad)
     {
         var jobs = ofNomad.Select(report => report.Job).ToList();
         foreach (var listed in await target.Jobs.ListAsync("*", cancellation))
@@ -56,7 +57,7 @@ internal sealed class JobImport(SourceClient nomad, RegionClient target, Cancell
         }
 
         var confined = (await target.Namespaces.ListAsync(cancellation)).Where(found => found.IsConfined).Select(found => found.Name);
-        return [.. jobs.Where(NomadJobs.MayReadKeys).Select(job => job.Namespace).Except(confined)];
+        return [.. jobs.Where(job => !confined.Contains(job.Namespace))];
     }
 
     private async Task<JobReport> ExamineAsync(Job source)
@@ -65,10 +66,7 @@ internal sealed class JobImport(SourceClient nomad, RegionClient target, Cancell
         var history = await target.Jobs.FindVersionsAsync(job.Id, job.Namespace, cancellation);
         var versions = history?.Versions.Select(version => version.ToJob()).ToList() ?? [];
         if (versions.Exists(version => version.Stop != true))
-        {
-            var runsTwice = source.Stop != true && versions[0].Stop != true;
-            return new JobReport(job) { Notes = runsTwice ? ["It is active in both clusters."] : [] };
-        }
+            return new JobReport(job) { Notes = DescribeStarted(source, versions[0]) };
 
         var holders = await FindNodesAsync(job);
         var where = holders.Count > 0 ? $" on {string.Join(", ", holders)}" : "";
@@ -79,6 +77,14 @@ internal sealed class JobImport(SourceClient nomad, RegionClient target, Cancell
             Data = [.. NomadJobs.FindData(job).Distinct().Select(data => data + where)],
         };
         return report with { Step = new ImportStep("job", report.Name, () => CopyAsync(job, versions)) };
+    }
+
+    private static string[] DescribeStarted(Job source, Job present)
+    {
+        if (source.Stop == true || source.Status == JobStatuses.Dead) return [];
+        if (present.Stop != true) return ["It is active in both clusters."];
+        var purge = $"pbm job stop -purge {ShellWord.InNamespace(source.Namespace, source.Id)}";
+        return [$"It is back in Nomad, and the copy here is not updated. Before you move it again, run \"{purge}\" and repeat the import."];
     }
 
     private async Task<List<string>> FindNodesAsync(Job job)

@@ -1,3 +1,4 @@
+using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Templates;
@@ -23,18 +24,23 @@ internal static class NomadJobs
         TaskGroups = job.TaskGroups.Map(AsWritten),
     };
 
+    public static string NameOf(Job job) => job.Namespace == JobId.DefaultNamespace ? job.Id : $"{job.Id} in namespace {job.Namespace}";
+
     public static bool MayReadKeys(Job job) => TemplatesOf(job).Any(template => template.Source.Length > 0) || Calls(job, TaskFunctions.OfKeys);
 
     public static bool UsesConsulCatalog(Job job) => ServicesOf(job).Any(service => service.Provider != "nomad") || Calls(job, ["service", "services"]);
 
-    public static IEnumerable<string> WrittenVolumes(Job job) =>
-        job.TaskGroups.SelectMany(group => group.Volumes.Values).Where(volume => volume.Type != "csi" && !volume.ReadOnly).Select(volume => volume.Source);
+    public static IEnumerable<string> WrittenVolumes(Job job) => job.TaskGroups
+        .SelectMany(group => group.Volumes.Values)
+        .Where(volume => volume.Type != "csi" && !volume.ReadOnly)
+        .Select(volume => volume.Source);
 
     public static IEnumerable<string> FindNotes(Job job)
     {
         var hasStaticPort = job.TaskGroups.SelectMany(group => group.Networks).Any(network => !network.ReservedPorts.IsEmpty);
         if (job.Stop == true) yield return "It is stopped in Nomad.";
         else if (job.Periodic is not null) yield return "It is periodic: stop it in Nomad first.";
+        else if (job.TaskGroups.All(group => group.Count == 0)) yield return "It is scaled to zero.";
         else if (job.Status == JobStatuses.Dead) yield return "It has finished in Nomad. Starting it runs it again.";
         else if (hasStaticPort) yield return "It has a static port: on a shared machine, stop it in Nomad first.";
 
@@ -42,6 +48,8 @@ internal static class NomadJobs
             yield return "Services with provider \"nomad\" are visible in one cluster only: move them together with their clients.";
         if (ServicesOf(job).Any(service => service.Connect?.SidecarService is not null))
             yield return "Connect upstreams work in one cluster only, and Consul's intentions do not apply: move both ends together.";
+        if (ServicesOf(job).SelectMany(service => service.Checks).Any(check => check.Type == "script"))
+            yield return "A script check that exits with 1 is critical here, whereas Nomad reports a warning.";
         foreach (var template in TemplatesOf(job).Where(template => template.Source.Length > 0))
             yield return $"The template \"{template.Destination}\" comes from a file, and was not checked.";
     }
@@ -94,12 +102,13 @@ internal static class NomadJobs
     private static EquatableList<Constraint> WithoutImplicit(EquatableList<Constraint> constraints) =>
         [.. constraints.Where(constraint => !ImplicitTargets.Any(target => constraint.LeftTarget.StartsWith(target, StringComparison.Ordinal)))];
 
-    private static IEnumerable<Service> ServicesOf(Job job) =>
+    public static IEnumerable<Service> ServicesOf(Job job) =>
         job.TaskGroups.SelectMany(group => group.Services.Concat(group.Tasks.SelectMany(task => task.Services)));
+
+    public static IEnumerable<TemplateCall> CallsOf(Job job) =>
+        TemplatesOf(job).SelectMany(template => TaskFunctions.FindCalls(template.Data, template.LeftDelimiter, template.RightDelimiter));
 
     private static IEnumerable<Template> TemplatesOf(Job job) => job.TaskGroups.SelectMany(group => group.Tasks).SelectMany(task => task.Templates);
 
-    private static bool Calls(Job job, IReadOnlyList<string> functions) => TemplatesOf(job)
-        .SelectMany(template => TaskFunctions.FindCalls(template.Data, template.LeftDelimiter, template.RightDelimiter))
-        .Any(call => functions.Contains(call.Function));
+    private static bool Calls(Job job, IReadOnlyList<string> functions) => CallsOf(job).Any(call => functions.Contains(call.Function));
 }

@@ -41,6 +41,12 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, bool
         {
             foreach (var (key, value) in await ListKeysAsync(consul, folder))
             {
+                if (key.EndsWith('/'))
+                {
+                    if (value.Length > 0) Skipped.Add($"Consul key {key}: its name ends with a slash");
+                    continue;
+                }
+
                 if (!Utf8.IsValid(value))
                 {
                     Skipped.Add($"Consul key {key}: its value is binary");
@@ -66,8 +72,7 @@ internal sealed class ObjectImport(SourceClient nomad, RegionClient target, bool
         try
         {
             var response = await consul.ListConsulKeysAsync(path, cancellation);
-            var pairs = response.Body.Entries().Where(pair => !pair.Text("Key").EndsWith('/'));
-            return pairs.Select(pair => (pair.Text("Key"), Convert.FromBase64String(pair.Text("Value"))));
+            return response.Body.Entries().Select(pair => (pair.Text("Key"), Convert.FromBase64String(pair.Text("Value"))));
         }
         catch (ApiException e) when (e.IsNotFound || e.IsForbidden)
         {

@@ -22,7 +22,8 @@ public sealed class NomadImportSpecs : IAsyncLifetime
             .Answers("/v1/var/app", """{ "Items": { "password": "hunter2" } }""");
         _target = (await RecordedAgent.StartAsync()).Answers("/v1/acl/tokens", "[]").Answers("/v1/nodes", "[]")
             .Answers("/v1/var/app", """{ "Items": { "password": "hunter3" } }""");
-        foreach (var path in (string[])["nodes/doctor", "jobs", "job/db", "job/db/plan", "job/db/versions/from-nomad/tag"]) _target.Answers($"/v1/{path}", "{}");
+        foreach (var path in (string[])["nodes/doctor", "jobs", "job/db", "job/db/plan", "job/db/versions/from-nomad/tag"])
+            _target.Answers($"/v1/{path}", "{}");
     }
 
     public async Task DisposeAsync()
@@ -55,6 +56,36 @@ public sealed class NomadImportSpecs : IAsyncLifetime
         Assert.Contains("variable app in namespace default: it differs", run.Output);
         Assert.DoesNotContain("hunter", $"{run}");
         Assert.Empty(_target.Bodies);
+    }
+
+    [Fact]
+    public async Task A_job_that_went_back_to_Nomad_is_reported_as_not_updated()
+    {
+        _target.Answers("/v1/job/db/versions", """{ "Versions": [{ "ID": "db", "Stop": true }, { "ID": "db" }] }""");
+
+        var run = await ImportAsync(_target);
+
+        Assert.Contains("pbm job stop -purge db", run.Output);
+        Assert.Empty(_target.Bodies);
+    }
+
+    [Theory]
+    [InlineData("key `app/x@dc1`", false)]
+    [InlineData("tree `/app`", false)]
+    [InlineData("keyOrDefault `apple/x` `none`", true)]
+    [InlineData("service `v1.db|any`", false)]
+    [InlineData("service `cache`", true)]
+    [InlineData("nodes", true)]
+    public async Task Copying_keys_names_the_jobs_that_still_need_Consul(string call, bool needsConsul)
+    {
+        var task = $$$"""{ "Name": "db", "Services": [{ "Name": "db" }], "Templates": [{ "EmbeddedTmpl": "{{ {{{call}}} }}" }] }""";
+        _nomad.Answers("/v1/job/db", Job.Replace("""{ "Name": "db" }""", task)).Answers("/v1/kv/app/", """[{ "Key": "app/x/", "Value": "Mg==" }]""");
+        _target.Answers("/v1/jobs", "[]").Answers("/v1/namespaces", "[]");
+
+        var run = await _target.PbmAsync("operator", "import", "-dry-run", "-from", _nomad.Address, "-consul", _nomad.Address, "-consul-prefix", "app");
+
+        Assert.Contains("Consul key app/x/: its name ends with a slash", $"{run}");
+        Assert.Equal(needsConsul, run.Output.Contains("still need Consul"));
     }
 
     [Fact]
