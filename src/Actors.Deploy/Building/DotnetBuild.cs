@@ -15,6 +15,8 @@ public sealed partial class DotnetBuild(string root, string folder)
 {
     private const int ShownErrors = 10;
 
+    private static readonly DateTime ImportTime = new(2000, 1, 1, 0, 0, 0, DateTimeKind.Utc);
+
     private readonly Dictionary<string, Selection> _selections = new(StringComparer.Ordinal);
 
     /// <summary>The system for which programs are built. Images are always for Linux.</summary>
@@ -184,8 +186,11 @@ public sealed partial class DotnetBuild(string root, string folder)
     {
         var path = Path.Combine(folder, name);
         using var resource = typeof(DotnetBuild).Assembly.GetManifestResourceStream(name)!;
-        using var file = File.Create(path);
-        resource.CopyTo(file);
+        using (var file = File.Create(path))
+            resource.CopyTo(file);
+
+        // MSBuild compiles each project again that imports a file newer than its assembly.
+        File.SetLastWriteTimeUtc(path, ImportTime);
         return path;
     }
 

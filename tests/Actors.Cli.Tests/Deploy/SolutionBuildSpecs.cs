@@ -47,6 +47,27 @@ public sealed class SolutionBuildSpecs : IDisposable
     }
 
     [Fact]
+    [Needs(Need.Night)]
+    public async Task Only_a_changed_project_is_compiled_again()
+    {
+        Project("App", "<OutputType>Exe</OutputType><TargetFramework>net10.0</TargetFramework>");
+        Write("App/Program.cs", "System.Console.WriteLine(1);");
+        Write("Directory.Build.rsp", "-nodeReuse:false -p:NuGetAudit=false");
+        var compiledAt = await BuildAsync();
+
+        Assert.Equal(compiledAt, await BuildAsync());
+        Write("App/Program.cs", "System.Console.WriteLine(2);");
+        Assert.NotEqual(compiledAt, await BuildAsync());
+
+        async Task<DateTime> BuildAsync()
+        {
+            using var output = new TemporaryFolder("pbm-output-");
+            await new DotnetBuild(_folder.Path, output.Path) { OmitsRuntime = true }.BuildProgramsAsync(_folder.At("App", "App.csproj"), "amd64", default);
+            return File.GetLastWriteTimeUtc(_folder.At("App/obj/Release/net10.0/App.dll"));
+        }
+    }
+
+    [Fact]
     public void A_Blazor_project_is_a_site_unless_a_server_hosts_it()
     {
         Write("Site/Site.csproj", "<Project Sdk='Microsoft.NET.Sdk.BlazorWebAssembly' />");
