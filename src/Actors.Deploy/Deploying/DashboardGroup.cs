@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Source;
@@ -73,10 +74,8 @@ internal sealed class DashboardGroup(DeployTarget target, IDeploymentUser user)
         if (!hasAddress || dashboard!.Tasks.Any(task => task.Env.ContainsKey(ForwardedHeaders)))
             return true;
 
-        // The region may have pinned tags to digests.
         var deployed = BuildsOf(running!).ToList();
-        var unpinned = deployed.Select(image => image.Split('@')[0]);
-        return BuildsOf(job).Except(deployed).Except(unpinned).Any();
+        return BuildsOf(job).Any(wanted => !deployed.Exists(image => ImageName.IsDeployedAs(wanted, image)));
 
         static IEnumerable<string> BuildsOf(Job version) => version.TaskGroups.SelectMany(group => group.Tasks)
             .SelectMany(task => task.Artifacts.Select(artifact => artifact.Source).Append(task.Config.GetValueOrDefault("image")?.AsString() ?? ""));

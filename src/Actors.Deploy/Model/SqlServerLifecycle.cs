@@ -1,4 +1,5 @@
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Compose;
 
 namespace Actors.Deploy.Model;
 
@@ -51,10 +52,7 @@ internal static class SqlServerLifecycle
         var task = service.Main.Task;
         var before = running?.Tasks.FirstOrDefault(candidate => candidate.Name == task.Name);
         var deployedImage = before?.Config.GetValueOrDefault("image")?.AsString();
-        var image = task.Config["image"].AsString();
-
-        // The region may have pinned the tag to a digest.
-        var isNew = deployedImage != image && deployedImage?.Split('@')[0] != image;
+        var isNew = !ImageName.IsDeployedAs(task.Config["image"].AsString(), deployedImage);
         if (!CommandKeys.Any(task.Config.ContainsKey) && (isNew || before!.Config.ContainsKey("entrypoint")))
         {
             service = service.WithMain(main => main
