@@ -102,6 +102,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         var hasVolumes = hasImages || settings.Values.Services.Values.Any(service => service.Volume.Length > 0 || service.Keep.Count > 0);
         return access with
         {
+            ChecksDatabases = true,
             StoresSecrets = true,
             StoresPasswords = hasImages,
             VolumePrefix = hasVolumes ? ComposeJob.VolumePrefix(access.JobId, access.Namespace) : null,
@@ -116,7 +117,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         var job = ComposeJob.Create(ComposeProject.Read(invocation, app.Path), new ComposeTarget(access.JobId, access.Namespace, "docker") { Profiles = invocation.Flags.List("profile"), Volumes = known }).Job;
         var prefix = ComposeJob.VolumePrefix(access.JobId, access.Namespace);
         var named = job.TaskGroups.SelectMany(group => group.Volumes.Keys).Where(name => !name.StartsWith(prefix, StringComparison.Ordinal));
-        return access with { StoresSecrets = true, VolumePrefix = prefix, Volumes = [.. named.Distinct()] };
+        return access with { ChecksDatabases = true, StoresSecrets = true, VolumePrefix = prefix, Volumes = [.. named.Distinct()] };
     }
 
     private GitHubWorkflow Workflow(GitHubAccess access, string root)

@@ -26,6 +26,9 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     /// <summary>The deployment stores the passwords of databases in the variable of the job itself.</summary>
     public bool StoresPasswords { get; init; }
 
+    /// <summary>The deployment runs the database check in the instances of the job.</summary>
+    public bool ChecksDatabases { get; init; }
+
     public string PolicyName => App.NameOf($"github-{Namespace}-{JobId}");
 
     public string PolicyDescription => $"Deployments of {JobId} from GitHub Actions";
@@ -40,7 +43,7 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     /// <exception cref="DeployException">A name cannot be written literally.</exception>
     public string Rules => $$"""
         namespace "{{Literal(Namespace, "namespace")}}" {
-          capabilities = ["list-jobs", "read-job", "submit-job", "read-logs"{{(VolumePrefix is not null ? ", \"host-volume-create\"" : "")}}]
+          capabilities = ["list-jobs", "read-job", "submit-job", "read-logs"{{ExecCapability}}{{VolumeCapability}}]
         {{VariableRules}}}
 
         node {
@@ -48,6 +51,10 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
         }
         {{string.Concat(VolumePatterns.Select(volume => $"\nhost_volume \"{volume}\" {{\n  policy = \"write\"\n}}\n"))}}
         """;
+
+    private string ExecCapability => ChecksDatabases ? ", \"alloc-exec\"" : "";
+
+    private string VolumeCapability => VolumePrefix is not null ? ", \"host-volume-create\"" : "";
 
     private string VariableRules => StoresSecrets ? $"\n  variables {{\n{PathRule("/*")}{(StoresPasswords ? PathRule("") : "")}  }}\n" : "";
 

@@ -47,7 +47,7 @@ internal static class FixSyntax
             ("connection", Text(settings.Connection)),
             ("volume", Text(settings.Volume)),
             ("keep", List(settings.Keep)),
-            ("migrate", settings.Migrate == true ? "true" : ""),
+            ("migrate", $"{settings.Migrate}".ToLowerInvariant()),
             ("secrets", List(settings.Secrets)),
             ("env", Map(settings.Env)),
             ("build_env", Map(settings.BuildEnv)),
@@ -71,8 +71,8 @@ internal static class FixSyntax
     {
         if (settings.Keep.Count > 0)
             yield return FolderSyntax.Aspire.Keep(Join(settings.Keep));
-        if (settings.Migrate == true)
-            yield return ".WithActorsMigrations()";
+        if (settings.Migrate is { } migrates)
+            yield return migrates ? ".WithActorsMigrations()" : ".WithActorsMigrations(false)";
         foreach (var (name, value) in settings.Env)
             yield return $".WithEnvironment({Quote(name)}, {Quote(value)})";
         foreach (var name in settings.Secrets)

@@ -21,6 +21,15 @@ public sealed class GitHubWorkflowSpecs
     }
 
     [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Only_the_database_check_gets_the_right_to_run_commands(bool checks)
+    {
+        var access = new GitHubAccess("acme/shop", "main", "shop", "default") { ChecksDatabases = checks };
+        Assert.Equal(checks, RulesOf(access)[AccessKinds.Namespace][0].Capabilities.Contains("alloc-exec"));
+    }
+
+    [Theory]
     [InlineData("*", "default", "data")]
     [InlineData("shop", "*", "data")]
     [InlineData("shop", "default", "da*")]
