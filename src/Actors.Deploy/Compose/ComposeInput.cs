@@ -115,7 +115,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         if (stored?.Items.Count > 0)
             file = file.WithSecrets(stored.Items);
         else if (stored is null && _result.Secrets.Count > 0)
-            User.ShowNote($"The token may not read the variable {path}, so the secrets that were set there are not used.");
+            Target.AddNote($"The token may not read the variable {path}, so the secrets that were set there are not used.");
         Read();
         if (_result.Secrets.Count > 0)
             await Target.Secrets.ReadRecordAsync(Target.JobBefore).ConfigureAwait(false);
@@ -130,7 +130,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         }
 
         if (secrets.Replaced.Count > 0)
-            User.ShowNote(Target.Secrets.DescribeOverride(path, secrets.Replaced));
+            Target.AddNote(Target.Secrets.DescribeOverride(path, secrets.Replaced));
     }
 
     private void LeaveOutOutdated(string path, StoredItems stored)
@@ -138,7 +138,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         var ignored = Target.Secrets.IgnoreOutdated(stored, file.Loader.Secrets.Asked);
         if (ignored.Count == 0)
             return;
-        User.ShowNote($"{string.Join(", ", ignored)}: earlier deployments ignored the value in the variable {path}, so this one does too. "
+        Target.AddNote($"{string.Join(", ", ignored)}: earlier deployments ignored the value in the variable {path}, so this one does too. "
             + "Set another value there to use it, or delete the item with pbm var set -remove.");
         file = file.WithSecrets(stored.Items.ExceptBy(ignored, item => item.Key).ToDictionary());
         Read();
@@ -202,7 +202,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
 
     private async Task PullAsync()
     {
-        _known = _known with { Pulled = await new ImagePulls(Target, _known.Driver, Repositories, User.ShowNote).RunAsync(_result).ConfigureAwait(false) };
+        _known = _known with { Pulled = await new ImagePulls(Target, _known.Driver, Repositories, Target.AddNote).RunAsync(_result).ConfigureAwait(false) };
         if (_known.Pulled.Count > 0)
             await ReadImagesAsync().ConfigureAwait(false);
     }

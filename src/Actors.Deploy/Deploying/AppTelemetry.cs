@@ -21,7 +21,7 @@ internal sealed class AppTelemetry(DeployTarget target, IDeploymentUser user)
         var settings = target.Options.Settings;
         if (!settings.HasTelemetry()) return release;
         foreach (var service in built.Where(service => service.Dotnet?.Packages.Any(name => name.StartsWith(Exporter, StringComparison.Ordinal)) == false))
-            user.ShowNote($"{service.Name} sends no traces or logs, because it lacks the package {Exporter}.");
+            target.AddNote($"{service.Name} sends no traces or logs, because it lacks the package {Exporter}.");
 
         var job = release.Document.Job;
         if (settings.Otlp.Length > 0)
@@ -33,7 +33,7 @@ internal sealed class AppTelemetry(DeployTarget target, IDeploymentUser user)
         var path = JobSecrets.PathOf(job.Id);
         await target.Secrets.ReadAsync(path).ConfigureAwait(false);
         var command = $"pbm var get -item {DashboardGroup.TokenItem} {ShellWord.InNamespace(target.Namespace, path)}";
-        user.ShowNote($"The dashboard at {settings.Dashboard} asks for a token. To see it: {command}");
+        target.AddNote($"The dashboard at {settings.Dashboard} asks for a token. To see it: {command}");
         return release with
         {
             Document = release.Document with { Job = job with { TaskGroups = [.. job.TaskGroups, dashboard.Group] } },

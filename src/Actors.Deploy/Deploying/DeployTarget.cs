@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Model;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
@@ -77,6 +78,9 @@ public sealed class DeployTarget : IDisposable
 
     public RegionClient Region { get; }
 
+    /// <summary>All findings of this deployment: those of its build, mapping, secrets, plan and checks.</summary>
+    internal AppReport Report { get; } = new();
+
     public string JobId { get; }
 
     public string Namespace { get; }
@@ -144,6 +148,9 @@ public sealed class DeployTarget : IDisposable
     /// <summary>Asks the region at the first call.</summary>
     /// <param name="required">The architecture that a job file requires, or null.</param>
     public async Task<RegionNodes> ReadNodesAsync(string? required = null) => _nodes ??= await RegionNodes.ReadAsync(this, required).ConfigureAwait(false);
+
+    /// <summary>Adds a finding about the whole application that no setting fixes.</summary>
+    internal void AddNote(string text) => Report.AddNote("", text);
 
     public void Dispose() => _work.Delete(recursive: true);
 

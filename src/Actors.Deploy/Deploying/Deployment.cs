@@ -15,16 +15,17 @@ namespace Actors.Deploy.Deploying;
 public sealed class Deployment(AppInput input, IDeploymentUser user)
 {
     private readonly DeployTarget _target = input.Target;
-    private readonly VersionGuard _guard = new(input.Target, user.ShowNote);
-    private readonly KeyRings _keyRings = new(input.Target.Variables, user.ShowNote);
+    private readonly VersionGuard _guard = new(input.Target, input.Target.AddNote);
+    private readonly KeyRings _keyRings = new(input.Target.Variables, input.Target.AddNote);
     private readonly RegionReleases _releases = new(input.Target, user);
-    private readonly NamespaceConfinement _confinement = new(input.Target, user.ShowNote);
+    private readonly NamespaceConfinement _confinement = new(input.Target, input.Target.AddNote);
     private MajorUpgrade? _upgrade;
 
     /// <exception cref="DeployException">A step failed.</exception>
     /// <exception cref="ApiException">The region refused a request.</exception>
     public async Task<DeploymentResult> RunAsync()
     {
+        _target.Report.ShowNote = user.ShowNote;
         try
         {
             var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
@@ -36,7 +37,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
                 return await DeclineAsync(plan).ConfigureAwait(false);
             await PrepareAsync(plan, release).ConfigureAwait(false);
             var registration = await RegisterAsync(plan, origin).ConfigureAwait(false);
-            var result = await VerifyAsync(plan, registration, release.Report).ConfigureAwait(false);
+            var result = await VerifyAsync(plan, registration).ConfigureAwait(false);
             if (result.Rollout == RolloutEnd.Succeeded)
                 await _confinement.ApplyAsync().ConfigureAwait(false);
             return result;
@@ -73,6 +74,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         if (uploaded.Count > 0)
             user.ShowUploads(uploaded);
         var release = await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
+        _target.Report.Include(release.Report);
         release = await new AppTelemetry(_target, user).AddAsync(release, uploaded).ConfigureAwait(false);
         var job = AddressAccess.Restrict(release.Document.Job with { Application = input.Kind }, _target.Options.Settings);
         job = StandbyCheck.WithoutInherited(job, _target.Options.Settings);
@@ -86,17 +88,17 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var volumes = await _target.Volumes.PlanAsync(release.Document.Job, release.CreatesVolume).ConfigureAwait(false);
         var secrets = await _target.Secrets.PlanAsync(release.Secrets, volumes).ConfigureAwait(false);
         foreach (var note in await _target.Secrets.ReviewAsync(release, _target.JobBefore).ConfigureAwait(false))
-            user.ShowNote(note);
+            _target.AddNote(note);
         var created = volumes.SelectMany(set => set.Missing).Select(volume => volume.Name);
         foreach (var note in InitScripts.DescribeIgnored(release.Document.Job, _target.JobBefore, created.Contains))
-            user.ShowNote(note);
-        var backups = SqlServerRules.PlanBackups(release.Document.Job, release.Backups, created.Contains, user.ShowNote);
+            _target.AddNote(note);
+        var backups = SqlServerRules.PlanBackups(release.Document.Job, release.Backups, created.Contains, _target.AddNote);
         var job = await _keyRings.PlanAsync(release.Document.Job, _guard.Known, TimeProvider.System.GetUtcNow()).ConfigureAwait(false);
         job = await _releases.PlanArchivesAsync(job, release.Backups).ConfigureAwait(false);
-        job = await _target.Volumes.GuardDataAsync(job, _guard.Known, user).ConfigureAwait(false);
+        job = await _target.Volumes.GuardDataAsync(job, _guard.Known).ConfigureAwait(false);
         job = _confinement.Complete(MajorUpgrade.KeepEarlier(job, _target.JobBefore));
         if (input.Kind is ApplicationKinds.Source or ApplicationKinds.Aspire)
-            job = await StandbyConnections.DeferPoolSizesAsync(job, _target.JobBefore, PlanChangesAsync, user.ShowNote).ConfigureAwait(false);
+            job = await StandbyConnections.DeferPoolSizesAsync(job, _target.JobBefore, PlanChangesAsync, _target.AddNote).ConfigureAwait(false);
         var changes = await PlanChangesAsync(job).ConfigureAwait(false);
         RefuseDroppedDatabases(changes);
         var sources = changes.UnsavedFiles.SelectMany(files => files.Volumes.Select(name => new NodeVolume(name, files.NodeId, files.NodeName, "")));
@@ -106,9 +108,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, backups)
         {
             Migrations = _target.JobBefore is { } before ? JobSchema.Added(before, job) : [],
-            Details = [.. release.Report.Details],
+            Details = [.. _target.Report.Details],
             NewAddresses = PublicPorts.ListNew(job, _target.JobBefore),
-            PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(release.Report.Describe)],
+            PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(_target.Report.Describe)],
             Upgrade = _upgrade is null ? null : await _upgrade.RehearseAsync().ConfigureAwait(false),
         };
     }
@@ -140,7 +142,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         await _target.Volumes.CreateAsync(plan.Volumes, user).ConfigureAwait(false);
         await _target.Volumes.ConfigureAsync(plan.Backups, user).ConfigureAwait(false);
         await _target.Secrets.StoreAsync(isPassword[false], user.ShowStoredSecrets).ConfigureAwait(false);
-        await _target.Secrets.StoreRecordAsync(release, user.ShowNote).ConfigureAwait(false);
+        await _target.Secrets.StoreRecordAsync(release, _target.AddNote).ConfigureAwait(false);
         await _keyRings.StoreAsync().ConfigureAwait(false);
     }
 
@@ -151,7 +153,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin), _upgrade).ConfigureAwait(false));
     }
 
-    private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration, AppReport report)
+    private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration)
     {
         var job = registration.Document.Job;
         var end = await user.FollowRolloutAsync(registration).ConfigureAwait(false);
@@ -161,22 +163,17 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             await _guard.CheckLatestAsync((ulong)registration.Change.JobModifyIndex).ConfigureAwait(false);
 
         var result = end == RolloutEnd.Succeeded
-            ? new DeploymentResult(end, await ObserveAsync(plan, job, report).ConfigureAwait(false))
+            ? new DeploymentResult(end, await ObserveAsync(plan, job).ConfigureAwait(false))
             : await ReadRemainsAsync(plan, registration, end).ConfigureAwait(false);
         return result with { SchemaNote = await _releases.ReadSchemaNoteAsync().ConfigureAwait(false) };
     }
 
-    private async Task<List<GroupVerdict>> ObserveAsync(DeploymentPlan plan, Job job, AppReport report)
+    private async Task<List<GroupVerdict>> ObserveAsync(DeploymentPlan plan, Job job)
     {
         // A program may create its database with the first request.
         var verdicts = await new JobVerification(_target, job).VerifyAsync().ConfigureAwait(false);
-        foreach (var finding in await new DataObservation(_target, job, report).FindAsync(plan).ConfigureAwait(false))
-        {
-            report.Add(finding);
-            user.ShowNote(report.Describe(finding));
-        }
-
-        return [.. verdicts.Select(report.Review)];
+        _target.Report.Add(await new DataObservation(_target, job, _target.Report).FindAsync(plan).ConfigureAwait(false));
+        return [.. verdicts.Select(_target.Report.Review)];
     }
 
     // After a rollback, the earlier version may still be starting.
@@ -187,7 +184,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var reverted = running?.JobModifyIndex > (ulong)registration.Change.JobModifyIndex ? running : null;
         if (reverted is not null)
         {
-            var secrets = new SecretRevert(_target.Variables, _target.Secrets, reverted, user.ShowNote);
+            var secrets = new SecretRevert(_target.Variables, _target.Secrets, reverted, _target.AddNote);
             await secrets.RunAsync(registration.Document.Job, plan.Secrets.Replacing).ConfigureAwait(false);
         }
 

@@ -33,7 +33,7 @@ public abstract class FolderInput(DeployTarget target, App app, AppSettings sett
     {
         var built = await user.FollowBuildAsync(subject ?? Path.GetFileName(app.Path), build).ConfigureAwait(false);
         foreach (var note in new[] { built.Note, nodes.DescribeLeftOut(built.Driver) }.OfType<string>())
-            user.ShowNote(note);
+            Target.AddNote(note);
 
         // Also if all nodes have this architecture now: others may be down, or join later.
         return built with { Architecture = nodes.ArchitectureFor(built.Driver) };

@@ -48,19 +48,19 @@ internal sealed class RegionReleases(DeployTarget target, IDeploymentUser user)
 
         var marked = release?.MarkedVolumes ?? [];
         if (target.JobBefore is null && marked.Count > 0)
-            user.ShowNote($"Backed up the existing data in {string.Join(", ", marked)} before the migrations. To list the backups: pbm volume status");
+            target.AddNote($"Backed up the existing data in {string.Join(", ", marked)} before the migrations. To list the backups: pbm volume status");
         if (plan.Migrations.Count == 0) return;
         if (marked.Count > 0)
             user.ShowMarks(marked);
         if (!target.Options.SkipsMarks && (marked.Count == 0 || JobSchema.VolumesOf(plan.Document.Job).Except(marked).Any()))
-            user.ShowNote(DescribeUnmarked(plan, marked));
+            target.AddNote(DescribeUnmarked(plan, marked));
     }
 
     /// <summary>The job with the archives of its databases.</summary>
     public async Task<Job> PlanArchivesAsync(Job job, IReadOnlyDictionary<string, BackupSettings> backups)
     {
         if (PostgresServer.Of(job).Count == 0) return job;
-        return ArchivePlan.Apply(job, target.JobBefore, backups, (await FindAsync().ConfigureAwait(false))?.Archives == true, user.ShowNote);
+        return ArchivePlan.Apply(job, target.JobBefore, backups, (await FindAsync().ConfigureAwait(false))?.Archives == true, target.AddNote);
     }
 
     /// <exception cref="DeployException">A database cannot have the standby that it asks for.</exception>

@@ -38,7 +38,7 @@ public sealed class RegionVolumes(DeployTarget target)
 
     /// <summary>The job with what its user gives up. It is checked here too, because servers of earlier releases accept any version.</summary>
     /// <exception cref="DeployException">The job leaves other data behind.</exception>
-    internal async Task<Job> GuardDataAsync(Job job, Job? before, IDeploymentUser user)
+    internal async Task<Job> GuardDataAsync(Job job, Job? before)
     {
         var chosen = target.Options.LeftVolumes?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
         job = DataGuard.WithLeftVolumes(before, job, chosen);
@@ -50,7 +50,7 @@ public sealed class RegionVolumes(DeployTarget target)
         var existing = await target.ListVolumeNamesAsync().ConfigureAwait(false);
         if (DataGuard.WhyUnfit(before, job, existing.Contains) is { } problem)
             throw new DeployException(problem);
-        user.ShowNote(left);
+        target.AddNote(left);
         return job;
     }
 

@@ -10,6 +10,7 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
 {
     private readonly List<(string Service, string Text)> _found = [];
     private readonly List<Finding> _findings = [];
+    private string _input = input;
 
     /// <summary>A line for each service: what was detected, and what follows from it.</summary>
     public IEnumerable<string> Found => _found.Distinct().GroupBy(found => found.Service, found => found.Text)
@@ -21,6 +22,9 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
     public IEnumerable<string> Notes => Findings.Where(finding => finding.Level != FindingLevel.Detail).Select(Describe).Distinct();
 
     public IEnumerable<string> Details => Findings.Where(finding => finding.Level == FindingLevel.Detail).Select(Describe).Distinct();
+
+    /// <summary>Shows the note of each new finding as it is added, or null to only collect them.</summary>
+    internal Action<string>? ShowNote { get; set; }
 
     /// <summary>The services as they were mapped, for the checks after their start.</summary>
     internal IReadOnlyList<AppService> Services { get; set; } = [];
@@ -38,7 +42,7 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
     public string Describe(Finding finding)
     {
         var mark = finding.Evidence == Evidence.Guessed ? "This is a guess." : "";
-        var advice = finding.Advice ?? string.Join('\n', finding.Fixes.Select(fix => FixSyntax.Advise(input, finding.Service, fix)));
+        var advice = finding.Advice ?? string.Join('\n', finding.Fixes.Select(fix => FixSyntax.Advise(_input, finding.Service, fix)));
         string[] sentences = [finding.Problem, mark, advice];
         return $"{string.Join(' ', sentences.Where(text => text.Length > 0))}\n{finding.Remark}".TrimEnd();
     }
@@ -52,7 +56,24 @@ public sealed class AppReport(string input = ApplicationKinds.Source)
         return verdict with { Reach = Reach.Unknown, Problems = [.. verdict.Problems, .. problems] };
     }
 
-    internal void Add(params IEnumerable<Finding> findings) => _findings.AddRange(findings);
+    internal void Add(params IEnumerable<Finding> findings)
+    {
+        foreach (var finding in findings)
+        {
+            if (finding.Level != FindingLevel.Detail && !_findings.Contains(finding))
+                ShowNote?.Invoke(Describe(finding));
+            _findings.Add(finding);
+        }
+    }
+
+    /// <summary>Takes over the report of the final mapping, which the user has seen.</summary>
+    internal void Include(AppReport mapping)
+    {
+        _input = mapping._input;
+        _findings.AddRange(mapping._findings);
+        Services = mapping.Services;
+        EntryServices = mapping.EntryServices;
+    }
 
     internal void ConfirmDatabase(string service) => _findings.RemoveAll(finding => finding.Service == service && finding.EndsWithWorkingDatabase);
 

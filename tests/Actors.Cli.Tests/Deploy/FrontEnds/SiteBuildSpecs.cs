@@ -1,7 +1,9 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using Actors.Contracts.Collections;
 using Actors.Deploy;
 using Actors.Deploy.Building.Sites;
+using Actors.Deploy.Findings;
 using Actors.Deploy.Images;
 using Actors.Deploy.Verifying;
 
@@ -116,6 +118,19 @@ public sealed class SiteBuildSpecs : TestRepository
         Write($"ui/dist/{Path.GetFileName(file)}", "\"http://localhost:5101\"");
 
         Assert.Equal(file, SiteSources.FindLocalCall(Folder.At("ui"), Folder.At("ui/dist"))?.File);
+    }
+
+    [Fact]
+    public async Task The_printed_build_variable_ends_a_call_to_localhost()
+    {
+        Write("ui/src/api.ts", "const api = import.meta.env.VITE_API || 'http://localhost:5000/api'");
+        WriteNpm("mkdir -p dist; echo ${VITE_API:-http://localhost:5000/api} >dist/index.js; : >dist/index.html");
+        var call = SiteSources.FindLocalCall(Folder.At("ui"), await Build().RunAsync(default))!;
+        Directory.Delete(Folder.At("ui", "dist"), recursive: true);
+
+        var line = Assert.Single(FixSyntax.LinesOf(new() { BuildEnv = EquatableMap.Of((call.Variable, $"https://shop.test{call.Path}")) }));
+
+        Assert.Null(SiteSources.FindLocalCall(Folder.At("ui"), await Build(line).RunAsync(default)));
     }
 
     [Fact]
