@@ -57,6 +57,8 @@ internal static class JobPlanner
         var (annotations, failed) = evaluation is null
             ? (new PlanAnnotations(new Dictionary<string, DesiredUpdates>(), new Dictionary<AllocationId, string>(), []), null)
             : await ReconcileAsync(request, state, after, evaluation, now);
+        if (after.FindJob(id)?.Job.Version != registered?.Version)
+            annotations = PlanAnnotator.CountWaitingUpdates(annotations, allocation => after.FindAllocation(allocation)!.TaskGroup);
 
         var removed = registered is null ? [] : AddressCheck.FindRemoved(registered, job);
         var offline = removed.Select(address => $"This version removes the public address {address}");
@@ -96,14 +98,8 @@ internal static class JobPlanner
             DropsDatabase = notice.DropsDatabase,
         };
 
-        bool IsReplaced(string group)
-        {
-            var updates = annotations.DesiredUpdates.GetValueOrDefault(group);
-            if (updates is not null && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0) return true;
-
-            // The plan counts no updates for a group that waits for another one.
-            return job.GroupNamed(group) is not null && TasksUpdated.Reason(state.FindJob(id)?.Job, job, group) is not null;
-        }
+        bool IsReplaced(string group) =>
+            annotations.DesiredUpdates.TryGetValue(group, out var updates) && updates.DestructiveUpdate + updates.Canary + updates.Stop > 0;
     }
 
     private static RegionState Apply(RegionState state, JobId id, Decision decision)

@@ -19,9 +19,6 @@ public static partial class StandbyConnections
     private const int AvailableConnections = 90;
     private const int MinPoolSize = 5;
 
-    /// <summary>The annotation of a replaced task in Nomad's protocol.</summary>
-    private const string DestructiveUpdate = "forces create/destroy update";
-
     /// <param name="instances">The largest number of instances of all services that connect.</param>
     /// <param name="running">The deployed version of the service, or null for a new one.</param>
     public static string OptionsFor(int instances, TaskGroup? running)
@@ -61,13 +58,8 @@ public static partial class StandbyConnections
 
     private static bool IsReplaced(TaskGroup group, ApiPlan changes)
     {
-        // The plan counts no updates for a service that waits for its migrations.
-        var tasks = changes.Diff?.TaskGroups.FirstOrDefault(diff => diff.Name == group.Name)?.Tasks ?? [];
-        if (tasks.Any(task => task.Annotations.Contains(DestructiveUpdate))) return true;
-
-        if (changes.Annotations?.GroupUpdates.Find(group.Name) is not { } updates) return false;
-        var startsAllInstances = updates.Place > 0 && updates.Place >= (group.Count ?? 1);
-        return startsAllInstances || updates.DestructiveUpdate + updates.Canary > 0;
+        var startsAllInstances = changes.CountPlaced(group.Name) >= Math.Max(group.Count ?? 1, 1);
+        return startsAllInstances || changes.Replaces(group.Name);
     }
 
     private static bool HasOutdatedOptions(TaskGroup group, Job job, Job running)

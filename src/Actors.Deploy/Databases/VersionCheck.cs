@@ -26,13 +26,13 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
             else if (!database.Opens && target.Options.Forces != true)
                 throw new DeployException(DescribeRefusal(database));
             else if (database.SortsDifferently)
-                user.ShowNote($"{database.Image} uses a different collation than the indexes of {database.Task}. Convert its files: {CommandFor(database)}");
+                target.AddNote($"{database.Image} uses a different collation than the indexes of {database.Task}. Convert its files: {CommandFor(database)}");
             if (database is { Opens: true, IsPinned: false })
-                user.ShowNote($"{database.Image} may become a version that cannot open the files of {database.Task}. Name {database.Program} in its tag.");
+                target.AddNote($"{database.Image} may become a version that cannot open the files of {database.Task}. Name {database.Program} in its tag.");
         }
 
         if (chosen is not null && upgrade is null)
-            user.ShowNote($"The files of {chosen.Task.Name} are not upgraded, because no other major version or collation was found.");
+            target.AddNote($"The files of {chosen.Task.Name} are not upgraded, because no other major version or collation was found.");
         return upgrade;
     }
 
@@ -45,9 +45,8 @@ internal sealed class VersionCheck(DeployTarget target, IDeploymentUser user)
             ?? throw new DeployException($"Cannot upgrade {name}, because it is not a PostgreSQL service with a volume. The job has: {found}.");
     }
 
-    private static bool Starts(ApiPlan changes, TaskGroup group) =>
-        changes.FailedGroups.Find(group.Name) is not null
-        || (changes.Annotations?.GroupUpdates.Find(group.Name) is { } updates && updates.Place + updates.DestructiveUpdate + updates.Canary > 0);
+    internal static bool Starts(ApiPlan changes, TaskGroup group) =>
+        changes.FailedGroups.Find(group.Name) is not null || changes.CountPlaced(group.Name) > 0 || changes.Replaces(group.Name);
 
     private async Task<IReadOnlyList<ApiDatabaseFit>> AskAsync(Job job)
     {

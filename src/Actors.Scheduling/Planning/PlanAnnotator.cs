@@ -34,4 +34,18 @@ public static class PlanAnnotator
 
         return new(desired, reconciled.DestructiveReasons, [.. placed.Preempted.Select(p => p.Id)]);
     }
+
+    /// <summary>A reconciliation only takes the first step of a new version. This adds the replacements of the groups that wait for their turn.</summary>
+    public static PlanAnnotations CountWaitingUpdates(PlanAnnotations annotations, Func<AllocationId, string> groupOf)
+    {
+        var desired = new SortedDictionary<string, DesiredUpdates>(annotations.DesiredUpdates.ToDictionary(), StringComparer.Ordinal);
+        foreach (var (group, outdated) in annotations.DestructiveReasons.Keys.CountBy(groupOf))
+        {
+            if (desired.GetValueOrDefault(group) is not { DestructiveUpdate: 0, Canary: 0 } numbers) continue;
+            var waiting = Math.Min(outdated, numbers.Ignore);
+            desired[group] = numbers with { DestructiveUpdate = waiting, Ignore = numbers.Ignore - waiting };
+        }
+
+        return annotations with { DesiredUpdates = desired };
+    }
 }

@@ -62,6 +62,7 @@ public sealed class StandbyConnectionSpecs
         var job = await StandbyConnections.DeferPoolSizesAsync(limited, running, _ => plan, _ => { });
 
         Assert.Equal(getsSize ? limited : running, job);
+        Assert.Equal(getsSize, VersionCheck.Starts(await plan, running.TaskGroups[0]));
     }
 
     private static Job JobWith(string options)

@@ -5,6 +5,8 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Services;
 using Actors.Scheduling.Deployments;
+using Actors.Scheduling.Planning;
+using Actors.Scheduling.Reconciliation;
 using Actors.Scheduling.Tests.Support;
 using CsCheck;
 
@@ -58,6 +60,22 @@ public class OrderSpecs
         _region.Settle();
 
         Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
+    }
+
+    [Fact]
+    public void A_plan_counts_the_updates_of_a_group_that_waits()
+    {
+        _region.Register(JobOf(Group("web", after: "db"), Group("db")));
+        _region.Settle();
+        _region.Register(JobOf(Group("web", after: "db", version: "2"), Group("db", version: "2")));
+        var evaluation = _region.State.FindEvaluation(_region.Broker.Dequeue(_region.Now)!.Id)!;
+        var firstStep = PlanAnnotator.Annotate(Reconciler.Reconcile(_region.State, evaluation, _region.Now, Guid.NewGuid), placed: null);
+
+        var plan = PlanAnnotator.CountWaitingUpdates(firstStep, id => _region.State.FindAllocation(id)!.TaskGroup);
+
+        Assert.Equal(new DesiredUpdates(Ignore: 2), firstStep.DesiredUpdates["web"]);
+        Assert.Equal(new DesiredUpdates(DestructiveUpdate: 2), plan.DesiredUpdates["web"]);
+        Assert.Equal(firstStep.DesiredUpdates["db"], plan.DesiredUpdates["db"]);
     }
 
     [Fact]
