@@ -38,7 +38,7 @@ internal sealed class ClientLinkService(
     public override async Task Connect(IAsyncStreamReader<ClientFrame> requestStream, IServerStreamWriter<ServerFrame> responseStream, ServerCallContext context)
     {
         if (server.Current is not { ClientLink: { } sessions, Link: { } link } current)
-            throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "this server is still starting"));
+            throw StillStarting();
 
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(context.CancellationToken, current.Ended);
         if (await FirstFrameAsync(requestStream, ended.Token).ConfigureAwait(false) is not { } first)
@@ -78,6 +78,9 @@ internal sealed class ClientLinkService(
 
     public override Task<VariablesAnswer> ReadVariables(VariablesQuery request, ServerCallContext context)
     {
+        // While the log is replayed, the state has old values, and tasks would restart with them. A server that loses its quorum later still answers.
+        if (!server.Ready.IsCompletedSuccessfully)
+            throw StillStarting();
         try
         {
             var found = variables.Read(server.Region.State, new TaskVariablesQuery(new TaskProof(request.NodeId, request.SecretId, request.AllocId, request.Task), request.Namespace, request.Path, request.List), context.Peer);
@@ -147,7 +150,7 @@ internal sealed class ClientLinkService(
     private async Task<T> AskLeaderAsync<T>(IServerMessage question, ServerCallContext context)
     {
         if (server.Current is not { Leader: { } leader })
-            throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "this server is still starting"));
+            throw StillStarting();
         try
         {
             return await leader.Ask<T>(question, TurnTimeout, context.CancellationToken).ConfigureAwait(false);
@@ -157,6 +160,8 @@ internal sealed class ClientLinkService(
             throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, $"the leader did not answer: {e.Message}"));
         }
     }
+
+    private static RpcException StillStarting() => new(new Grpc.Core.Status(StatusCode.Unavailable, "this server is still starting"));
 
     private void AuditRefusal(string caller, string name, string from, string method, string reason) =>
         audit.Write(new AuditEntry(time.GetUtcNow(), caller, name, from, method, "", "", 403, reason));
