@@ -43,12 +43,21 @@ internal sealed class ConsulReads(TaskStart start)
     /// <summary>The instances of a service, as templates see them.</summary>
     public IEnumerable<Dictionary<string, object?>> ReadInstances(string name, string datacenter, TemplateArguments given)
     {
-        var entries = Read($"health/service/{Escape(name, given)}?{In(datacenter)}", isOptional: !WasFound).Items;
+        var entries = ReadHealth(name, datacenter, given);
         if (datacenter.Length > 0) return entries.Select(ToInstance);
 
         // The node's own table has these, also while Consul is down.
         var home = ConsulRegistration.HomeOf(start.Origin.Scope);
         return entries.Where(entry => entry.Member("Service").Member("Meta").Text(ConsulRegistration.HomeKey) != home).Select(ToInstance);
+    }
+
+    /// <summary>The IDs of the allocations whose service or machine is in Consul's maintenance mode.</summary>
+    public HashSet<string> ReadMaintenance(string name, string datacenter, TemplateArguments given)
+    {
+        var entries = ReadHealth(name, datacenter, given).Where(entry => entry.Items("Checks").Any(IsMaintenance));
+        return [.. entries.Select(entry => entry.Member("Service").Member("Meta").Text(ConsulRegistration.AllocationKey))];
+
+        static bool IsMaintenance(JsonElement check) => check.Text("CheckID").Split(':')[0] is "_node_maintenance" or "_service_maintenance";
     }
 
     public IEnumerable<(string Name, IEnumerable<string> Tags)> ReadServices(string datacenter)
@@ -71,6 +80,9 @@ internal sealed class ConsulReads(TaskStart start)
         var services = TemplateValues.Items(node.Member("Services"), 0).Select(service => service.Value);
         return new Dictionary<string, object?> { ["Node"] = node.Member("Node"), ["Services"] = services.ToList() };
     }
+
+    private IEnumerable<JsonElement> ReadHealth(string name, string datacenter, TemplateArguments given) =>
+        Read($"health/service/{Escape(name, given)}?{In(datacenter)}", isOptional: !WasFound).Items;
 
     private ConsulResponse Read(string path, bool isOptional = false)
     {

@@ -1,6 +1,9 @@
 using System.Text;
+using System.Text.Json;
+using System.Text.Unicode;
 using Actors.Client.Consul;
 using Actors.Client.Tasks.Hooks;
+using Actors.Contracts.Allocations;
 using Actors.Contracts.Link;
 using Actors.Contracts.Text;
 using Actors.Contracts.Variables;
@@ -50,10 +53,19 @@ internal sealed class KeyFunctions(TaskStart start, TemplateVariables variables,
     private Dictionary<string, string> Read(string path, string datacenter, bool isRecursive, TemplateArguments given)
     {
         if (!consul.IsEnabled) return ReadVariables(path, isRecursive);
-        var found = consul.ReadKeys(path, datacenter, isRecursive, given)
-            .ToDictionary(pair => pair.Text("Key"), pair => Encoding.UTF8.GetString(Convert.FromBase64String(pair.Text("Value"))));
+        var found = consul.ReadKeys(path, datacenter, isRecursive, given).ToDictionary(pair => pair.Text("Key"), DecodeValue);
         start.Secrets.Add(found.Values);
         return found;
+    }
+
+    // A binary value is no error, because a template may list its folder without printing it.
+    private string DecodeValue(JsonElement pair)
+    {
+        var key = pair.Text("Key");
+        var value = Convert.FromBase64String(pair.Text("Value"));
+        if (!Utf8.IsValid(value) && variables.ReportedBinaryKeys.Add(key))
+            start.Control.Tell(TaskEventTypes.Template, $"Consul key {key} is binary, and templates replace its bytes that are not UTF-8. Store it as text");
+        return Encoding.UTF8.GetString(value);
     }
 
     private Dictionary<string, string> ReadVariables(string path, bool isRecursive)

@@ -71,7 +71,7 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
     {
         var filter = given.Count > 1 ? given.Text(1) : given.Text(0).Split('|').ElementAtOrDefault(1);
         var wanted = (filter ?? "passing").Split(',', StringSplitOptions.TrimEntries);
-        var instances = consul.IsEnabled ? FindWithConsul(given) : Find(given, 0).Select(ToConsul);
+        var instances = consul.IsEnabled ? FindWithConsul(given) : Find(given, 0).Select(instance => ToConsul(instance, isInMaintenance: false));
         return [.. instances.Where(instance => wanted.Contains("any") || wanted.Contains((string)instance["Status"]!))];
     }
 
@@ -84,7 +84,8 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
         var others = consul.ReadInstances(name, datacenter, given)
             .Where(instance => tag.Length == 0 || ((List<object?>)instance["Tags"]!).Contains(tag))
             .OrderBy(instance => $"{instance["Node"]} {instance["ID"]}", StringComparer.Ordinal);
-        var instances = own.Select(ToConsul).Concat(others).ToList();
+        var inMaintenance = consul.ReadMaintenance(name, datacenter, given);
+        var instances = own.Select(instance => ToConsul(instance, inMaintenance.Contains(instance.AllocationId.ToString()))).Concat(others).ToList();
         foreach (var instance in instances) instance["ServiceMeta"] = new StringMap(instance["ServiceMeta"]);
         return instances;
     }
@@ -147,7 +148,7 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
         ["AllocID"] = instance.AllocationId.ToString(),
     };
 
-    private static Dictionary<string, object?> ToConsul(ServiceRegistration instance) => new()
+    private static Dictionary<string, object?> ToConsul(ServiceRegistration instance, bool isInMaintenance) => new()
     {
         ["ID"] = instance.Id,
         ["Name"] = instance.Service.Name,
@@ -157,7 +158,8 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
         ["NodeDatacenter"] = instance.Datacenter,
         ["Address"] = instance.Service.Address.Length > 0 ? instance.Service.Address : instance.NodeAddress,
         ["Port"] = (long)instance.Service.Port,
-        ["Status"] = instance.Service.Ready ? "passing" : "critical",
+        ["Status"] = instance.Service.Ready && !isInMaintenance ? "passing" : "critical",
+        ["Weights"] = new Dictionary<string, object?> { ["Passing"] = Math.Max(1L, instance.Service.Weight), ["Warning"] = 1L },
         ["Tags"] = Texts(instance.Service.Tags),
         ["ServiceMeta"] = RuleReader.WithoutUsers(instance.Service.Meta).ToDictionary(m => m.Key, m => (object?)m.Value),
     };

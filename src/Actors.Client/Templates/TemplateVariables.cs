@@ -29,6 +29,8 @@ internal sealed class TemplateVariables(TaskStart start)
     /// <summary>The last results of the function <c>key</c>. A running task keeps the value of a deleted key.</summary>
     public Dictionary<string, string> LastKeys { get; } = [];
 
+    public HashSet<string> ReportedBinaryKeys { get; } = [];
+
     /// <summary>The variables of a query as they were last read.</summary>
     /// <param name="mustExist">There has to be one: the template waits for it.</param>
     /// <exception cref="MissingVariablesException">They were not read yet.</exception>

@@ -32,7 +32,7 @@ internal static class ConsulProblems
         }
     }
 
-    private static bool UsesConsul(Job job)
+    public static bool UsesConsul(Job job)
     {
         if (AppJobs.IsGenerated(job)) return false;
         var tasks = job.TaskGroups.SelectMany(group => group.Tasks).ToList();
