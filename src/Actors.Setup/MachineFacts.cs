@@ -54,6 +54,8 @@ public sealed class MachineFacts(string destination, string text, DateTimeOffset
 
     public bool HasEngine => _values.Contains("engine");
 
+    public bool IsDockerStopped => _values.Contains("docker_stopped");
+
     public bool HasEngineOfSnap => _values.Contains("snap");
 
     /// <summary>The version that is installed, or else the one that apt offers, or "".</summary>

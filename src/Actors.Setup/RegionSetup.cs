@@ -157,7 +157,7 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
         foreach (var machine in layout.Machines.Select(machine => machine.Facts).Where(facts => !facts.HasData))
         {
             foreach (var port in machine.ListeningPorts.Intersect(["80", "443"]))
-                _host.Note($"Another program has port {port} on {machine.Name}, so the ingress cannot use it there.");
+                _host.Note($"Another program has port {port} on {machine.Name}, so sites and certificate orders cannot use it. To find it: ss -ltnp");
         }
     }
 
@@ -167,6 +167,8 @@ internal sealed class RegionSetup(SetupSession session, RegionLayout layout)
             return "stays";
         if (machine.Facts.HasData)
             return "is a client so far";
+        if (machine.Facts.IsDockerStopped)
+            return "start Docker and install Actors";
         return machine.Facts.HasEngine ? "install Actors" : "install Docker and Actors";
     }
 

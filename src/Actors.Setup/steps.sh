@@ -22,6 +22,7 @@ facts() {
   echo "disk=$(df -Pk /var/lib | awk 'NR == 2 { print int($4 / 1024) }')"
   [ ! -d /run/systemd/system ] || echo "systemd=yes"
   if has docker || has podman; then echo "engine=yes"; fi
+  if is_docker_stopped; then echo "docker_stopped=yes"; fi
   [ ! -e /snap/bin/docker ] || has dockerd || echo "snap=yes"
   echo "restic=$({ restic version || apt-cache policy restic | grep Candidate; } 2>/dev/null | awk '{ print $2 }')"
   if [ "$(dpkg-query -W -f '${db:Status-Status}' actors 2>/dev/null)" = installed ]; then echo "installed=yes"; fi
@@ -58,9 +59,13 @@ update_lists() {
   done
 }
 
+# With Podman, Docker may be stopped on purpose.
+is_docker_stopped() { has dockerd && ! has podman && systemctl cat docker.service >/dev/null 2>&1 && ! systemctl is-active -q docker.service docker.socket; }
+
 # install_dependencies [without-engine]
 install_dependencies() {
   without_engine=${1:-}
+  if [ -z "$without_engine" ] && is_docker_stopped; then systemctl enable -q --now docker; fi
   set --
   has iptables || set -- "$@" iptables
   has nft || set -- "$@" nftables

@@ -85,8 +85,9 @@ internal sealed class InitOptions(Invocation invocation, SetupSession session)
         }
         catch (IOException e)
         {
+            var reason = e.Message.Replace(", see inner exception", $": {e.GetBaseException().Message}", StringComparison.Ordinal);
             throw new CommandFailedException(
-                $"{e.Message.TrimEnd('.')}.\nNo machine was changed. Check that the bucket exists, its keys, -s3-region and -s3-endpoint.", 1, e);
+                $"{reason.TrimEnd('.')}.\nNo machine was changed. Check that the bucket exists, its keys, -s3-region and -s3-endpoint.", 1, e);
         }
 
         session.Host.Report("Backups", $"{target} is writable. The servers will store the access key {access.KeyId}.");
