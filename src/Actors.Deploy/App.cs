@@ -92,6 +92,18 @@ public sealed partial record App(AppKind Kind, string Path)
                 + $"To deploy both, begin with: pbm up {Relative(path, below)}. For the front end alone: pbm up {FrontEnd.FileName}");
     }
 
+    /// <summary>The application that <c>input</c> in the folder's settings names, or null.</summary>
+    /// <exception cref="DeployException">The folder has no such file.</exception>
+    public static App? FindChosen(string folder)
+    {
+        if (ReadSettings(System.IO.Path.Combine(folder, DeployFile.Name))?.Input is not { Length: > 0 } name)
+            return null;
+        var path = System.IO.Path.Combine(folder, name);
+        return name == System.IO.Path.GetFileName(name) && File.Exists(path)
+            ? Find(path)
+            : throw new DeployException($"{DeployFile.Name} has input = \"{name}\", but {folder} has no such file. Name a file beside {DeployFile.Name}.");
+    }
+
     /// <summary>The files of the first kind that the folder itself has.</summary>
     public static List<App> ListIn(string folder, bool onlySource = false) => ListByKind(folder, onlySource).FirstOrDefault() ?? [];
 
@@ -136,11 +148,13 @@ public sealed partial record App(AppKind Kind, string Path)
 
     private static App? FindSettings(string path)
     {
-        if (System.IO.Path.GetFileName(path) != DeployFile.Name || !File.Exists(path))
+        if (System.IO.Path.GetFileName(path) != DeployFile.Name)
             return null;
-        var settings = DeployFile.Parse(File.ReadAllText(path), path).Settings;
+        var settings = ReadSettings(path);
         return settings?.Services.Values.Any(service => service.Build.Length > 0) == true ? new App(AppKind.Settings, path) : null;
     }
+
+    private static DeploySettings? ReadSettings(string path) => File.Exists(path) ? DeployFile.Parse(File.ReadAllText(path), path).Settings : null;
 
     // Without settings above it, this is what "pbm up src" finds.
     private static App? FindInSourceFolder(string folder)

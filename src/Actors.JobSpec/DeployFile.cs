@@ -16,6 +16,9 @@ public sealed record DeploySettings
     /// <summary>The job's ID. Default: the name of the solution or folder.</summary>
     public string Name { get; init; } = "";
 
+    /// <summary>The file to deploy if the folder has several, such as <c>Shop.slnx</c>. It applies to all environments. Default: detected.</summary>
+    public string Input { get; init; } = "";
+
     /// <summary>The job's namespace. Default: the current namespace.</summary>
     public string Namespace { get; init; } = "";
 

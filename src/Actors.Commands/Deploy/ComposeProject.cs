@@ -24,19 +24,22 @@ internal static class ComposeProject
         if (PathsOf(invocation, "f") is [var first, ..])
             return invocation.Arguments.Count == 0 ? new App(AppKind.Compose, first) : throw new UsageException("-f cannot be combined with a folder or file");
         var path = invocation.Cli.FullPath(invocation.Arguments.Count > 0 ? invocation.Arguments[0] : ".");
+        if (App.FindChosen(path) is { } chosen)
+            return chosen;
         var isUndecided = Directory.Exists(path) && App.ListIn(path).Count != 1;
         return isUndecided && ComposeFile.ListedFor(path, ReadText, invocation.Cli.Variable, PathsOf(invocation, "env-file")) is not []
             ? new App(AppKind.Compose, Path.Combine(path, "compose.yaml"))
             : App.Find(path);
     }
 
+    public static bool NamesFile(Invocation invocation) => invocation.Flags.Has("f") || invocation.Arguments.Select(invocation.Cli.FullPath).Any(File.Exists);
+
     /// <summary>Names the file that was chosen, if the folder has others that could be deployed.</summary>
-    public static void ShowChoice(Invocation invocation, App app)
+    public static void ShowChoice(Invocation invocation, App app, string verb = "up")
     {
-        var isNamed = invocation.Flags.Has("f") || invocation.Arguments.Select(invocation.Cli.FullPath).Any(File.Exists);
-        if (isNamed || app.ListAlternatives() is not [var first, ..] others)
+        if (NamesFile(invocation) || app.ListAlternatives() is not [var first, ..] others)
             return;
-        var command = $"pbm up {ShellWord.Quote(Path.GetRelativePath(invocation.Cli.WorkingDirectory, first))}";
+        var command = $"pbm {verb} {ShellWord.Quote(Path.GetRelativePath(invocation.Cli.WorkingDirectory, first))}";
         var names = string.Join(" or ", others.Select(Path.GetFileName));
         invocation.Cli.Out.WriteLine($"Input    {Path.GetFileName(app.Path)}, not {names}. To choose, name the file: {command}");
     }

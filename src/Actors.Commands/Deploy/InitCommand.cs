@@ -15,7 +15,7 @@ internal static class InitCommand
         "[folder|file]",
         $"Create {DeployFile.Name} for a .NET solution, a Dockerfile, a compose file or a front end. The application is built on this machine, "
         + "to detect its services, database, persistent folders and missing secrets. No cluster is needed, and no file is overwritten.\n\n"
-        + "In scripts, and with a folder or file, add -detect or -url. Otherwise, and in a folder without an application, "
+        + "In scripts, add -detect or -url. Otherwise, and in a folder without an application, "
         + "this creates a sample job file, like \"pbm job init\".",
         [
             Flag.Switch("detect", $"Create {DeployFile.Name} without asking questions."),
@@ -39,17 +39,22 @@ internal static class InitCommand
             return await WriteAsync(invocation, FindApp(invocation), invocation.Flags.Text("url"));
 
         var isBesideApp = sampleFlag is null && invocation.Arguments.Count == 0 && App.HasSource(cli.WorkingDirectory);
-        if (isBesideApp && cli.IsInteractive)
+        var namesApp = sampleFlag is null && invocation.Arguments.Select(cli.FullPath).Any(IsApp);
+        if ((isBesideApp || namesApp) && cli.IsInteractive)
         {
             var app = FindApp(invocation);
             return await WriteAsync(invocation, app, AskForUrl(invocation, app));
         }
 
+        if (namesApp)
+            throw new CommandFailedException($"{invocation.Arguments[0]} exists already and was not changed. To create {DeployFile.Name} for it, add -detect.");
         var exitCode = await sample.RunAsync(invocation);
         if (isBesideApp)
             cli.Error.WriteLine("Warning: \"pbm up\" now deploys this sample. To deploy your application, delete the sample, and run: pbm init -detect");
         return exitCode;
     }
+
+    private static bool IsApp(string path) => File.Exists(path) ? App.FindKind(path) is not (null or AppKind.JobFile) : Directory.Exists(path);
 
     private static App FindApp(Invocation invocation)
     {
@@ -60,7 +65,16 @@ internal static class InitCommand
         return app.Kind == AppKind.JobFile
             ? throw new CommandFailedException($"\"pbm up\" deploys the job file {Path.GetFileName(app.Path)} here, which needs no settings. "
                 + "To deploy another file of the folder instead, delete the job file.")
-            : app;
+            : PreferSource(invocation, app);
+    }
+
+    // Many repositories have a compose file that only starts the databases for development.
+    private static App PreferSource(Invocation invocation, App app)
+    {
+        if (app.Kind != AppKind.Compose || ComposeProject.NamesFile(invocation) || app.ListAlternatives() is not [var path, ..])
+            return app;
+        var source = App.Find(path);
+        return AppDrafter.MayRun(ComposeProject.Read(invocation, app.Path), source) ? app : source;
     }
 
     private static string? AskForUrl(Invocation invocation, App app)
@@ -93,12 +107,13 @@ internal static class InitCommand
         var cli = invocation.Cli;
         var address = CheckUrl(url);
         var input = Path.GetFileName(app.Path);
-        ComposeProject.ShowChoice(invocation, app);
-        cli.Out.WriteLine($"Reading  {input}");
+        ComposeProject.ShowChoice(invocation, app, "init");
+        cli.Out.WriteLine($"Reading  {input}, which includes a build");
         cli.Out.Flush();
         var draft = await DraftAsync(invocation, app, address);
         var path = Path.GetRelativePath(cli.WorkingDirectory, Path.Combine(app.Folder, DeployFile.Name));
-        var text = draft.Write(await UpSettings.NameAsync(invocation, app), input);
+        var hasRival = File.Exists(app.Path) && App.ListIn(app.Folder).Exists(found => found != app);
+        var text = draft.Write(await UpSettings.NameAsync(invocation, app), input, namesInput: hasRival);
         await NewFile.WriteAsync(invocation, path, text);
 
         cli.Out.WriteLine($"Written  {path}\n\n{text}");

@@ -36,6 +36,15 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
     private readonly SettingsDraft _draft = new();
     private AppHostManifest? _manifest;
 
+    /// <summary>Whether a compose file builds something, or has an image that is named after the source.</summary>
+    public static bool MayRun(ComposeFile file, App source)
+    {
+        var result = ComposeJob.Create(file, new ComposeTarget(file.Name, JobId.DefaultNamespace, Driver));
+        var firstWord = source.Name.Split('-')[0];
+        var images = result.Job.TaskGroups.SelectMany(group => group.Tasks).Select(ImageOf);
+        return result.Builds.Count > 0 || images.Any(image => image.Contains(firstWord, StringComparison.Ordinal));
+    }
+
     /// <exception cref="DeployException">The projects do not compile.</exception>
     public async Task<SettingsDraft> DraftSourceAsync() => await DraftSourceAsync(await BuildSourceAsync().ConfigureAwait(false)).ConfigureAwait(false);
 
@@ -70,6 +79,8 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         var services = ChooseServices(programs, target, new AppReport());
         services.ForEach(service => _draft.AddService(service.Name));
         var servers = services.Where(service => service.Port is not null || app.Kind == AppKind.Dockerfile).Select(service => service.Name).ToList();
+        if (servers.Count > 0)
+            _draft.Workers.AddRange(services.Select(service => service.Name).Except(servers));
         var external = servers.FindAll(name => target.AppHost?.IsExternal(name) == true);
         AddAddress(external.Count > 0 ? external : servers);
         var search = new MissingFrontEnds(app, _draft.Settings);
@@ -84,9 +95,11 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         return _draft;
     }
 
+    private static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
+
     private static bool MayServePages(TaskGroup group)
     {
-        var images = group.Tasks.Select(task => KnownImage.Of(task.Config.GetValueOrDefault("image")?.AsString() ?? ""));
+        var images = group.Tasks.Select(task => KnownImage.Of(ImageOf(task)));
         var hasPort = group.Networks.SelectMany(network => network.DynamicPorts).Any(port => port.To != JobNames.RelayPort);
         return hasPort && images.All(image => image.Kind == ImageKind.Other);
     }
@@ -185,7 +198,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         }
         catch (DeployException e)
         {
-            _draft.AddOpenPoint($"Databases and folders were not detected, so read the notes of \"pbm up\". {FirstLineOf(e)}");
+            _draft.AddOpenPoint($"Databases and folders were not detected. {FirstLineOf(e)} \"pbm up\" shows the build log and what it detects.");
             return [];
         }
     }

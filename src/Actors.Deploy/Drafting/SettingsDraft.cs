@@ -1,6 +1,7 @@
 using System.Text;
 using Actors.Contracts.Collections;
 using Actors.Deploy.Findings;
+using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.JobSpec;
 
@@ -27,15 +28,23 @@ public sealed class SettingsDraft
     /// <summary>The folder of the AppHost to deploy, or null.</summary>
     internal string? AppHost { get; set; }
 
+    /// <summary>The programs without a port, if others have one.</summary>
+    internal List<string> Workers { get; } = [];
+
     /// <param name="name">The name of the job.</param>
-    public string Write(string name, string input)
+    /// <param name="namesInput">Without the setting, <c>pbm up</c> would not choose this input.</param>
+    public string Write(string name, string input, bool namesInput = false)
     {
         var text = new StringBuilder($"# Settings for \"pbm up\", detected in {input}.\n\nname = \"{name}\"\n");
+        if (namesInput)
+            text.Append("\n# The folder has several files that could be deployed.\ninput = ").Append(JobSecrets.Quote(input)).Append('\n');
         if (AppHost is not null)
             text.Append("\n# Databases, containers and references come from this Aspire AppHost.\napphost = \"").Append(AppHost).Append("\"\n");
         foreach (var service in _order)
         {
             text.Append("\nservice \"").Append(service).Append("\" {\n");
+            if (Workers.Contains(service))
+                WriteComment(text, "  ", "Guess: a background worker. If it is a tool that must not run, add: count = 0");
             WriteAttributes(text, service);
             text.Append("}\n");
         }

@@ -10,7 +10,11 @@ internal static class DeployDecoder
 {
     private const int MaxPort = 65535;
 
-    public static DeploySettings Settings(BlockReader b) => Common(b) with { Environments = b.ByLabel("environment", "Environments", Common) };
+    public static DeploySettings Settings(BlockReader b) => Common(b) with
+    {
+        Input = b.Text("input"),
+        Environments = b.ByLabel("environment", "Environments", Common),
+    };
 
     private static DeploySettings Common(BlockReader b) => new()
     {

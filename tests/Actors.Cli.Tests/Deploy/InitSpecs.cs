@@ -1,6 +1,7 @@
 using Actors.Cli.Tests.Deploy.FrontEnds;
 using Actors.Deploy;
 using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Drafting;
 using Actors.Deploy.Images;
@@ -32,6 +33,7 @@ public sealed class InitSpecs : TestRepository
         Assert.Equal(["Stripe__ApiKey"], services["api"].Secrets);
         Assert.Equal(["Data"], services["indexer"].Keep);
         Assert.Contains("# Guess: api uses PostgreSQL", text, StringComparison.Ordinal);
+        Assert.Contains("service \"mailer\" {\n  # Guess: a background worker", text, StringComparison.Ordinal);
         Assert.DoesNotMatch("To do|hunter2", text);
     }
 
@@ -62,6 +64,44 @@ public sealed class InitSpecs : TestRepository
         var text = await File.ReadAllTextAsync(Folder.At("deploy.hcl"));
         Assert.Equal("https://shop.example.com", Parse(text).Services["shop"].Address);
         Assert.Matches("(?s)DB_PASSWORD is not set.*db is a database", text);
+    }
+
+    [Fact]
+    public async Task A_named_input_is_remembered()
+    {
+        Write("compose.yaml", "services: {}");
+        var chosen = Write("production.yaml", Compose);
+        using var answers = new StringReader("\n");
+
+        var run = await PbmRun.InProcessAsync(["init", "production.yaml"], workingDirectory: Folder.Path, terminal: answers);
+
+        Assert.True(run.ExitCode == 0, $"{run}");
+        Assert.Equal(chosen, App.FindChosen(Folder.Path)?.Path);
+    }
+
+    [Theory]
+    [InlineData("input = \"Gone.slnx\"", "has no such file")]
+    [InlineData("environment \"staging\" { input = \"compose.yaml\" }", "is invalid")]
+    public async Task An_unusable_input_does_not_deploy_another_file(string settings, string error)
+    {
+        Write("compose.yaml", Compose);
+        Write("deploy.hcl", settings);
+
+        var run = await PbmRun.InProcessAsync(["up", "-yes"], workingDirectory: Folder.Path);
+
+        Assert.Contains(error, run.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("image: postgres", false)]
+    [InlineData("image: example/shop-web", true)]
+    [InlineData("build: .", true)]
+    public void A_compose_file_for_development_does_not_run_the_solution(string service, bool runs)
+    {
+        Write("Dockerfile");
+        var file = ComposeFile.Read(Write("compose.yaml", $"services: {{ one: {{ {service} }} }}"), File.ReadAllText, _ => null);
+
+        Assert.Equal(runs, AppDrafter.MayRun(file, App.Find(Write("Shop.Web.slnx"))));
     }
 
     [Theory]
