@@ -2,6 +2,7 @@ using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Text.RegularExpressions;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Volumes;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 
@@ -40,7 +41,8 @@ internal static partial class DatabaseFiles
         if (files.FindAll(file => !IsSettled(program, file)) is { Count: > 0 } unkept)
         {
             var known = $"{service.Name} keeps a database in {string.Join(" and ", unkept)}, which it may not write and loses with each update.";
-            return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app, service, [.. unkept.Select(FolderOf).Distinct()])];
+            var dataFolders = unkept.Select(file => FindDataFolder(program, file) ?? FolderOf(file));
+            return [WithFix(Finding.Doubt(service.Name, Evidence.Observed, known), app, service, [.. dataFolders.Distinct()])];
         }
 
         if (files.Count > 0 || !IsOnlyInCode(service))
@@ -72,6 +74,17 @@ internal static partial class DatabaseFiles
             return withoutFix;
         var isRelative = app.Kind == ApplicationKinds.Source && work == program.Dotnet!.Folder;
         return finding.FixedBy(new() { Keep = [.. service.Settings.Keep.Union(isRelative ? folders : absolute)] });
+    }
+
+    /// <summary>A folder above a database that another setting names, or null. The program probably stores its uploads there.</summary>
+    private static string? FindDataFolder(AppProgram program, string file)
+    {
+        var work = WorkingDirectoryOf(program);
+        var named = ConnectionStrings.SettingsOf(program).Select(setting => setting.Value.TrimEnd('/'));
+        var above = named.Where(folder => folder.Length > 0 && file.StartsWith($"{folder}/", StringComparison.Ordinal));
+        return above.Where(folder => !HoldsProgram(folder)).MinBy(folder => folder.Length);
+
+        bool HoldsProgram(string folder) => UnsavedFiles.IsWithin(work, ImagePaths.Resolve(work, folder));
     }
 
     private static bool HasOtherDatabase(AppService service) =>

@@ -49,6 +49,8 @@ internal sealed partial class DotnetCode
         var isAspNet = assemblies.Contains("Microsoft.AspNetCore") || RefersTo("Microsoft.AspNetCore.Hosting");
         var usesEntities = RefersTo("Microsoft.EntityFrameworkCore");
         var migratesItself = usesEntities && members.Overlaps(SchemaMethods);
+        var hasFileDatabase = assemblies.Overlaps(DatabaseFiles.Libraries);
+        var mayUseServer = members.Contains("GetConnectionString") || members.Any(ServerMember().IsMatch);
         return program with
         {
             Packages = _packages,
@@ -61,7 +63,8 @@ internal sealed partial class DotnetCode
             BuildsGenericHost = members.Overlaps(HostBuilders) && !members.Overlaps(LegacyHostBuilders),
             HasHubs = members.Overlaps(HubMethods),
             HasHttpClient = assemblies.Overlaps(ClientAssemblies) || _packages.Overlaps(ClientPackages),
-            HasFileDatabase = assemblies.Overlaps(DatabaseFiles.Libraries),
+            HasFileDatabase = hasFileDatabase,
+            HasOnlyFileDatabase = hasFileDatabase && databases.Count > 0 && !mayUseServer,
             DatabaseLiterals = [.. databases],
             HasMigrations = usesEntities && members.Contains("MigrationAttribute"),
             Migrations = usesEntities ? [.. migrations.OrderBy(migration => migration.Id, StringComparer.Ordinal)] : [],
@@ -128,6 +131,9 @@ internal sealed partial class DotnetCode
             // An obfuscated assembly tells nothing.
         }
     }
+
+    [GeneratedRegex("^(Use|Add)(SqlServer|AzureSql|Npgsql|Postgre|MySql)|^(Sql|Npgsql|MySql)(Connection|DataSource)", RegexOptions.IgnoreCase)]
+    private static partial Regex ServerMember();
 
     [GeneratedRegex("Version=v([0-9]{1,3})")]
     private static partial Regex MajorVersion();

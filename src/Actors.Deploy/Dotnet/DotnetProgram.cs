@@ -40,6 +40,9 @@ public sealed record DotnetProgram
     /// <summary>Its own code calls SQLite or LiteDB.</summary>
     public bool HasFileDatabase { get; init; }
 
+    /// <summary>Its own code names such a file, and neither calls a database server nor reads a connection string.</summary>
+    public bool HasOnlyFileDatabase { get; init; }
+
     /// <summary>The files of such databases that its code names.</summary>
     public IReadOnlyList<string> DatabaseLiterals { get; init; } = [];
 

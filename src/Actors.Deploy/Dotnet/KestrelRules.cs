@@ -34,9 +34,30 @@ internal sealed partial class KestrelRules(AppModel app, AppService service, App
             report.AddNote(service.Name, $"{service.Name} has no certificate for {secure} ({_values[secure]}). "
                 + "TLS ends at the ingress: move it to appsettings.Development.json.");
 
+        if (endpoints.Count == 0 && NeedsTls())
+        {
+            report.AddFound(service.Name, $"HTTPS on port {_port.Number} (the ingress connects with TLS)");
+            return changed.WithMainPort(port => port with { Protocol = "https" });
+        }
+
         var protocols = endpoint is null ? null : _values.GetValueOrDefault(Sibling(endpoint, "Protocols"));
         var isHttp2 = "Http2".Equals(protocols ?? _values.GetValueOrDefault("Kestrel:EndpointDefaults:Protocols"), StringComparison.OrdinalIgnoreCase);
         return isHttp2 && service.Settings.Protocol.Length == 0 && _port.Protocol is "" or "h2c" ? WithHttp2(changed) : changed;
+    }
+
+    /// <summary>Whether the ingress would send plain HTTP to a port on which the input lets the program serve HTTPS.</summary>
+    private bool NeedsTls()
+    {
+        var hasProtocol = service.Settings.Protocol.Length > 0 || _port.Protocol.Length > 0;
+        if (hasProtocol || Address.Length == 0 || DotnetRules.PassesBytes(Address))
+            return false;
+
+        // The code and the settings files win over the variable.
+        if (service.Main.Dotnet!.ListenCalls.Count > 0 || _values.ContainsKey("Urls"))
+            return false;
+        if (service.Main.Task.Env.GetValueOrDefault("ASPNETCORE_URLS") is not { Length: > 0 } urls)
+            return false;
+        return urls.Split(';').Select(url => ListenUrl().Match(url.Trim())).Any(url => url.Groups["secure"].Success && NumberOf(url) == _port.Number);
     }
 
     // The program answers 400, which does not count as a failure.

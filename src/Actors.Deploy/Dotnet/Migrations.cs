@@ -181,8 +181,13 @@ internal static class Migrations
         return (hasFile || service.UsesOwnDatabase) && !ConnectionStrings.MayLeadElsewhere(service.Main);
     }
 
-    private static bool HasDatabaseInCode(AppService service) => service.Main.Dotnet is { HasSqlite: true, HasFileDatabase: true }
-        && !service.UsesOwnDatabase && !ConnectionStrings.Of(service.Main).Any() && !ConnectionStrings.MayLeadElsewhere(service.Main);
+    private static bool HasDatabaseInCode(AppService service)
+    {
+        if (service.Main.Dotnet is not { HasSqlite: true, HasFileDatabase: true } dotnet || service.UsesOwnDatabase)
+            return false;
+        var usesSettings = ConnectionStrings.Of(service.Main).Any() && !dotnet.HasOnlyFileDatabase;
+        return !usesSettings && !ConnectionStrings.MayLeadElsewhere(service.Main);
+    }
 
     private static bool SkipsOwnMigration(AppService service) => service.Main.Dotnet is { MigratesOnlyInDevelopment: true }
         && !EnvironmentName.Of(service.Main).Equals("Development", StringComparison.OrdinalIgnoreCase);

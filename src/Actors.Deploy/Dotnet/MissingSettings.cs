@@ -81,7 +81,7 @@ internal static partial class MissingSettings
     private static bool MayHaveDatabase(AppModel app, AppService service)
     {
         var program = service.Main;
-        if (ConnectionStrings.MayLeadElsewhere(program) || DatabaseFiles.InSettings(program).Count > 0)
+        if (program.Dotnet!.HasOnlyFileDatabase || ConnectionStrings.MayLeadElsewhere(program) || DatabaseFiles.InSettings(program).Count > 0)
             return true;
         if (app.Services.Any(other => other.Database is null && other.KnownImage.Kind == ImageKind.Database))
             return true;

@@ -1,8 +1,11 @@
 using System.Text;
+using System.Text.Json.Nodes;
 using Actors.Contracts.Jobs;
+using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
+using Actors.Deploy.Images;
 using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Actors.Testing;
@@ -62,6 +65,67 @@ public sealed class FixSpecs : TestSource
     }
 
     [Fact]
+    public void For_a_Dockerfile_without_a_port()
+    {
+        var web = Local("web", new() { IsAspNet = true });
+        SourceChoice.WithWebPort(web, "FROM aspnet", Target(), Report);
+        var target = Target(SettingsIn(NoteOf(Report)));
+        var after = new AppReport();
+
+        SourceChoice.WithWebPort(web, "FROM aspnet", target, after);
+
+        Assert.Empty(after.Findings);
+        Assert.Equal(8080, Read(target, Built("web", port: null)).Services[0].MainPort?.Number);
+    }
+
+    [Fact]
+    public void For_a_file_in_the_code_beside_an_unused_connection_string()
+    {
+        var program = Programs["LocalDB"] with
+        {
+            Packages = new HashSet<string> { "Microsoft.Data.SqlClient", "Microsoft.EntityFrameworkCore.Sqlite", "Microsoft.Data.Sqlite.Core" },
+            HasFileDatabase = true,
+            HasOnlyFileDatabase = true,
+            HasMigrations = true,
+            Version = 10,
+        };
+
+        var lines = Inspect(program, "").Findings.SelectMany(finding => finding.Fixes).SelectMany(fix => FixSyntax.LinesOf(fix.Settings)).ToList();
+
+        Assert.Equal(["keep = [\".\"]", "migrate = true"], lines.Order(StringComparer.Ordinal));
+        Assert.Empty(Inspect(program, $"service \"web\" {{\n{string.Join('\n', lines)}\n}}").Findings);
+    }
+
+    [Fact]
+    public void For_a_console_program()
+    {
+        LocalService[] programs = [Local("web", new() { IsHost = true }), Local("seed", new() { IsHost = false })];
+        SourceChoice.Services(programs, Target(), Report);
+        var target = Target(string.Join('\n', FixSyntax.BlockOf(Report.Findings.Single().Fixes[0])));
+        var after = new AppReport();
+
+        Assert.Equal(programs, SourceChoice.Services(programs, target, after));
+        Assert.Empty(after.Findings);
+        Assert.True(Read(target, Web(), Worker("seed")).Services.Single(service => service.Name == "seed").RunsOnce);
+    }
+
+    [Fact]
+    public void A_deployment_has_one_list_and_shows_each_note_once()
+    {
+        var shown = new List<string>();
+        Report.ShowNote = shown.Add;
+
+        Report.AddNote("", "Of the build.");
+        Report.Include(InspectCompose(Programs["file"], "", ""));
+        Report.AddNote("", "Of the plan.");
+        Report.AddNote("", "Of the plan.");
+
+        Assert.Equal(["Of the build.", "Of the plan."], shown);
+        Assert.Contains("x-keep", Report.Notes.ElementAt(1), StringComparison.Ordinal);
+        Assert.Single(Report.DoubtsOn("web"));
+    }
+
+    [Fact]
     public void For_a_database_that_the_settings_have_already()
     {
         const string Database = "service \"pg\" {\n image = \"postgres:17\"\n";
@@ -72,6 +136,30 @@ public sealed class FixSpecs : TestSource
 
     [Fact]
     public void A_compose_file_may_keep_a_folder_beside_its_program() => Assert.Empty(InspectCompose(Programs["file"], "x-keep: [\".\"]", "").Findings);
+
+    [Theory]
+    [InlineData("https://+:8080;http://+:80", "address = \"https://shop.test\"", "https")]
+    [InlineData("https://+:8443;http://+:8080", "address = \"https://shop.test\"", "")]
+    [InlineData("https://+:8080", "address = \"tcp://:8080\"", "")]
+    [InlineData("https://+:8080", "protocol = \"http\"", "")]
+    public void A_port_that_serves_HTTPS_needs_no_line(string urls, string setting, string protocol)
+    {
+        var report = InspectCompose(new(), $"environment: ['ASPNETCORE_URLS={urls}']", $"service \"web\" {{ {setting} }}");
+
+        Assert.Equal(protocol, report.Services[0].MainPort!.Protocol);
+    }
+
+    [Theory]
+    [InlineData("/data", "/data/db", "/data")]
+    [InlineData("/", "/data/db", "/data/db")]
+    [InlineData("/dat", "/data/db", "/data/db")]
+    [InlineData("/app", "/app/db", "/app/db")]
+    public void The_storage_folder_around_a_database_is_kept(string storage, string folder, string kept)
+    {
+        var program = Configured($"Storage:Path={storage}", $"Database=Data Source={folder}/app.db") with { Folder = "/app" };
+
+        Assert.EndsWith($"keep = [\"{kept}\"]", NoteOf(Inspect(program, "")), StringComparison.Ordinal);
+    }
 
     [Fact]
     public void A_wrong_folder_does_not_end_the_finding() =>
@@ -97,6 +185,9 @@ public sealed class FixSpecs : TestSource
     }
 
     private static DotnetProgram Using(string package, params string[] values) => Configured(values) with { Packages = new HashSet<string> { package } };
+
+    private static LocalService Local(string name, DotnetProgram program) =>
+        new(name, name, new LocalImage(new JsonObject(), []), null, null, IsAspNet: false) { Dotnet = program };
 
     private static string NoteOf(AppReport report) => report.Describe(Assert.Single(report.Findings));
 
