@@ -48,7 +48,6 @@ internal static class UpCommand
         1,
         invocation => RunAsync(invocation, isPreview: false));
 
-    /// <summary>Stops after the plan.</summary>
     /// <returns>1 if a deployment would change something, otherwise 0.</returns>
     public static Task<int> PreviewAsync(Invocation invocation) => RunAsync(invocation, isPreview: true);
 
@@ -67,6 +66,7 @@ internal static class UpCommand
         var user = new UpTerminal(invocation, api, app) { IsPreview = isPreview };
         var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
         using var target = input.Target;
+        target.Images.MovesTags = !isPreview;
         var result = await new Deployment(input, user).RunAsync().ConfigureAwait(false);
         if (isPreview)
         {

@@ -38,6 +38,9 @@ public sealed class ImageUploader(SendToAgent send, string folder)
     // Where this process has stored a layer: others with the same base need not upload it.
     private readonly Dictionary<string, string> _homes = new(StringComparer.Ordinal);
 
+    /// <summary>False for a preview: images are then stored by digest, so jobs that name their tag do not get them.</summary>
+    public bool MovesTags { get; set; } = true;
+
     /// <summary>Stores an image under a tag.</summary>
     /// <exception cref="DeployException">The region did not take it.</exception>
     public async Task<StoredImage> PushAsync(string repository, string tag, LocalImage image, CancellationToken cancellation)
@@ -60,7 +63,8 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         {
             uploaded += await UploadAsync(
                 repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
-            HttpRequestMessage Request() => new(HttpMethod.Put, $"/v2/{repository}/manifests/{tag}") { Content = Body(manifest, ImageManifest.OciImage) };
+            var path = $"/v2/{repository}/manifests/{(MovesTags ? tag : digest)}";
+            HttpRequestMessage Request() => new(HttpMethod.Put, path) { Content = Body(manifest, ImageManifest.OciImage) };
             using var answer = await SendAsync(Request, cancellation).ConfigureAwait(false);
             await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
         }

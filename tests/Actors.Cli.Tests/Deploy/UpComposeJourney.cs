@@ -82,6 +82,19 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
             Assert.DoesNotContain("previewed", await region.Nodes.Api.Http.GetStringAsync(list), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_images_of_a_plan_get_no_tag()
+    {
+        using var folder = new TemporaryFolder();
+        await File.WriteAllTextAsync(folder.At("file"), "text");
+        var store = new Actors.Deploy.Images.ImageUploader(region.Nodes.Api.Http.SendAsync, folder.Path) { MovesTags = false };
+
+        var image = await store.PushFilesAsync("default/planned", "latest", folder.At("file"), default);
+
+        Assert.NotNull(await store.FindLastLayerAsync("default/planned", image.Digest, default));
+        Assert.Null(await store.FindLastLayerAsync("default/planned", "latest", default));
+    }
+
     private async Task ShopAsync(string folder)
     {
         var unconfirmed = await region.TryUpAsync(folder, []);
