@@ -35,13 +35,14 @@ internal static class ComposeProject
     public static bool NamesFile(Invocation invocation) => invocation.Flags.Has("f") || invocation.Arguments.Select(invocation.Cli.FullPath).Any(File.Exists);
 
     /// <summary>Names the file that was chosen, if the folder has others that could be deployed.</summary>
-    public static void ShowChoice(Invocation invocation, App app, string verb = "up")
+    /// <param name="advice">Precedes the name of another file.</param>
+    public static void ShowChoice(Invocation invocation, App app, string advice = "name the file: pbm up")
     {
         if (NamesFile(invocation) || app.ListAlternatives() is not [var first, ..] others)
             return;
-        var command = $"pbm {verb} {ShellWord.Quote(Path.GetRelativePath(invocation.Cli.WorkingDirectory, first))}";
+        var other = ShellWord.Quote(Path.GetRelativePath(invocation.Cli.WorkingDirectory, first));
         var names = string.Join(" or ", others.Select(Path.GetFileName));
-        invocation.Cli.Out.WriteLine($"Input    {Path.GetFileName(app.Path)}, not {names}. To choose, name the file: {command}");
+        invocation.Cli.Out.WriteLine($"Input    {Path.GetFileName(app.Path)}, not {names}. To choose, {advice} {other}");
     }
 
     public static ComposeFile Read(Invocation invocation, string path) => ComposeFile.Read(

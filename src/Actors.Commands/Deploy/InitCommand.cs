@@ -71,7 +71,9 @@ internal static class InitCommand
     // Many repositories have a compose file that only starts the databases for development.
     private static App PreferSource(Invocation invocation, App app)
     {
-        if (app.Kind != AppKind.Compose || ComposeProject.NamesFile(invocation) || app.ListAlternatives() is not [var path, ..])
+        if (app.Kind != AppKind.Compose || ComposeProject.NamesFile(invocation))
+            return app;
+        if (app.ListAlternatives() is not [var path, ..])
             return app;
         var source = App.Find(path);
         return AppDrafter.MayRun(ComposeProject.Read(invocation, app.Path), source) ? app : source;
@@ -107,7 +109,7 @@ internal static class InitCommand
         var cli = invocation.Cli;
         var address = CheckUrl(url);
         var input = Path.GetFileName(app.Path);
-        ComposeProject.ShowChoice(invocation, app, "init");
+        ComposeProject.ShowChoice(invocation, app, $"delete {DeployFile.Name}, and run: pbm init -detect");
         cli.Out.WriteLine($"Reading  {input}, which includes a build");
         cli.Out.Flush();
         var draft = await DraftAsync(invocation, app, address);

@@ -20,7 +20,8 @@ internal static class ConsulRules
         if (state.IsConfined(job.Namespace) || !ConsulProblems.UsesConsul(job)) yield break;
         if (job.Constraints.Any(constraint => constraint.LeftTarget == EnabledTarget)) yield break;
         var nodes = NodesOf(state, job);
-        if (!nodes.Any(HasConsul) || nodes.FirstOrDefault(node => !HasConsul(node)) is not { } without) yield break;
+        var without = nodes.FirstOrDefault(node => !HasConsul(node));
+        if (without is null || !nodes.Any(HasConsul)) yield break;
         var message = $"node {without.Name} does not use Consul, so its instances are not registered there and cannot read from it. "
             + $"Upgrade the node and set client.consul.address, or constrain the job to {EnabledTarget}";
         yield return new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, message);
