@@ -98,7 +98,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
 
     private GitHubAccess AddSource(GitHubAccess access)
     {
-        var hasImages = settings.Values.Services.Values.Any(service => service.Image.Length > 0);
+        var hasImages = settings.Values.AppHost.Length > 0 || settings.Values.Services.Values.Any(service => service.Image.Length > 0);
         var hasVolumes = hasImages || settings.Values.Services.Values.Any(service => service.Volume.Length > 0 || service.Keep.Count > 0);
         return access with
         {

@@ -165,10 +165,13 @@ internal sealed class AppHostLinks(AppHostServices host, SourceTarget target, Ap
 
         // A volume takes the place of the developer's data.
         List<string> data = [.. service.KnownImage.Folders, .. service.Settings.Keep, service.Settings.Volume];
+        var replaced = resource.BindMounts.FindAll(mount => data.Exists(folder => Overlap(folder, mount.Target)));
+        foreach (var parent in replaced.Where(mount => service.Database is null && !data.Contains(mount.Target)))
+            ReportLimit(service, $"{service.Name} lacks the files of its bind mount {parent.Target}, because that contains a data folder.");
         var files = new JobFiles();
         try
         {
-            foreach (var mount in resource.BindMounts.Where(mount => !data.Exists(folder => Overlap(folder, mount.Target))))
+            foreach (var mount in resource.BindMounts.Except(replaced))
                 files.AddMount(mount.Source!, mount.Target, mount.ReadOnly);
         }
         catch (DeployException e)

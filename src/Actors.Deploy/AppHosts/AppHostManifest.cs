@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 
 namespace Actors.Deploy.AppHosts;
 
@@ -10,8 +11,8 @@ internal sealed record AppHostManifest(Dictionary<string, ManifestResource> Reso
     /// <exception cref="JsonException">A text is invalid.</exception>
     public static AppHostManifest Parse(string manifest, string details, string folder)
     {
-        var written = JsonSerializer.Deserialize<AppHostManifest>(manifest, JsonSerializerOptions.Web)!;
-        var known = JsonSerializer.Deserialize<Dictionary<string, ResourceDetails>>(details)!;
+        var written = JsonSerializer.Deserialize(manifest, ManifestJson.Default.AppHostManifest)!;
+        var known = JsonSerializer.Deserialize(details, ManifestJson.Default.DictionaryStringResourceDetails)!;
         var resources = new Dictionary<string, ManifestResource>(StringComparer.OrdinalIgnoreCase);
         foreach (var (name, resource) in written.Resources)
         {
@@ -43,9 +44,9 @@ internal sealed record AppHostManifest(Dictionary<string, ManifestResource> Reso
 /// <summary>A resource of any type. Its texts have placeholders such as <c>{db.bindings.tcp.host}</c>.</summary>
 internal sealed record ManifestResource
 {
-    public string Name { get; init; } = "";
+    public string Name { get; set; } = "";
 
-    public string Type { get; init; } = "";
+    public string Type { get; set; } = "";
 
     public bool IsProject => Type.StartsWith("project.", StringComparison.Ordinal);
 
@@ -73,19 +74,19 @@ internal sealed record ManifestResource
     /// <summary>The encoding of <see cref="Value"/>, such as <c>uri</c>, or null.</summary>
     public string? Filter { get; init; }
 
-    public List<string> Args { get; init; } = [];
+    public List<string> Args { get; set; } = [];
 
-    public Dictionary<string, string> Env { get; init; } = [];
+    public Dictionary<string, string> Env { get; set; } = [];
 
-    public Dictionary<string, ManifestBinding> Bindings { get; init; } = [];
+    public Dictionary<string, ManifestBinding> Bindings { get; set; } = [];
 
-    public Dictionary<string, ManifestInput> Inputs { get; init; } = [];
+    public Dictionary<string, ManifestInput> Inputs { get; set; } = [];
 
-    public List<ManifestMount> Volumes { get; init; } = [];
+    public List<ManifestMount> Volumes { get; set; } = [];
 
-    public List<ManifestMount> BindMounts { get; init; } = [];
+    public List<ManifestMount> BindMounts { get; set; } = [];
 
-    public ResourceDetails Details { get; init; } = new();
+    public ResourceDetails Details { get; set; } = new();
 }
 
 internal sealed record ManifestBuild(string? Context);
@@ -107,16 +108,16 @@ internal sealed record GeneratedValue(int MinLength, bool Upper = true);
 internal sealed record ResourceDetails
 {
     /// <summary>The name of its .NET type.</summary>
-    public string Class { get; init; } = "";
+    public string Class { get; set; } = "";
 
     public string? Parent { get; init; }
 
-    public int Replicas { get; init; } = 1;
+    public int Replicas { get; set; } = 1;
 
-    public List<string> Waits { get; init; } = [];
+    public List<string> Waits { get; set; } = [];
 
     /// <summary>Those of <see cref="Waits"/> that must have ended.</summary>
-    public List<string> Completions { get; init; } = [];
+    public List<string> Completions { get; set; } = [];
 
     public string? DatabaseName { get; init; }
 
@@ -127,3 +128,9 @@ internal sealed record ResourceDetails
     /// <summary>The value of a parameter that is no secret, or null.</summary>
     public string? Value { get; init; }
 }
+
+// Properties with a default have a setter, because the generated code overwrites absent init properties.
+[JsonSourceGenerationOptions(JsonSerializerDefaults.Web, GenerationMode = JsonSourceGenerationMode.Metadata)]
+[JsonSerializable(typeof(AppHostManifest))]
+[JsonSerializable(typeof(Dictionary<string, ResourceDetails>))]
+internal sealed partial class ManifestJson : JsonSerializerContext;

@@ -13,6 +13,9 @@ namespace Actors.Deploy.AppHosts;
 /// <param name="running">The job that the region has, or null.</param>
 internal sealed class AppHostReader(string root, DeploySettings settings, Job? running)
 {
+    /// <summary>Stands in <c>leave_out</c> for an AppHost whose folder no longer exists.</summary>
+    private const string AnyHost = "apphost";
+
     private static readonly TimeSpan RunTimeout = TimeSpan.FromMinutes(3);
 
     /// <summary>The application must not be deployed without its AppHost.</summary>
@@ -44,6 +47,12 @@ internal sealed class AppHostReader(string root, DeploySettings settings, Job? r
         // Earlier releases left the AppHost out. What was deployed or configured for them stays as it is.
         if (!IsRequired && (running is not null || settings.Services.Values.Any(IsConnectedByHand)))
             return null;
+        if (IsRequired && hosts.Count == 0 && !settings.LeaveOut.Contains(AnyHost))
+        {
+            throw new DeployException("The job was deployed with an AppHost, but this input has none, so its containers and references would be removed. "
+                + $"Deploy the whole solution, or add to {DeployFile.Name}: leave_out = [\"{AnyHost}\"]");
+        }
+
         var candidates = hosts.Where(host => hosts.Count == 1 || !host.Name.Contains("Test", StringComparison.Ordinal)).ToList();
         candidates.RemoveAll(IsLeftOut);
         if (candidates.Count > 1 && IsRequired)

@@ -18,6 +18,8 @@ internal sealed class AppHostServices
     /// <summary>The key in the metadata of these groups, by which later deployments know to read the AppHost.</summary>
     public const string MetaKey = "apphost_resource";
 
+    private const string PostgresUser = "POSTGRES_USER";
+
     private readonly string _root;
     private readonly DeploySettings _written;
     private readonly Job? _running;
@@ -123,7 +125,13 @@ internal sealed class AppHostServices
 
         defaults = defaults with { Image = resource.Image!, Port = port };
         if (KnownDatabase.Find(resource.Image!, running: null) is not { } database)
-            return defaults with { Volume = folders.FirstOrDefault(""), Keep = [.. folders.Skip(1)] };
+        {
+            // Kept folders are named after their paths, so their order in the AppHost does not matter.
+            return folders.Count == 1 ? defaults with { Volume = folders[0] } : defaults with { Keep = [.. folders] };
+        }
+
+        if (written.Env.ContainsKey(PostgresUser) && resource.Env.ContainsKey(PostgresUser))
+            throw new DeployException($"{DeployFile.Name} sets {PostgresUser} of {service}, but the connection strings have the AppHost's user. Set it there.");
 
         // A database always gets a volume, at a path that is the same for all its versions.
         var names = resource.Env.Where(variable => variable.Key == database.NameVariable && !variable.Value.Contains('{'));

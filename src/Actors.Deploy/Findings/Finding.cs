@@ -8,7 +8,7 @@ public enum Evidence
     /// <summary>The input, an image or the running service shows it.</summary>
     Observed,
 
-    /// <summary>Code or names suggest it.</summary>
+    /// <summary>Inferred from source code or names, so it must not earn a success mark.</summary>
     Guessed,
 }
 

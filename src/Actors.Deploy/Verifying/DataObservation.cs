@@ -157,7 +157,8 @@ internal sealed class DataObservation(DeployTarget target, Job job, AppReport re
         catch (Exception e) when (!target.Cancellation.IsCancellationRequested)
         {
             // Each client has its own types for failed requests.
-            return StartupHook.Skipped + (e is ApiException { IsForbidden: true } ? "That needs the permission alloc-exec" : e.Message);
+            const string Forbidden = "That needs the permission alloc-exec, which a workflow gets when you repeat \"pbm up -ci github\"";
+            return StartupHook.Skipped + (e is ApiException { IsForbidden: true } ? Forbidden : e.Message);
         }
     }
 }

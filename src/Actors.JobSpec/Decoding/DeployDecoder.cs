@@ -29,7 +29,7 @@ internal static class DeployDecoder
         Otlp = Otlp(b),
         Variables = b.TextMap("variables"),
         Build = b.One("build", "Build", BuildSettings.Decode),
-        AppHost = b.Text("apphost"),
+        AppHost = b.Text("apphost", "AppHost"),
         LeaveOut = b.Texts("leave_out"),
         Services = b.ByLabel("service", "Services", Service),
     };

@@ -19,7 +19,7 @@ public sealed class AppHostSpecs : TestSource
           "pg": {
             "type": "container.v0", "image": "docker.io/library/postgres:18.6",
             "connectionString": "Host={pg.bindings.tcp.host};Port={pg.bindings.tcp.port};Password={admin.value}",
-            "env": { "POSTGRES_PASSWORD": "{admin.value}" },
+            "env": { "POSTGRES_USER": "postgres", "POSTGRES_PASSWORD": "{admin.value}" },
             "bindings": { "tcp": { "scheme": "tcp", "protocol": "tcp", "targetPort": 5432 } }
           },
           "orders": { "type": "value.v0", "connectionString": "{pg.connectionString};Database=orders" },
@@ -156,6 +156,19 @@ public sealed class AppHostSpecs : TestSource
         Assert.Equal("Host", new AppHostReader(Root, new(), running).Choose(Hosts)?.Name);
         Assert.Equal(running, Map(Hosted(running: running), Projects));
     }
+
+    [Fact]
+    public void A_job_loses_its_AppHost_only_on_request()
+    {
+        var running = Map(Hosted(), Projects);
+
+        Assert.Throws<DeployException>(() => new AppHostReader(Root, new(), running).Choose([]));
+        Assert.Null(new AppHostReader(Root, new() { LeaveOut = ["apphost"] }, running).Choose([]));
+    }
+
+    [Fact]
+    public void The_settings_cannot_change_the_user_of_the_connection_strings() =>
+        Assert.Throws<DeployException>(() => Hosted("service \"pg\" { env = { POSTGRES_USER = \"shop\" } }"));
 
     [Fact]
     public void An_unknown_AppHost_is_refused() =>
