@@ -27,7 +27,18 @@ internal static partial class FrequentException
         var latest = most.Last();
         var cli = invocation.Cli;
         cli.Out.WriteLine($"\nMost frequent exception in the last hour ({most.Count()} in the log of {most.Key.Task}):\n  {latest.Value}");
+        if (FindInnermost(lines, most.Key.Task, latest.Value) is { } inner)
+            cli.Out.WriteLine($"  {inner}");
         cli.Out.WriteLine(cli.QualifyHints($"For its stack trace: pbm logs -search {latest.Groups["name"]} {ShellWord.InNamespace(jobNamespace, job)}"));
+    }
+
+    // Messages such as that of DbUpdateException only refer to their inner exception.
+    private static string? FindInnermost(List<ApiLogLine> lines, string task, string outer)
+    {
+        var start = lines.FindLastIndex(line => line.Task == task && ExceptionLine().Match(line.Text).Value == outer);
+        var following = lines.Skip(start + 1).Where(line => line.Task == task && line.Allocation == lines[start].Allocation);
+        var inner = following.Select(line => InnerLine().Match(line.Text)).TakeWhile(match => match.Success);
+        return inner.LastOrDefault()?.Value.Trim();
     }
 
     private static async Task<List<ApiLogLine>> ReadAsync(Invocation invocation, ApiClient api, string job, string jobNamespace)
@@ -55,6 +66,9 @@ internal static partial class FrequentException
     // In a log of JSON, the stack trace follows in the same line.
     [GeneratedRegex(@"(?<![\w.]|---> )(\w+\.)+(?<name>\w*Exception)( \(\w+\))?: ((?!\\[rn]).){1,300}", RegexOptions.ExplicitCapture)]
     private static partial Regex ExceptionLine();
+
+    [GeneratedRegex(@"^\s*---> .{1,300}")]
+    private static partial Regex InnerLine();
 
     [GeneratedRegex("[0-9][0-9a-f-]*")]
     private static partial Regex Number();

@@ -8,6 +8,24 @@ public sealed class WhySpecs
     private const string Deployment = "11c5cdc8-aaaa-bbbb-cccc-ddddeeeeffff";
 
     [Fact]
+    public async Task An_exception_is_shown_with_its_innermost_cause()
+    {
+        await using var agent = await RecordedAgent.StartAsync();
+        agent.Answers("/v1/jobs", """[{"ID":"web","Namespace":"default"}]""").Answers("/v1/job/web/explain", """{"Text":["Job web is running."]}""")
+            .Answers("/v1/job/web/allocations", """[{"ID":"new","ClientStatus":"running"}]""")
+            .Answers("/v1/jobs/logs", """
+                {"Lines":[
+                  {"Allocation":"new","Task":"web","Text":"      Shop.SaveException: See the inner exception."},
+                  {"Allocation":"new","Task":"web","Text":"       ---> Shop.RetryException: Gave up."},
+                  {"Allocation":"new","Task":"web","Text":"       ---> Npgsql.PostgresException: No table."}]}
+                """);
+
+        var run = await agent.PbmAsync("why", "web");
+
+        Assert.Contains("See the inner exception.\n  ---> Npgsql.PostgresException: No table.", run.Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_most_frequent_exception_of_the_running_instances_is_shown()
     {
         await using var agent = await RecordedAgent.StartAsync();
