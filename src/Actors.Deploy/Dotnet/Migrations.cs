@@ -159,7 +159,7 @@ internal static class Migrations
 
         var isOnlyInDevelopment = SkipsOwnMigration(service);
         if (!isLacking && !isOnlyInDevelopment)
-            return null;
+            return hasOtherMeans ? null : FindUnclearDatabase(app, service);
         var problem = isOnlyInDevelopment
             ? $"{service.Name} migrates its database only in Development, so that does not happen here."
             : $"{service.Name} has migrations, and nothing applies them.";
@@ -171,6 +171,14 @@ internal static class Migrations
         return app.Kind == ApplicationKinds.Compose
             ? finding with { Advice = "Apply them in a one-off service, or call Migrate in every environment." }
             : finding.FixedBy(new() { Migrate = true });
+    }
+
+    private static Finding? FindUnclearDatabase(AppModel app, AppService service)
+    {
+        if (!service.UsesOwnDatabase || app.Kind == ApplicationKinds.Compose)
+            return null;
+        var problem = $"The migrations of {service.Name} are not applied, because one of its connection strings may lead to an external database.";
+        return new Finding(service.Name, Evidence.Observed, problem) { NeedsDecision = true }.FixedBy(new() { Migrate = true });
     }
 
     private static bool CanMigrate(AppService service) => service.Main.Dotnet is { IsHost: true, HasMigrations: true, Version: > 0 } && !service.RunsOnce;

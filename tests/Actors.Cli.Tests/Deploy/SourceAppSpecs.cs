@@ -167,6 +167,19 @@ public sealed class SourceAppSpecs : TestSource
         Assert.Equal(groups[0].Name == "web-migrate", waits);
     }
 
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("migrate = true", false)]
+    [InlineData("migrate = false", false)]
+    public void A_second_connection_string_does_not_turn_migrations_off_silently(string setting, bool isNoted)
+    {
+        var dotnet = Configured("ConnectionStrings:Default=Host=localhost") with { HasMigrations = true, Version = 10 };
+
+        Map(Target($"{Database}\nservice \"web\" {{\nsecrets = [\"ConnectionStrings__Legacy\"]\n{setting}\n}}"), Web(dotnet: dotnet));
+
+        Assert.Equal(isNoted, Report.Notes.Any(note => note.Contains("migrate = true", StringComparison.Ordinal)));
+    }
+
     private static LocalService Local(string name, bool isHost = false)
     {
         var configuration = JsonNode.Parse("""{ "config": { "ExposedPorts": { "2222/tcp": {}, "8080/tcp": {}, "9000/tcp": {} } } }""")!.AsObject();
