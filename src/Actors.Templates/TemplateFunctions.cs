@@ -7,7 +7,10 @@ namespace Actors.Templates;
 internal static class TemplateFunctions
 {
     public static readonly string[] Names =
-        ["and", "eq", "ge", "gt", "index", "join", "le", "len", "lt", "ne", "not", "or", "print", "printf", "println", "toJSON", "toLower", "toUpper", "urlquery"];
+    [
+        "and", "eq", "ge", "gt", "index", "join", "le", "len", "lt", "ne", "not", "or",
+        "print", "printf", "println", "toJSON", "toLower", "toUpper", "urlquery",
+    ];
 
     /// <summary>Calls a function.</summary>
     /// <exception cref="TemplateException">There is none of that name, or it can't take these arguments.</exception>

@@ -107,7 +107,6 @@ internal sealed record GeneratedValue(int MinLength, bool Upper = true);
 /// <summary>What the manifest does not say about a resource.</summary>
 internal sealed record ResourceDetails
 {
-    /// <summary>The name of its .NET type.</summary>
     public string Class { get; set; } = "";
 
     public string? Parent { get; init; }

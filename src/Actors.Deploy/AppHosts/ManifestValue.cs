@@ -114,7 +114,8 @@ internal sealed partial class ManifestValue
             return port.Number > 0 ? $"{port.Number}" : null;
         var origins = MissingFrontEnds.AddressesOf(callee.Settings).Where(known => known.Host.Length > 0).Select(MissingFrontEnds.OriginOf);
         var isWebUrl = property == "url" && binding.IsHttp && port.IsMain;
-        if (_isPublic && isWebUrl && origins.FirstOrDefault() is { } origin)
+        var wantsPublicUrl = _isPublic && isWebUrl;
+        if (wantsPublicUrl && origins.FirstOrDefault() is { } origin)
             return origin;
         if (_findAddress(callee, port) is not { } address)
             return null;

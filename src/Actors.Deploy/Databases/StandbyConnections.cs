@@ -73,9 +73,11 @@ public static partial class StandbyConnections
 
         // Earlier releases gave the projects of AddDotnetProject no options, and did not count them for the pools of the others.
         var hasNewStandby = job.TaskGroups.Any(other => HasStandby(other) && !HasStandby(running.GroupNamed(other.Name)));
-        var hasMoreInstances = job.TaskGroups.Sum(other => other.Count ?? 1) > running.TaskGroups.Sum(other => other.Count ?? 1);
+        var hasMoreInstances = CountInstances(job) > CountInstances(running);
         return job.Application == ApplicationKinds.Aspire && deployed.Value != wanted.Value && !hasNewStandby && !hasMoreInstances;
     }
+
+    private static int CountInstances(Job job) => job.TaskGroups.Sum(group => group.Count ?? 1);
 
     private static bool HasStandby(TaskGroup? group) => group?.Tasks.Any(task => TaskMeta.Standby.Read(task.Meta)) == true;
 
