@@ -23,6 +23,7 @@ public sealed class ServiceTableTests
     [InlineData("{{ range readyService \"db\" }}{{ .Address }} {{ end }}", "10.0.0.1 ")]
     [InlineData("{{ range service \"db\" }}{{ .Address }} {{ .Node }} {{ .Status }} {{ end }}", "10.0.0.1 node-1 passing ")]
     [InlineData("{{ range service \"db\" \"any\" }}{{ .Address }} {{ end }}", "10.0.0.1 10.0.0.2 ")]
+    [InlineData("{{ range service \"db\" }}{{ .Weights.Passing }} {{ toJSON . | regexMatch \"Weights\" }}{{ end }}", "1 false")]
     [InlineData("{{ range service \"db@dc2\" }}{{ .Address }}{{ end }}", "")]
     [InlineData("{{ len (nomadService 1 \"me\" \"db\") }}", "1")]
     [InlineData("{{ range nomadServices }}{{ .Name }}{{ .Tags }} {{ end }}", "api[] db[primary] shop[] ")]

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Text.RegularExpressions;
 using Actors.Client.Services;
 using Actors.Client.Tasks.Hooks;
 using Actors.Contracts.Services;
@@ -12,7 +11,7 @@ namespace Actors.Client.Templates;
 /// The template functions that find services: Nomad's (all instances), Consul's (ready instances, unless asked for others) and <c>readyService</c>. They see the task's
 /// namespace as this node knows it, so they work without a server. Consul's functions also see what Consul knows. Notes what was looked at.
 /// </summary>
-internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads consul)
+internal sealed class ServiceFunctions(TaskStart start, ConsulReads consul)
 {
     // Read before the snapshot: services that arrive during the rendering are not in it.
     private readonly bool _isKnown = start.Client.Services.Known.IsCompleted;
@@ -108,12 +107,8 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
         return [.. byName.Select(s => new Dictionary<string, object?> { ["Name"] = s.Key, ["Tags"] = Texts(s.SelectMany(i => i.Tags).Distinct()) })];
     }
 
-    private static (string Tag, string Name, string Where) ParseQuery(TemplateArguments given, int place)
-    {
-        var match = Query().Match(given.Text(place));
-        if (!match.Success) throw given.Wrong($"takes [tag.]name[@where], found \"{given.Text(place)}\"");
-        return (match.Groups["tag"].Value, match.Groups["name"].Value, match.Groups["where"].Value);
-    }
+    private static ServiceQuery ParseQuery(TemplateArguments given, int place) =>
+        ServiceQuery.TryParse(given.Text(place)) ?? throw given.Wrong($"takes [tag.]name[@where], found \"{given.Text(place)}\"");
 
     /// <summary>The instances that <c>[tag.]name[@region or datacenter]</c> means.</summary>
     private List<ServiceRegistration> Find(TemplateArguments given, int place)
@@ -148,7 +143,7 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
         ["AllocID"] = instance.AllocationId.ToString(),
     };
 
-    private static Dictionary<string, object?> ToConsul(ServiceRegistration instance, bool isInMaintenance) => new()
+    private static Dictionary<string, object?> ToConsul(ServiceRegistration instance, bool isInMaintenance) => new WeightedInstance(instance.Service.Weight)
     {
         ["ID"] = instance.Id,
         ["Name"] = instance.Service.Name,
@@ -159,15 +154,22 @@ internal sealed partial class ServiceFunctions(TaskStart start, ConsulReads cons
         ["Address"] = instance.Service.Address.Length > 0 ? instance.Service.Address : instance.NodeAddress,
         ["Port"] = (long)instance.Service.Port,
         ["Status"] = instance.Service.Ready && !isInMaintenance ? "passing" : "critical",
-        ["Weights"] = new Dictionary<string, object?> { ["Passing"] = Math.Max(1L, instance.Service.Weight), ["Warning"] = 1L },
         ["Tags"] = Texts(instance.Service.Tags),
         ["ServiceMeta"] = RuleReader.WithoutUsers(instance.Service.Meta).ToDictionary(m => m.Key, m => (object?)m.Value),
     };
 
     private static List<object?> Texts(IEnumerable<string> texts) => [.. texts.Order(StringComparer.Ordinal)];
 
-    [GeneratedRegex(@"^(?:(?<tag>[^@|~]+)\.)?(?<name>[^.@|~]+)(?:@(?<where>[^|~]+))?(?:[~|].*)?$")]
-    private static partial Regex Query();
+    /// <summary>Has <c>Weights</c> only for templates that ask for it. Otherwise an upgrade would restart tasks that print whole instances.</summary>
+    private sealed class WeightedInstance(int weight) : Dictionary<string, object?>, IReadOnlyDictionary<string, object?>
+    {
+        bool IReadOnlyDictionary<string, object?>.TryGetValue(string key, out object? value)
+        {
+            if (key != "Weights") return TryGetValue(key, out value);
+            value = new Dictionary<string, object?> { ["Passing"] = Math.Max(1L, weight), ["Warning"] = 1L };
+            return true;
+        }
+    }
 
     /// <summary>Go's <c>map[string]string</c>, in which a missing key is the empty string.</summary>
     private sealed class StringMap : Dictionary<string, object?>, IReadOnlyDictionary<string, object?>

@@ -35,10 +35,9 @@ internal sealed class ConsulDependencies(IReadOnlyList<Job> jobs, IReadOnlyList<
 
     private static string AsFolder(string path) => $"{path.Trim('/')}/".TrimStart('/');
 
-    /// <param name="query"><c>[tag.]name[@datacenter][~near][|filter]</c>.</param>
     private string? DescribeMissingService(Job job, string query)
     {
-        var name = query.Split('@', '~', '|')[0].Split('.')[^1];
+        var name = ServiceQuery.TryParse(query)?.Name ?? query;
         var services = jobs.Where(other => other.Namespace == job.Namespace).SelectMany(NomadJobs.ServicesOf);
         if (services.Any(service => service.Name == name)) return null;
         return $"it reads the service \"{name}\", which no job of its namespace declares. Run both in one namespace, or use a fixed address";
