@@ -172,7 +172,7 @@ internal sealed class Shop(World world)
     private async Task AnnounceAsync(Job next)
     {
         if (Job?.RunningChange is not null) Refuse("A change is running");
-        var added = Job is null ? [] : JobSchema.Added(Job.Job, next);
+        var added = Job is null ? [] : JobSchema.Pending(Job.Job, next);
         var release = new NextRelease(world.Now, [.. added.Select(change => change.Id)], Wanted: []);
         await Leader.Get<ReleaseRecords>().ChangeAsync(Id, (_, record) => record with { Next = release }, default);
         if (Job is null || MigrationBackupOrder.Plan(world.State, Job, next, world.Now) is not { } backup) return;

@@ -58,7 +58,7 @@ internal static class ReleaseEndpoints
         var state = await request.ReadOnceAsync();
         var job = state.FindJob(id);
         var backup = job is null ? null : PlanBackup(request, state, job, body);
-        var added = job is null ? [] : JobSchema.Added(job.Job, body.Job!);
+        var added = job is null ? [] : JobSchema.Pending(job.Job, body.Job!);
         var next = new NextRelease(request.Time.GetUtcNow(), [.. added.Select(change => change.Id)], Wanted: []) { Problem = backup?.Obstacle };
         if (job is null && BacksUpKeptData(request, body)) next = KeptDataBackup.Plan(state, id, body.Job!, next, request.Region.CreateId);
         await RecordsOf(request).ChangeAsync(id, (current, record) => Announce(current.FindJob(id), record, next, body.Rollback), request.Aborted);

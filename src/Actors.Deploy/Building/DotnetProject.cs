@@ -41,6 +41,7 @@ public sealed record DotnetProject(string Name, string Path, ProjectKind Kind, s
     public string? WhyLeftOut => Kind switch
     {
         ProjectKind.Test => $"{Name} is a test project",
+        ProjectKind.Other when IsAppHost => $"{Name} is an AppHost",
         ProjectKind.Other => $"{Name} is not published",
         ProjectKind.Desktop => $"{Name} is not for Linux servers",
         _ => null,

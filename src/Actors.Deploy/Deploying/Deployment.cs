@@ -107,7 +107,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         job = _upgrade?.ToJob() ?? job;
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, backups)
         {
-            Migrations = _target.JobBefore is { } before ? JobSchema.Added(before, job) : [],
+            Migrations = _target.JobBefore is { } before ? JobSchema.Pending(before, job) : [],
             Details = [.. _target.Report.Details],
             NewAddresses = PublicPorts.ListNew(job, _target.JobBefore),
             PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(_target.Report.Describe)],

@@ -6,7 +6,7 @@ namespace Actors.Deploy.Dotnet;
 /// <summary>Compiles <see cref="StartupHook"/>. With it, a program's own image applies its migrations without dotnet-ef.</summary>
 public static class MigrationHook
 {
-    public const string FileName = "Actors.Migrations.dll";
+    public const string FileName = State.Jobs.JobSchema.HookFile;
 
     /// <param name="framework">The oldest one of the programs, such as <c>net8.0</c>.</param>
     /// <param name="folder">An existing folder for the result.</param>

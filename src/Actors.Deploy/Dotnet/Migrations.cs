@@ -4,6 +4,7 @@ using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Actors.JobSpec;
+using JobSchema = Actors.State.Jobs.JobSchema;
 
 namespace Actors.Deploy.Dotnet;
 
@@ -15,12 +16,7 @@ internal static class Migrations
     /// <summary>The task that fills a volume writes this file into the allocation's folder when it is done.</summary>
     public const string FilledFile = "data/filled";
 
-    private const string HookVariable = "DOTNET_STARTUP_HOOKS";
-    private const string HookPath = $"${{NOMAD_TASK_DIR}}/migrations/{MigrationHook.FileName}";
-
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(10);
-
-    public static bool RunsHook(JobTask task) => task.Env.GetValueOrDefault(HookVariable) == HookPath;
 
     /// <summary>A migration that has failed would fail again, so its deployment does not wait for further attempts.</summary>
     public static JobTask EndAtFirstFailure(JobTask task) => task with { Meta = TaskMeta.UnhealthyRestarts.With(task.Meta, 1) };
@@ -124,13 +120,13 @@ internal static class Migrations
     }
 
     private static JobTask? FindRunning(AppModel app, AppService service) =>
-        app.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == NameOf(service) && RunsHook(task));
+        app.Running?.TaskGroups.SelectMany(group => group.Tasks).FirstOrDefault(task => task.Name == NameOf(service) && JobSchema.RunsHook(task));
 
     // Code that migrates only in Development does not count as a program's own migration. But a new default must not restart what runs.
     private static IReadOnlyList<AppService> IgnoreDevelopment(AppModel app)
     {
         var isAsked = app.Services.Any(service => service.Settings.Migrate == true);
-        var runsWithout = app.Running?.TaskGroups.SelectMany(group => group.Tasks).Any(RunsHook) == false;
+        var runsWithout = app.Running is not null && !JobSchema.HasHook(app.Running);
         return isAsked || runsWithout ? app.Services : [.. app.Services.Select(Ignore)];
 
         // The deployments of an AppHost with a one-off service never get a hook, and must all be alike.
@@ -238,7 +234,7 @@ internal static class Migrations
         {
             Name = NameOf(service),
             Artifacts = [.. main.Task.Artifacts, new TaskArtifact { Source = ChooseHook(app, service), Destination = Folder }],
-            Env = main.Task.Env.SetItem(HookVariable, HookPath),
+            Env = main.Task.Env.SetItem(JobSchema.HookVariable, JobSchema.HookPath),
         };
         return main with { Task = EndAtFirstFailure(task), Dotnet = null };
     }

@@ -13,7 +13,7 @@ internal static class SchemaMeta
 
     public static Job AddTo(Job job, IReadOnlyList<BuiltService> built)
     {
-        var hasHook = job.TaskGroups.SelectMany(group => group.Tasks).Any(Migrations.RunsHook);
+        var hasHook = JobSchema.HasHook(job);
         return job with { TaskGroups = job.TaskGroups.Map(group => group with { Tasks = group.Tasks.Map(task => AddTo(group, task)) }) };
 
         JobTask AddTo(TaskGroup group, JobTask task)
@@ -29,7 +29,7 @@ internal static class SchemaMeta
     private static IReadOnlyList<SchemaChange> ChangesOf(JobTask task, BuiltService source, bool hasHook)
     {
         var migrations = source.Dotnet?.Migrations ?? [];
-        if (Migrations.RunsHook(task) || (source.Dotnet?.MigratesItself == true && migrations.Count > 0)) return migrations;
+        if (JobSchema.RunsHook(task) || (source.Dotnet?.MigratesItself == true && migrations.Count > 0)) return migrations;
         if (RunsOnce(task))
             return [.. migrations, new SchemaChange($"{task.Name}@{source.Image.Digest.Split(':')[^1][..ShownDigest]}", "runs once, with an unknown effect")];
         return hasHook ? [] : migrations;

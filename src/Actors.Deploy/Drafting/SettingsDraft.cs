@@ -104,7 +104,7 @@ public sealed class SettingsDraft
     private static string ReasonOf(Finding finding, Fix fix)
     {
         if (fix.Settings.Build.Length > 0)
-            return "The front end.";
+            return $"Built from {fix.Settings.Build}.";
         if (fix.Settings.Address.Length > 0)
             return "Guess: the front end calls these paths of its own host.";
         var mark = finding.Evidence == Evidence.Guessed ? "Guess" : "Found";

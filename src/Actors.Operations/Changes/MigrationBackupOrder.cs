@@ -17,7 +17,7 @@ public sealed record MigrationBackupOrder(IReadOnlyList<string> VolumeIds) : Cha
     /// <returns>Null if it needs no backup.</returns>
     public static ChangePlan? Plan(RegionState state, JobState job, Job next, DateTimeOffset now)
     {
-        if (JobSchema.Added(job.Job, next).Count == 0) return null;
+        if (JobSchema.Pending(job.Job, next).Count == 0) return null;
         var names = JobSchema.VolumesOf(next);
         var volumes = (
             from volume in state.Operator.HostVolumes.Values

@@ -37,7 +37,8 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
             where release.Data == DataChoice.None || (release.Data == DataChoice.Keep && release.Version == record.Latest!.Version)
             where release.RemovedByRestoreAt is null
             from change in release.Migrations
-            where !known.Contains(change.Id) && release.Applied.GetValueOrDefault(change.Id, !IsOvercome(release))
+            where !known.Contains(change.Id) || WasOnlyNamed(release, change)
+            where release.Applied.GetValueOrDefault(change.Id, !IsOvercome(release))
             where !IsBuiltUpon(release, change)
             select (Release: release, Change: change)).ToList();
 
@@ -52,6 +53,13 @@ public sealed record NewerSchema(IReadOnlyList<SchemaChange> Changes, bool IsCer
 
         bool IsNamed(JobRelease release) =>
             release.Version <= version.Version && release.Migrations.Count > 0 && release.Migrations.All(change => known.Contains(change.Id));
+
+        // The version had this migration in its image, but only a later release applied it.
+        bool WasOnlyNamed(JobRelease release, SchemaChange change)
+        {
+            var isLater = own.Count > 0 && own.TrueForAll(earlier => earlier.Version < release.Version);
+            return isLater && !JobSchema.HasHook(version) && release.Applied.GetValueOrDefault(change.Id);
+        }
 
         // A version names neither earlier builds nor squashed migrations. An undo must not take away the data on which it has worked.
         bool IsBuiltUpon(JobRelease release, SchemaChange change) =>

@@ -87,7 +87,7 @@ public static class ReleaseHistory
         return new JobRelease(version.Version, JobTransitions.SubmittedAt(version))
         {
             Commit = job.FindSubmission(version.Version)?.Commit,
-            Migrations = before is null ? [] : JobSchema.Added(before, version),
+            Migrations = before is null ? [] : JobSchema.Pending(before, version),
             Secrets = secrets,
             Verdict = ReleaseVerdict.Pending,
         };

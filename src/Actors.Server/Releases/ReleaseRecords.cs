@@ -47,7 +47,7 @@ public sealed class ReleaseRecords(IRegion region, RegionRecords records, Keyrin
         if (TryRead(state, job) is not { } record) yield break;
         if (record.FindFailure(job, version) is { } failure) yield return $"Version {version.Version} had a high error rate before. {failure.Finding}";
         if (NewerSchema.Describe(version, record, job) is { } schema) yield return schema;
-        if (JobSchema.Added(job.Job, version) is [_, ..] added)
+        if (JobSchema.Pending(job.Job, version) is [_, ..] added)
             yield return $"Its migrations run without a new backup: {string.Join(", ", added)}. To get one, deploy that code instead.";
     }
 

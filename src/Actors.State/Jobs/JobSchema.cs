@@ -20,6 +20,10 @@ public sealed record SchemaChange(string Id, string? Breaking)
 /// <summary>What a version of a job says about the schema of its databases.</summary>
 public static class JobSchema
 {
+    public const string HookFile = "Actors.Migrations.dll";
+    public const string HookVariable = "DOTNET_STARTUP_HOOKS";
+    public const string HookPath = $"${{NOMAD_TASK_DIR}}/migrations/{HookFile}";
+
     /// <summary>In the <c>meta</c> of a task: the migrations of its image, the oldest first.</summary>
     public static TypedKey<IReadOnlyList<SchemaChange>> Migrations { get; } = new("migrations", Parse, Format);
 
@@ -30,6 +34,19 @@ public static class JobSchema
         (job?.TaskGroups ?? []).SelectMany(group => group.Tasks).SelectMany(task => Migrations.Read(task.Meta)).DistinctBy(change => change.Id);
 
     public static IReadOnlyList<SchemaChange> Added(Job? before, Job after) => [.. Of(after).ExceptBy(Of(before).Select(old => old.Id), change => change.Id)];
+
+    /// <summary>Whether a task applies EF Core migrations for Actors.</summary>
+    public static bool RunsHook(JobTask task) => task.Env.GetValueOrDefault(HookVariable) == HookPath;
+
+    public static bool HasHook(Job job) => job.TaskGroups.SelectMany(group => group.Tasks).Any(RunsHook);
+
+    /// <summary>The migrations that a deployment may apply. A version without the hook names migrations that may never have run.</summary>
+    public static IReadOnlyList<SchemaChange> Pending(Job before, Job after)
+    {
+        if (HasHook(before)) return Added(before, after);
+        var turnedOn = after.TaskGroups.SelectMany(group => group.Tasks).Where(RunsHook).SelectMany(task => Migrations.Read(task.Meta));
+        return [.. turnedOn.UnionBy(Added(before, after), change => change.Id)];
+    }
 
     /// <summary>The names of the volumes that migrations may change.</summary>
     public static IReadOnlyList<string> VolumesOf(Job job) =>

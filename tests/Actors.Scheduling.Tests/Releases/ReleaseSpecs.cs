@@ -391,6 +391,25 @@ public sealed class ReleaseSpecs
         Assert.Contains(forced.Describe(Plain), line => line.Topic == "Warning" && line.Text.Contains("14 of 61", StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public void Migrations_that_are_turned_on_later_belong_to_that_release_and_can_be_undone_if_it_applied_them(bool isApplied)
+    {
+        Deploy("second", Breaking);
+        var group = Job.Job.TaskGroups[0];
+        var hook = group.Tasks[0] with { Env = EquatableMap.Of((JobSchema.HookVariable, JobSchema.HookPath)) };
+
+        _region.Register(Job.Job with { TaskGroups = [group with { Tasks = [hook] }] });
+        _region.Settle();
+        Follow();
+        _record = _record.With(_record.Latest! with { Applied = new Dictionary<string, bool> { [Breaking.Id] = isApplied } });
+
+        Assert.Equal([Breaking], _record.Latest!.Migrations);
+        Assert.Equal(isApplied ? 2UL : null, Plan().Schema.Origin?.Version);
+        Assert.Empty(JobSchema.Pending(Job.Job, Job.Job));
+    }
+
     private UndoPlan Plan() => new(_region.State, Job, _record, Secrets, _region.Now);
 
     private void Follow() => _record = ReleaseHistory.Follow(_record, _region.State, Job, Secrets, _region.Now);
