@@ -5,6 +5,7 @@ using Actors.Commands.Evaluations;
 using Actors.Commands.Http;
 using Actors.Commands.Jobs;
 using Actors.Commands.Nodes;
+using Actors.Commands.Previews;
 using Actors.Commands.Regions;
 
 namespace Actors.Commands;
@@ -25,6 +26,8 @@ internal static class StatusCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
+        if (invocation.Arguments.Count == 0 && invocation.Folder?.Settings.Preview is { } previews)
+            return await PreviewList.ShowAsync(invocation, previews);
         if (invocation.Arguments.Count == 0 || invocation.Setting("region") == RegionOverview.All)
             return await JobStatusCommand.RunAsync(invocation).ConfigureAwait(false);
         using var api = new ApiClient(invocation);

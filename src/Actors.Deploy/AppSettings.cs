@@ -1,6 +1,7 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Previews;
 using Actors.Ingress;
 using Actors.JobSpec;
 
@@ -13,7 +14,13 @@ namespace Actors.Deploy;
 public sealed record AppSettings(DeploySettings Values, string? Environment, bool HasPlace)
 {
     /// <summary>Images of environments are apart, so that a deployment to one does not change what is new in another.</summary>
-    public string Tag => Environment is null ? ServiceJob.Tag : App.NameOf(Environment);
+    public string Tag => EnvironmentKind is null ? ServiceJob.Tag : App.NameOf(EnvironmentKind);
+
+    /// <summary>Null for other environments.</summary>
+    public PreviewEnvironment? Preview { get; private init; }
+
+    /// <summary>The environment's name for images and programs, which is the same for all previews. Null without an environment.</summary>
+    public string? EnvironmentKind => Preview is null ? Environment : PreviewEnvironment.Word;
 
     /// <summary>The settings without an environment and those of the other environments; none if no environment was asked for.</summary>
     public IReadOnlyList<AppSettings> Others { get; private init; } = [];
@@ -40,10 +47,14 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
         }
     }
 
+    public static AppSettings Of(PreviewEnvironment preview, string environment) =>
+        new(preview.ToSettings(), environment, HasPlace: true) { Preview = preview };
+
     /// <summary>The ID of the application's job.</summary>
     /// <param name="otherwise">The application's own name.</param>
     public string JobId(string otherwise)
     {
+        if (Preview is not null) return Preview.Job;
         var name = Values.Name.Length > 0 ? Values.Name : otherwise;
         return Environment is null || HasPlace ? name : $"{name}-{App.NameOf(Environment)}";
     }

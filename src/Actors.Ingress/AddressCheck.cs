@@ -24,7 +24,7 @@ public static class AddressCheck
     /// <summary>The addresses and redirects that a job has and its next version lacks.</summary>
     public static IEnumerable<PublicAddress> FindRemoved(Job current, Job next) => AddressesOf(current).Except(AddressesOf(next));
 
-    private static IEnumerable<PublicAddress> AddressesOf(Job job) =>
+    public static IEnumerable<PublicAddress> AddressesOf(Job job) =>
         JobClaim.Of(job) is { } claim ? ServiceOffer.Of(claim, withTags: true).SelectMany(offer => offer.Rule.ClaimedAddresses) : [];
 
     // Only the node knows the value of a reference.

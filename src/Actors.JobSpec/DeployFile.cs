@@ -63,6 +63,9 @@ public sealed record DeploySettings
     /// <summary>Overrides for <c>pbm up -env</c>. Without a name or namespace, it gets a job such as <c>shop-staging</c>.</summary>
     public EquatableMap<DeploySettings> Environments { get; init; } = EquatableMap<DeploySettings>.Empty;
 
+    /// <summary><see href="previews.md">Preview environments</see>, for <c>pbm up -env preview/pr-12</c>.</summary>
+    public PreviewSettings? Preview { get; init; }
+
     private EquatableList<string>? OwnStandbys { get; init; }
 
     /// <summary>The settings in an environment: what it sets wins.</summary>

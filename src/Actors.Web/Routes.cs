@@ -7,6 +7,7 @@ using Actors.Contracts.Allocations;
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
+using Actors.Operations.Previews;
 using Actors.Server.Scaling;
 using Actors.Server.Usage;
 using Actors.State;
@@ -162,6 +163,7 @@ internal static class Routes
         {
             Head = model.Head.For(visit, job),
             Schedules = schedules,
+            Previews = [.. PreviewSummary.RelatedTo(visit.State, job.Id).Where(preview => visit.May.Sees(preview.Job.Namespace))],
             Backups = visit.May.SeesVolumes(job.Id.Namespace) ? JobVolume.Summarize(visit.State, job.Job, visit.Now) : null,
             Charts = charts?.WithReleases(visit.ReleasesOf(job).Timeline),
             Scaling = [.. ScalingReport.Of(job, visit.Api.Region.Usage).Except(schedules.Select(schedule => schedule.Result))],

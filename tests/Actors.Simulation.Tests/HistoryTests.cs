@@ -19,6 +19,15 @@ public sealed class HistoryTests
     }
 
     [Fact]
+    public async Task Only_previews_expire_and_they_leave_nothing_behind()
+    {
+        var run = await SimulateAsync("-trace", "7", "10");
+
+        Assert.True(run.ExitCode == 0, run.Output + run.Error);
+        Assert.Contains("preview shop-pr-12 is deployed", run.Output);
+    }
+
+    [Fact]
     public async Task The_standbys_of_the_last_release_take_a_healthy_site_down()
     {
         var run = await SimulateAsync("-old-nodes", "8");

@@ -39,6 +39,8 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     /// <summary>A machine that is cut off can still send datagrams.</summary>
     public bool HasOneWayPartitions => Seed % 3 == 0;
 
+    public bool HasPreviews => Seed % 11 is 7 or 10;
+
     public static History Draw(int seed)
     {
         var random = new Random(seed);
@@ -58,7 +60,8 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
     public async Task RunAsync(World world)
     {
         await SetUpAsync(world);
-        List<Task> running = [];
+        var previews = new Previews(world);
+        List<Task> running = HasPreviews ? [world.TryAsync(previews.RunAsync)] : [];
         foreach (var step in Script) running.Add(await BeginAsync(world, step));
         await Task.WhenAll(running);
 
@@ -69,6 +72,7 @@ internal sealed record History(int Seed, IReadOnlyList<Step> Script)
         await world.WaitAsync(40);
         await world.WaitUntilAsync(() => world.Invariants.HasRecovered, mostSeconds: 900);
         await world.Invariants.CheckEndAsync();
+        if (HasPreviews) await previews.CheckEndAsync();
     }
 
     private static T Pick<T>(Random random, T[] choices) => choices[random.Next(choices.Length)];

@@ -61,7 +61,7 @@ internal sealed class Shop(World world)
 
     public JobState? Job => world.State.FindJob(Id);
 
-    public IEnumerable<HostVolume> Volumes => world.State.Operator.HostVolumes.Values;
+    public IEnumerable<HostVolume> Volumes => world.State.Operator.HostVolumes.Values.Where(volume => volume.Namespace == Id.Namespace);
 
     public bool ShouldExist { get; private set; }
 

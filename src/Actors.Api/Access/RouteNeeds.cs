@@ -47,6 +47,7 @@ internal static class RouteNeeds
         ("PUT /v1/job/{id}/prefetch", Need.InNamespace(SubmitJob, RegisterJob)),
         ("PUT /v1/job/{id}/database-check", Need.InNamespace(SubmitJob, RegisterJob)),
         ("PUT /v1/job/{id}/undo", Need.InNamespace(SubmitJob, RevertJob)),
+        ("GET /v1/previews", ReadJobs),
         ("GET /v1/changes/{id}", ReadJobs),
         ("PUT /v1/changes/{id}", Need.InNamespace(SubmitJob, PurgeJob, HostVolumeWrite)),
         ("DELETE /v1/changes/{id}", Need.InNamespace(SubmitJob, RevertJob)),

@@ -1,10 +1,12 @@
 using Actors.Api.Endpoints;
 using Actors.Api.Http;
+using Actors.Api.Models;
 using Actors.Api.Releases;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
+using Actors.Operations.Previews;
 using Actors.Server.Backups.Repositories;
 using Actors.Server.Changes;
 using Actors.Server.Releases;
@@ -12,6 +14,7 @@ using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
+using Actors.State.Previews;
 using Actors.State.Variables;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -121,6 +124,7 @@ internal static class ChangeEndpoints
             RemovalOrder.Plan(state, job, Service<AppRemovals>(request).Find(state, job), request.Region.HasBackupTarget, request.Time.GetUtcNow()),
         nameof(AppChangeKind.Password) =>
             PasswordOrder.Plan(state, job, body.Task, ReleaseEndpoints.RecordsOf(request).SecretsOf(state, job.Id), GeneratedPasswords.Create()),
+        nameof(AppChangeKind.Refresh) when body.FromJob is null && state.HoldsPreviews(job.Id.Namespace) => PlanPreviewData(request, state, job, body),
         nameof(AppChangeKind.Refresh) => PlanRefresh(request, state, job, body),
         nameof(AppChangeKind.Upgrade) => PlanUpgrade(request, state, job, body),
         nameof(AppChangeKind.Load) =>
@@ -140,12 +144,26 @@ internal static class ChangeEndpoints
     private static ChangePlan PlanUpgrade(ApiRequest request, RegionState state, JobState job, ChangeRequest body)
     {
         if (body.Registration is null || body.Volume is null) throw ApiException.BadRequest("An upgrade needs Volume and Registration");
-        var registration = JobWriteEndpoints.ToCommand(request, body.Registration);
+        var registration = ReadRegistration(request, job, body.Registration);
+        return UpgradeOrder.Plan(state, job, body.Volume, registration, command => Decide(request, state, command), request.Time.GetUtcNow());
+    }
+
+    private static ChangePlan PlanPreviewData(ApiRequest request, RegionState state, JobState job, ChangeRequest body)
+    {
+        var next = body.Registration is null ? null : ReadRegistration(request, job, body.Registration);
+        return PreviewData.Plan(state, job, next, command => Decide(request, state, command), request.Time.GetUtcNow());
+    }
+
+    private static Decision Decide(ApiRequest request, RegionState state, RegisterJob command) =>
+        request.Admission.Decide(state, command.JobId, command, new DecisionContext(request.Time.GetUtcNow(), Guid.NewGuid));
+
+    private static RegisterJob ReadRegistration(ApiRequest request, JobState job, JobRegisterRequest body)
+    {
+        var registration = JobWriteEndpoints.ToCommand(request, body);
         if (registration.JobId != job.Id) throw ApiException.BadRequest($"Registration: found the job {registration.JobId}, expected {job.Id}");
 
         // The reasons of a refusal may name the images of other namespaces.
         foreach (var right in MessageRequirements.OfImages(job.Id, registration.Job)) request.Demand(right);
-        var context = new DecisionContext(request.Time.GetUtcNow(), Guid.NewGuid);
-        return UpgradeOrder.Plan(state, job, body.Volume, registration, command => request.Admission.Decide(state, job.Id, command, context), context.Now);
+        return registration;
     }
 }

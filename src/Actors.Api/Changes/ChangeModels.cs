@@ -22,7 +22,7 @@ internal sealed record ChangeRequest
     /// <summary>The progress of that load: <c>Staging</c>, <c>Done</c> or <c>Failed</c>.</summary>
     public string? Phase { get; init; }
 
-    /// <summary>Refresh: the job that has the data.</summary>
+    /// <summary>Refresh: the job that has the data. For a preview, null means the one that its namespace names.</summary>
     public string? FromJob { get; init; }
 
     /// <summary>Refresh: its namespace; null for the same one.</summary>
@@ -37,7 +37,7 @@ internal sealed record ChangeRequest
     /// <summary>Upgrade: the name of the database's volume.</summary>
     public string? Volume { get; init; }
 
-    /// <summary>Upgrade: the version with the new image.</summary>
+    /// <summary>Upgrade: the version with the new image. Refresh of a new preview: the version that starts its programs.</summary>
     public JobRegisterRequest? Registration { get; init; }
 }
 

@@ -1,10 +1,11 @@
 using Actors.Api.Http;
 using Actors.Api.Models;
+using Actors.Api.Previews;
 using Actors.Contracts;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
+using Actors.Server.Changes;
 using Actors.State.Access;
-using Actors.State.Operators;
 
 namespace Actors.Api.Endpoints;
 
@@ -40,14 +41,17 @@ internal static class NamespaceEndpoints
         if (request.Id.Length > 0 && request.Id != body.Name)
             throw ApiException.BadRequest($"Namespace name does not match: the path names \"{request.Id}\", the body \"{body.Name}\"");
 
-        // Nomad's tools do not know the key, and must not end a confinement by leaving it out.
-        var isConfined = body.Confined ?? (await request.ReadOnceAsync()).IsConfined(body.Name);
+        if (body.Previews is not null && !request.Region.Supports(PreviewPolicy.Feature)) throw ApiException.BadRequest(AppChanges.NeedsUpgrade);
+
+        // Nomad's tools do not know our keys, and must not reset them by leaving them out.
+        var known = (await request.ReadOnceAsync()).Operator.FindNamespace(body.Name);
         var accepted = await request.SendAsync<CommandAccepted>(new ApplyNamespace(request.NewCommand(), new Namespace
         {
             Name = body.Name,
             Description = body.Description ?? "",
             Quota = string.IsNullOrEmpty(body.Quota) ? null : body.Quota,
-            IsConfined = isConfined,
+            IsConfined = body.Confined ?? known?.IsConfined ?? false,
+            Previews = body.Previews?.ToPolicy() ?? known?.Previews,
             Meta = (body.Meta ?? new Dictionary<string, string>()).ToEquatableMap(),
             Capabilities = body.Capabilities is { } may
                 ? new NamespaceCapabilities
@@ -70,6 +74,7 @@ internal static class NamespaceEndpoints
         Description = found.Description,
         Quota = found.Quota ?? "",
         Confined = found.IsConfined ? true : null,
+        Previews = found.Previews is null ? null : PreviewPolicyModel.Of(found.Previews),
         Meta = found.Meta.Count == 0 ? null : found.Meta.ToDictionary(m => m.Key, m => m.Value),
         Capabilities = found.Capabilities is { } may
             ? new NamespaceCapabilitiesModel(OrNull(may.EnabledTaskDrivers), OrNull(may.DisabledTaskDrivers), OrNull(may.EnabledNetworkModes), OrNull(may.DisabledNetworkModes))

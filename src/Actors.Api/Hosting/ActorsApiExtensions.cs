@@ -99,6 +99,7 @@ public static class ActorsApiExtensions
         new MaintenanceEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         Releases.ReleaseEndpoints.Map(routes);
         Changes.ChangeEndpoints.Map(routes);
+        Previews.PreviewEndpoints.Map(routes);
         new Releases.AppPartsEndpoints(endpoints.ServiceProvider.GetRequiredService<RegionRecords>()).Map(routes);
         ExplainEndpoints.Map(routes);
         HealthEndpoints.Map(routes);

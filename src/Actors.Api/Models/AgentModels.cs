@@ -231,6 +231,10 @@ internal sealed record NamespaceModel
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public bool? Confined { get; init; }
 
+    /// <summary>Null in a request: as before.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public Previews.PreviewPolicyModel? Previews { get; init; }
+
     public IReadOnlyDictionary<string, string>? Meta { get; init; }
 
     public ulong CreateIndex { get; init; }

@@ -76,6 +76,7 @@ namespace Actors.Api.Models;
 [JsonSerializable(typeof(Releases.ReleaseRequest))]
 [JsonSerializable(typeof(Releases.ReleaseModel))]
 [JsonSerializable(typeof(Changes.ChangePlanModel))]
+[JsonSerializable(typeof(List<Previews.PreviewModel>))]
 [JsonSerializable(typeof(Changes.ChangeRequest))]
 [JsonSerializable(typeof(List<Changes.ChangeModel>))]
 [JsonSerializable(typeof(Releases.PrefetchModel))]

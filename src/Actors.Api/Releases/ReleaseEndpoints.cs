@@ -5,12 +5,14 @@ using Actors.Api.Http;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
+using Actors.Operations.Previews;
 using Actors.Operations.Releases;
 using Actors.Server.Changes;
 using Actors.Server.Releases;
 using Actors.Server.Volumes;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Previews;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Actors.Api.Releases;
@@ -46,6 +48,7 @@ internal static class ReleaseEndpoints
         var archives = request.Region.HasBackupTarget && request.Region.Supports(WalArchive.Feature);
         var standbys = request.Region.HasServersForStandbys();
         model = model with { Archives = archives, Standbys = standbys, FileStandbys = standbys && request.Region.Supports(MirroredFiles.Feature) };
+        if (state.HoldsPreviews(request.SingleNamespace)) model = model with { SeedObstacle = PreviewData.FindObstacle(state, request.SingleNamespace) };
         await request.WriteJsonAsync(model with { RecordsChanges = request.Region.Supports(AppChange.Feature) }, state.Index);
     }
 

@@ -46,6 +46,10 @@ internal sealed record ReleaseModel
     /// <summary>The region carries out changes: see <c>/v1/changes/{id}</c>.</summary>
     public bool RecordsChanges { get; init; }
 
+    /// <summary>Why a preview cannot get a copy of its source's data, or null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? SeedObstacle { get; init; }
+
     /// <summary>Says that the database is newer than the version that runs, or "".</summary>
     public required string SchemaNote { get; init; }
 

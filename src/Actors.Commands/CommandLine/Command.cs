@@ -36,7 +36,7 @@ internal sealed record Command(
         new("context", FlagKind.Text, "Saved servers, CA and token to use without -address. Default: the current context.", "name", ContextStore.ContextVariable),
         new("region", FlagKind.Text, "Region to send the request to. Default: the region of the agent.", "region", "NOMAD_REGION"),
         new("namespace", FlagKind.Text, "Namespace. Default: \"default\". Lists accept \"*\" for all namespaces.", "namespace", "NOMAD_NAMESPACE"),
-        Flag.Text("env", "name", "Environment in deploy.hcl, such as production. It sets the context, the namespace and the job."),
+        Flag.Text("env", "name", "Environment in deploy.hcl, such as production or preview/pr-12. It sets the context, the namespace and the job."),
         new("token", FlagKind.Text, "Secret ID of an access token.", "token", "NOMAD_TOKEN"),
         new("ca-cert", FlagKind.Text, "CA certificate of the agent (PEM file). Default: the CAs that this machine trusts.", "path", "NOMAD_CACERT"),
         new("ca-path", FlagKind.Text, "Directory with CA certificates (PEM files).", "path", "NOMAD_CAPATH"),

@@ -3,6 +3,7 @@ using System.Reflection;
 using System.Text.Json.Nodes;
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
+using Actors.Commands.Previews;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
@@ -32,6 +33,10 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
 
     private string Issuer => invocation.Flags.Text("ci-issuer")?.TrimEnd('/') ?? GitHubAccess.Issuer;
 
+    private IEnumerable<string> Sources => app.Kind == AppKind.Compose
+        ? []
+        : settings.Values.Services.Values.Select(service => service.Build).Where(path => path.Length > 0).Append(app.Path);
+
     public async Task<int> RunAsync()
     {
         if (invocation.Flags.Text("ci") != "github")
@@ -59,7 +64,8 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         if (workflow.Download is null)
             Output.Note(cli, $"Set the variable {GitHubWorkflow.DownloadVariable} of the repository "
                 + "to an address from which the workflow can download pbm-linux-x64.tar.gz.");
-        cli.Out.WriteLine($"The branch {access.Branch} of {access.Repository} may deploy into the namespace {access.Namespace}. No secret is stored. Commit the workflow and push it.");
+        var who = access.Previews is null ? "The branch" : "The";
+        cli.Out.WriteLine($"{who} {access.Description} may deploy into the namespace {access.Namespace}. No secret is stored. Commit the workflow and push it.");
         return 0;
     }
 
@@ -72,6 +78,8 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
                 + "For GitHub Enterprise Server, add -ci-issuer <url>. Otherwise name the repository: -ci-repository owner/name");
         if (!GitHubAccess.IsRepository(repository))
             throw new UsageException($"-ci-repository: expected owner/name, found \"{repository}\"");
+        if (settings.Preview is { } previews)
+            return (new GitHubAccess(repository, Branch: "", previews.Application, previews.Namespace) { Previews = previews }, Sources);
         var branch = invocation.Flags.Text("ci-branch") ?? await GitAsync("symbolic-ref", "--short", "HEAD").ConfigureAwait(false)
             ?? throw new CommandFailedException("No branch is checked out. Name the one that may deploy: -ci-branch main");
         if (!GitHubAccess.IsBranch(branch))
@@ -91,9 +99,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         }
 
         var access = new GitHubAccess(repository, branch, settings.JobId(await UpSettings.NameAsync(invocation, app).ConfigureAwait(false)), place ?? JobId.DefaultNamespace);
-        if (app.Kind == AppKind.Compose)
-            return (await AddComposeAsync(access).ConfigureAwait(false), []);
-        return (AddSource(access), settings.Values.Services.Values.Select(service => service.Build).Where(path => path.Length > 0).Append(app.Path));
+        return (app.Kind == AppKind.Compose ? await AddComposeAsync(access).ConfigureAwait(false) : AddSource(access), Sources);
     }
 
     private GitHubAccess AddSource(GitHubAccess access)
@@ -135,12 +141,15 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         var paths = ComposeProject.ArgumentsFrom(invocation, app, root);
         var assembly = typeof(UpCi).Assembly;
         var home = assembly.GetCustomAttributes<AssemblyMetadataAttribute>().FirstOrDefault(attribute => attribute.Key == "RepositoryUrl")?.Value;
+        var name = App.NameOf($"deploy-{access.JobId}{(access.Namespace == JobId.DefaultNamespace ? "" : "-" + access.Namespace)}");
+        var repeated = RepeatedFlags.Where(flag => flag != "env" || access.Previews is null);
         return new GitHubWorkflow(
-            App.NameOf($"deploy-{access.JobId}{(access.Namespace == JobId.DefaultNamespace ? "" : "-" + access.Namespace)}"),
+            access.Previews is null ? name : $"preview-{access.JobId}",
             access.Branch,
             variables,
-            [.. RepeatedFlags.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), .. paths])
+            [.. repeated.SelectMany(flag => invocation.Flags.List(flag).Select(value => $"-{flag}={value}")), .. paths])
         {
+            PreviewPrefix = access.Previews?.Job,
             Download = home is { Length: > 0 } ? $"{home}/releases/download/v{ProgramVersion.Number}/pbm-linux-x64.tar.gz" : null,
             Authority = invocation.Setting("ca-cert") is { } file ? PemFiles.ReadCertificates(invocation.Cli.FullPath(file)) : "",
         };
@@ -149,7 +158,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
     private async Task GrantAsync(GitHubAccess access)
     {
         var method = await ReadMethodAsync().ConfigureAwait(false);
-        await WritePolicyAsync(access).ConfigureAwait(false);
+        await (access.Previews is null ? WritePolicyAsync(access) : new PreviewSetup(invocation, api, access.Previews).RunAsync());
         var existing = method.ContainsKey("CreateIndex") ? GitHubAccess.Method : null;
         await api.Access.AuthMethods.WriteAsync(existing, JsonText.Write(json => method.WriteTo(json)), invocation.Cancellation).ConfigureAwait(false);
         var rules = new List<ApiBindingRule>();
@@ -159,7 +168,7 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
         rules.RemoveAll(rule => rule.BindName != access.PolicyName);
         if (!rules.Exists(rule => rule.Selector == access.Selector))
         {
-            var request = new BindingRuleRequest($"{access.Branch} of {access.Repository}", GitHubAccess.Method, access.Selector, "policy", access.PolicyName);
+            var request = new BindingRuleRequest(access.Description, GitHubAccess.Method, access.Selector, "policy", access.PolicyName);
             await api.Access.BindingRules.WriteAsync(null, request, invocation.Cancellation).ConfigureAwait(false);
         }
 

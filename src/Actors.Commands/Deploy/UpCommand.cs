@@ -1,11 +1,13 @@
 using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Commands.Jobs;
+using Actors.Commands.Previews;
 using Actors.Contracts;
 using Actors.Deploy;
 using Actors.Deploy.Compose;
 using Actors.Deploy.Deploying;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Previews;
 using Actors.Deploy.Source;
 using Actors.JobSpec;
 
@@ -24,11 +26,13 @@ internal static class UpCommand
         + "The folder contains a job file, a compose file, a Dockerfile, a .NET solution or project, or a JavaScript front end; the first of these is used. "
         + $"Test projects are ignored. {DeployFile.Name} in the same folder can contain settings. "
         + "If the nodes have no container engine, .NET services run with the exec driver.\n\n"
+        + "\"-env preview/pr-12\" deploys a preview environment. \"-env preview\" only sets up the namespace of all previews.\n\n"
         + "The exit code is 0 if this version runs, is healthy and its addresses respond, 1 after an error or a failed or cancelled deployment, "
         + "and 2 if an allocation could not be placed.",
         [
             Flag.Switch("yes", "Skip the confirmation."),
-            Flag.Switch("force", "Deploy despite a concurrent deployment, an undone commit, or a NOMAD_ADDR that contradicts the file's context."),
+            UpPromotion.From,
+            Flag.Switch("force", "Deploy despite a concurrent deployment, an undone or failed release, or a NOMAD_ADDR that contradicts the file's context."),
             Flag.Switch("skip-backup", "Skip the backup before migrations."),
             Flag.Text("upgrade", "service", "Upgrade this PostgreSQL service to a new major version or collation, after a test run on a copy."),
             Flag.List("leave-volume", "name", "Deploy without this volume. Its data is kept. Can be repeated."),
@@ -46,38 +50,69 @@ internal static class UpCommand
         ],
         0,
         1,
-        invocation => RunAsync(invocation, isPreview: false));
+        invocation => RunAsync(invocation, isDryRun: false));
 
     /// <returns>1 if a deployment would change something, otherwise 0.</returns>
-    public static Task<int> PreviewAsync(Invocation invocation) => RunAsync(invocation, isPreview: true);
+    public static Task<int> PlanAsync(Invocation invocation) => RunAsync(invocation, isDryRun: true);
 
-    private static async Task<int> RunAsync(Invocation invocation, bool isPreview)
+    private static async Task<int> RunAsync(Invocation invocation, bool isDryRun)
     {
         var app = ComposeProject.FindApp(invocation);
         var settings = await UpSettings.ReadAsync(invocation, app).ConfigureAwait(false);
+        using var source = await UpPromotion.OpenAsync(invocation, app);
         invocation = invocation.ChooseContext(settings.Values.Context);
         settings.CheckAddress(invocation);
         using var api = new ApiClient(invocation);
         CheckFlags(invocation, app);
+        if (settings.Preview is not null)
+            CheckPreviewFlags(invocation, settings.Preview, isDryRun);
         if (invocation.Flags.Has("ci"))
             return await new UpCi(invocation, api, app, settings).RunAsync().ConfigureAwait(false);
-
-        ComposeProject.ShowChoice(invocation, app);
-        var user = new UpTerminal(invocation, api, app) { IsPreview = isPreview };
-        var input = await ReadInputAsync(invocation, api, app, settings, user).ConfigureAwait(false);
-        using var target = input.Target;
-        target.Images.MovesTags = !isPreview;
-        var result = await new Deployment(input, user).RunAsync().ConfigureAwait(false);
-        if (isPreview)
+        if (settings.Preview is { Name: null })
         {
-            invocation.Cli.Out.WriteLine("This was a preview. Nothing was deployed.");
+            await new PreviewSetup(invocation, api, settings.Preview).RunAsync();
+            invocation.Cli.Out.WriteLine("To deploy one: pbm up -env preview/pr-12");
+            return 0;
+        }
+
+        if (settings.Preview is not null && !isDryRun)
+            await new PreviewSetup(invocation, api, settings.Preview).RunIfMissingAsync();
+        ComposeProject.ShowChoice(invocation, app);
+        var options = settings.ToOptions(invocation, app) with { Promotion = source is null ? null : await source.ReadAsync(isDryRun) };
+        var user = new UpTerminal(invocation, api, app) { IsDryRun = isDryRun };
+        return await DeployAsync(invocation, api, user, () => ReadInputAsync(invocation, api, app, settings, options, user));
+    }
+
+    private static async Task<int> DeployAsync(Invocation invocation, ApiClient api, UpTerminal user, Func<Task<AppInput>> readInput)
+    {
+        var input = await readInput();
+        using var target = input.Target;
+        target.Images.MovesTags = !user.IsDryRun;
+        var deployment = new Deployment(input, user);
+        try
+        {
+            return await FinishAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace), user, await deployment.RunAsync());
+        }
+        catch (Exception e) when (e is DeployException or ApiException && !user.IsRegistered)
+        {
+            if (!await deployment.WasPreviewRemovedAsync()) throw;
+            user.ShowNote("The preview has expired or was removed meanwhile, so it is deployed as a new one.");
+            return await DeployAsync(invocation, api, user, readInput);
+        }
+    }
+
+    private static async Task<int> FinishAsync(Invocation invocation, ProjectJob job, UpTerminal user, DeploymentResult result)
+    {
+        if (user.IsDryRun)
+        {
+            invocation.Cli.Out.WriteLine("This was a dry run. Nothing was deployed.");
             return user.IsUnchanged && !user.ChangesSecrets ? 0 : 1;
         }
 
         UpTerminal.ShowResult(invocation.Cli, result);
         if (!invocation.Flags.IsOn("watch") || result is not { End: RolloutEnd.Succeeded, Groups.Count: > 0 })
             return (int)result.End;
-        return await WatchAsync(invocation, new ProjectJob(invocation, api, target.JobId, target.Namespace), user.IsUnchanged).ConfigureAwait(false);
+        return await WatchAsync(invocation, job, user.IsUnchanged).ConfigureAwait(false);
     }
 
     private static async Task<int> WatchAsync(Invocation invocation, ProjectJob job, bool isUnchanged)
@@ -112,7 +147,20 @@ internal static class UpCommand
             throw new UsageException($"-write: {Path.GetFileName(app.Path)} exists already");
     }
 
-    private static async Task<AppInput> ReadInputAsync(Invocation invocation, ApiClient api, App app, AppSettings settings, UpTerminal user)
+    private static void CheckPreviewFlags(Invocation invocation, PreviewEnvironment preview, bool isDryRun)
+    {
+        if (invocation.Setting("namespace") is { } other && other != preview.Namespace)
+            throw new UsageException($"Previews run in the namespace {preview.Namespace}, not {other}. Leave out -namespace, and unset NOMAD_NAMESPACE");
+        if (invocation.Flags.Has("write") || invocation.Flags.Has("ci-branch"))
+            throw new UsageException("-write and -ci-branch cannot be used with previews");
+        if (invocation.Flags.Has("ci") && preview.Name is not null)
+            throw new UsageException("The workflow names each preview after its pull request. Use: pbm up -ci github -env preview");
+        if (isDryRun && preview.Name is null)
+            throw new UsageException("Name one preview, as in -env preview/pr-12");
+    }
+
+    private static async Task<AppInput> ReadInputAsync(
+        Invocation invocation, ApiClient api, App app, AppSettings settings, DeployOptions options, UpTerminal user)
     {
         var jobNamespace = settings.Namespace(invocation) ?? JobId.DefaultNamespace;
         if (app.Kind == AppKind.JobFile)
@@ -128,6 +176,6 @@ internal static class UpCommand
             invocation.Cli.Out.WriteLine($"Merged   {line}");
         return new ComposeInput(TargetOf(settings.JobId(file.Name), jobNamespace), app, settings, user, file, invocation.Flags.List("profile"));
 
-        DeployTarget TargetOf(string id, string ns) => new(api, id, ns, settings.ToOptions(invocation, app), invocation.Cancellation);
+        DeployTarget TargetOf(string id, string ns) => new(api, id, ns, options, invocation.Cancellation);
     }
 }

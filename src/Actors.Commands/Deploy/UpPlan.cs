@@ -37,6 +37,8 @@ internal static class UpPlan
             cli.Out.WriteLine($"Warning  {cli.Paint(Paint.Yellow, cli.QualifyHints(database))}");
         foreach (var (index, migration) in plan.Migrations.Index())
             cli.Out.WriteLine((index == 0 ? "Migrate  " : "         ") + migration.Describe());
+        if (plan.Preview is { } preview)
+            cli.Out.WriteLine($"Preview  {preview}");
         if (plan.Upgrade is { } upgrade)
             cli.Out.WriteLine($"Upgrade  {upgrade}");
         if (invocation.Flags.IsOn("verbose"))

@@ -7,6 +7,7 @@ using Actors.Contracts.Collections;
 using Actors.Contracts.Text;
 using Actors.Deploy;
 using Actors.Deploy.Deploying;
+using Actors.Deploy.Previews;
 using Actors.JobSpec;
 
 namespace Actors.Commands.Deploy;
@@ -30,6 +31,8 @@ internal static partial class UpSettings
             throw new CommandFailedException($"{path} is invalid");
         if (name is null)
             return new AppSettings(settings, null, false);
+        if (PreviewEnvironment.IsMeant(settings, name))
+            return await ReadPreviewAsync(invocation, app, settings, name);
         if (!settings.Environments.ContainsKey(name))
             throw new CommandFailedException($"{path} has no environment \"{name}\"{Suggest(name, [.. settings.Environments.Keys])}");
         return AppSettings.Of(settings, name);
@@ -76,7 +79,9 @@ internal static partial class UpSettings
         IsConfined = settings.Values.Confined == true,
         Settings = settings.Values,
         RollsBack = settings.Values.Rollback,
-        SkipsMarks = invocation.Flags.IsOn("skip-backup"),
+        SkipsMarks = invocation.Flags.IsOn("skip-backup") || settings.Preview is not null,
+        Preview = settings.Preview,
+        IsPromotable = settings is { Environment: not null, Preview: null },
         Pulls = invocation.Flags.IsOn("pull"),
         Upgrade = invocation.Flags.Text("upgrade"),
         LeftVolumes = string.Join(',', invocation.Flags.List("leave-volume")),
@@ -98,11 +103,25 @@ internal static partial class UpSettings
         return loaded with { Job = settings.Apply(loaded.Job with { Namespace = jobNamespace }, text => Output.Note(invocation.Cli, text)) };
     }
 
+    private static async Task<AppSettings> ReadPreviewAsync(Invocation invocation, App? app, DeploySettings file, string name)
+    {
+        if (file.Preview is null)
+            throw new CommandFailedException($"-env {name} needs a block such as this in {DeployFile.Name}:\n{PreviewEnvironment.Example}");
+        if (app?.Kind == AppKind.JobFile)
+            throw new CommandFailedException("Previews need a solution, a Dockerfile, a compose file or a front end. A job file names its own volumes.");
+        if (app is null && file.Name.Length == 0)
+            throw new CommandFailedException($"-env {name}: this folder has no single application. Set name or input in {DeployFile.Name}.");
+        var ownName = file.Name.Length > 0 ? file.Name : await NameAsync(invocation, app!);
+        return AppSettings.Of(PreviewEnvironment.Of(file, ownName, name), name);
+    }
+
     // A job file that has environments itself gets the name.
     private static async Task<AppSettings> WithoutFileAsync(Invocation invocation, App? app, string name, string path)
     {
         if (app?.Kind == AppKind.JobFile && EnvironmentVariable().IsMatch(await JobSource.ReadAsync(invocation, app.Path).ConfigureAwait(false)))
             return new AppSettings(new DeploySettings { Variables = EquatableMap.Of(("environment", name)) }, name, true);
+        if (name.StartsWith($"{PreviewEnvironment.Word}/", StringComparison.Ordinal))
+            return await ReadPreviewAsync(invocation, app, new DeploySettings(), name);
         throw new CommandFailedException(
             $"-env {name}: {path} does not exist. Create it with this content: environment \"{name}\" {{ namespace = \"{name}\" }}");
     }

@@ -25,10 +25,12 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
     /// <summary>The plan has found nothing to change.</summary>
     public bool IsUnchanged { get; private set; }
 
+    public bool IsRegistered { get; private set; }
+
     public bool ChangesSecrets { get; private set; }
 
     /// <summary>Declines every plan without asking.</summary>
-    public bool IsPreview { get; init; }
+    public bool IsDryRun { get; init; }
 
     public ComposeFile ReadCompose(string path) => ComposeProject.Read(invocation, path);
 
@@ -85,7 +87,7 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
         UpPlan.Show(invocation, plan);
         IsUnchanged = plan.IsUnchanged;
         ChangesSecrets = plan.Secrets.Changes.Count > 0;
-        if (IsPreview)
+        if (IsDryRun)
             return Task.FromResult(false);
         _planWarnings = [.. plan.Changes.Warnings.Select(text => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.Doubtful, text))];
         return Task.FromResult(plan.IsUnchanged || Confirmation.Ask(invocation));
@@ -100,9 +102,12 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
         // The plan has named them.
     }
 
-    public async Task<RolloutEnd> FollowRolloutAsync(Registration registration) => (RolloutEnd)await FollowUp
-        .RunAsync(invocation, api, registration.Change, "Job registration successful", [.. registration.Document.Warnings, .. _planWarnings])
-        .ConfigureAwait(false);
+    public async Task<RolloutEnd> FollowRolloutAsync(Registration registration)
+    {
+        IsRegistered = true;
+        List<Diagnostic> shown = [.. registration.Document.Warnings, .. _planWarnings];
+        return (RolloutEnd)await FollowUp.RunAsync(invocation, api, registration.Change, "Job registration successful", shown);
+    }
 
     public static void ShowResult(CliContext cli, DeploymentResult result)
     {

@@ -17,7 +17,7 @@ internal static class RefreshCommand
         + "The destination keeps its own secrets and PostgreSQL password, and runs its own migrations. "
         + $"The replaced files are kept for 7 days. {ChangeSession.Help}",
         [
-            Flag.Text("from", "name", "Source environment, or the source job if you give a job and no -env. Required."),
+            Flag.Text("from", "name", "Source environment, or the source job if you give a job and no -env. Only a preview with data_from needs none."),
             Flag.Text("from-namespace", "name", "Namespace of the source job. Default: the destination's namespace."),
             Flag.Text("at", "time", "Copy the last backup before this time or age. Default: make a backup now."),
             ChangeSession.Detach,
@@ -33,6 +33,12 @@ internal static class RefreshCommand
 
     private static async Task<int> RunAsync(Invocation invocation)
     {
+        if (invocation.Folder?.Settings.Preview is not null && !invocation.Flags.Has("from") && !invocation.Flags.Has("at"))
+        {
+            using var preview = await ProjectJob.FindAsync(invocation);
+            return await RefreshAsync(invocation, preview, new AppChangeRequest(AppChangeKind.Refresh));
+        }
+
         var from = invocation.Flags.Text("from") ?? throw new UsageException("-from is required");
         using var target = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
         using var source = await ProjectJob.FindAsync(await ResolveSourceAsync(invocation, from, target), isOnlyRead: true);
@@ -43,6 +49,11 @@ internal static class RefreshCommand
 
         var at = invocation.ReadRestorePoint("at");
         var request = new AppChangeRequest(AppChangeKind.Refresh) { FromJob = source.Id, FromNamespace = source.Namespace, At = at };
+        return await RefreshAsync(invocation, target, request);
+    }
+
+    private static async Task<int> RefreshAsync(Invocation invocation, ProjectJob target, AppChangeRequest request)
+    {
         if (!await new ChangeSession(invocation, target).RunAsync(request, $"Replace the data of {target.Id} in the namespace {target.Namespace}?"))
             return 0;
         return await (await JobData.ReadAsync(invocation, target)).VerifyAsync();

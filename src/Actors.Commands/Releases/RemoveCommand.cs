@@ -14,7 +14,7 @@ internal static class RemoveCommand
         "[job]",
         "Remove an application: its job, and the volumes, variables, images and certificates that no other job uses. It lists them first. "
         + "The job defaults to the application in the current folder.\n\nIf backups are configured, a final one is taken first. "
-        + "For 7 days, -restore can recover the variables, and the volumes that have a backup. "
+        + "For 7 days, -restore can recover the variables, and the volumes that have a backup. A preview is deleted for good. "
         + ChangeSession.Help,
         [
             Flag.Switch("restore", "Restore the volumes and variables of a job that was removed. Then deploy it again."),
@@ -31,6 +31,8 @@ internal static class RemoveCommand
 
     private static async Task<int> RemoveAsync(Invocation invocation)
     {
+        if (await IsInPreviewNamespaceAsync(invocation))
+            return await RemovePreviewAsync(invocation);
         using var job = await ProjectJob.FindAsync(invocation).ConfigureAwait(false);
         if (await job.Api.Releases.FindAsync(job.Id, job.Namespace, invocation.Cancellation) is null)
             throw new CommandFailedException($"The servers cannot remove applications. Upgrade them, or use: pbm stop -purge {job.Argument}");
@@ -41,6 +43,35 @@ internal static class RemoveCommand
         var restorable = lost.Count == 0 ? "its data" : $"its data, except for {string.Join(", ", lost)},";
         invocation.Cli.Out.WriteLine(
             invocation.Cli.QualifyHints($"Removed {job.Id}. For 7 days, this brings {restorable} back: pbm remove -restore {job.Argument}"));
+        return 0;
+    }
+
+    private static async Task<bool> IsInPreviewNamespaceAsync(Invocation invocation)
+    {
+        using var api = new ApiClient(invocation);
+        if (api.Namespace is null or "*") return false;
+        var found = await api.Namespaces.FindAsync(api.Namespace, invocation.Cancellation);
+        return found is null ? invocation.Folder?.Settings.Preview is not null : found.Previews is not null;
+    }
+
+    // The expiry may have come first, and a pipeline must not fail because of that.
+    private static async Task<int> RemovePreviewAsync(Invocation invocation)
+    {
+        var api = new ApiClient(invocation);
+        using var job = new ProjectJob(invocation, api, invocation.Arguments[0], api.Namespace!);
+        var session = new ChangeSession(invocation, job);
+        try
+        {
+            if ((await session.ListAsync()).FirstOrDefault(change => change.IsRunning) is { } running)
+                await api.Changes.FollowAsync(job.Id, running.Id, job.Namespace, line => Output.Say(invocation.Cli, line), invocation.Cancellation);
+            if (await session.RunAsync(new AppChangeRequest(AppChangeKind.Remove), "Remove all of this?"))
+                invocation.Cli.Out.WriteLine($"Removed preview {job.Id}.");
+        }
+        catch (ApiException e) when (e.IsNotFound)
+        {
+            invocation.Cli.Out.WriteLine($"Preview {job.Id} does not exist, so nothing is left to remove.");
+        }
+
         return 0;
     }
 

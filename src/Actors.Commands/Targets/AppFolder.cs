@@ -39,7 +39,7 @@ internal sealed record AppFolder(AppSettings Settings, bool HasApp)
             return null;
 
         // The command's own words have other meanings for these files: "logs -f" names no compose file.
-        var reader = invocation with { Flags = ParsedFlags.None, Arguments = [] };
+        var reader = invocation with { Flags = hasEnvironment ? ParsedFlags.None.With("env", invocation.Flags.List("env")) : ParsedFlags.None, Arguments = [] };
         var app = FindApp(reader);
         if (app is null && !hasSettings && !hasEnvironment)
             return null;
@@ -49,7 +49,7 @@ internal sealed record AppFolder(AppSettings Settings, bool HasApp)
         if (isBelow && !invocation.LacksJob && !hasEnvironment)
             return null;
         var settings = hasSettings || hasEnvironment || isBelow
-            ? await UpSettings.ReadAsync(invocation, app)
+            ? await UpSettings.ReadAsync(reader, app)
             : new AppSettings(new DeploySettings(), null, false);
         var folder = new AppFolder(settings, app is not null) { Kind = app?.Kind };
         if (app is null || !readsJob)
@@ -96,6 +96,8 @@ internal sealed record AppFolder(AppSettings Settings, bool HasApp)
     /// <param name="ownName">The name that the application has without settings, or null if it is unknown.</param>
     private AppFolder Named(string? ownName)
     {
+        if (Settings.Preview is { Name: null })
+            return this;
         if (ownName is null && Settings.Values.Name.Length == 0)
             return this;
         var name = ownName ?? Settings.Values.Name;

@@ -56,6 +56,8 @@ internal sealed class TargetResolver
             return given;
         var usesNamespace = FolderRules.UsesNamespace(name, given);
         var folder = await ReadFolderAsync(given, rule, usesNamespace);
+        if (given.LacksJob && folder?.Settings.Preview is { Name: null })
+            throw new UsageException("Name one preview, as in -env preview/pr-12. To list them: pbm status -env preview");
         if (given.LacksJob && folder?.Job is null)
         {
             throw new UsageException(

@@ -3,6 +3,7 @@ using Actors.Commands.CommandLine;
 using Actors.Commands.Http;
 using Actors.Deploy;
 using Actors.Deploy.Jobs;
+using Actors.State.Previews;
 
 namespace Actors.Commands.Variables;
 
@@ -80,9 +81,14 @@ internal static class VarSetCommand
         return isForCompose ? EnvFile.ParseForCompose(text, invocation.Cli.Variable) : EnvFile.Parse(text);
     }
 
-    private static string PathOfFolder(Invocation invocation, string next) => invocation.Folder?.Job is { } job
-        ? $"nomad/jobs/{job}"
-        : throw new UsageException($"This folder has no single application that can be read. Name the variable before the {next}, such as nomad/jobs/web");
+    private static string PathOfFolder(Invocation invocation, string next)
+    {
+        if (invocation.Folder?.Settings.Preview is { Name: null })
+            return PreviewNamespaces.SharedSecrets;
+        return invocation.Folder?.Job is { } job
+            ? JobSecrets.PathOf(job)
+            : throw new UsageException($"This folder has no single application that can be read. Name the variable before the {next}, such as nomad/jobs/web");
+    }
 
     // Whoever changes the variable meanwhile loses nothing: the change is made again from what is there then.
     private static async Task<int> ChangeAsync(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Actors.Contracts.Operators;
 
 namespace Actors.Connection.Answers;
 
@@ -21,6 +22,7 @@ public sealed class ApiNamedThing : ApiObject
     public bool IsConfined => Json.Flag("Confined");
     public TextMap Meta => TextMap("Meta");
     public string Name => Json.Text("Name");
+    public PreviewPolicy? Previews => Child<ApiPreviewPolicy>("Previews")?.ToPolicy();
     public string Quota => Json.Text("Quota");
 }
 

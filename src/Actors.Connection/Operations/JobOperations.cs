@@ -57,6 +57,9 @@ public sealed class JobOperations(RegionClient client) : ApiArea(client)
     public Task<ApiList<ApiJob>> ListAsync(string? jobNamespace, CancellationToken cancellation, string? prefix = null, BlockingQuery? after = null) =>
         Get("/v1/jobs").In(jobNamespace).With("prefix", prefix).After(after).ListAsync<ApiJob>(cancellation);
 
+    public Task<ApiList<ApiPreview>> ListPreviewsAsync(string jobNamespace, CancellationToken cancellation) =>
+        Get("/v1/previews").In(jobNamespace).ListAsync<ApiPreview>(cancellation);
+
     /// <summary>The jobs that a periodic or parameterized job has launched.</summary>
     public async Task<IReadOnlyList<ApiJob>> ListChildrenAsync(string id, string? jobNamespace, CancellationToken cancellation) =>
         [.. (await ListAsync(jobNamespace, cancellation, prefix: id + "/").ConfigureAwait(false)).Where(child => child.ParentId == id)];

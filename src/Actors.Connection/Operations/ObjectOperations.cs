@@ -1,5 +1,7 @@
 using System.Text.Json;
 using Actors.Connection.Answers;
+using Actors.Contracts.Jobs;
+using Actors.Contracts.Operators;
 
 namespace Actors.Connection.Operations;
 
@@ -18,6 +20,9 @@ public sealed record NamedThingRequest(string Name, string Description, IEnumera
     /// <summary>Null: as before.</summary>
     public bool? IsConfined { get; init; }
 
+    /// <summary>Null: as before.</summary>
+    public PreviewPolicy? Previews { get; init; }
+
     /// <summary>Writes an object as it is.</summary>
     public static NamedThingRequest Of(string name, ApiNamedThing known) =>
         new(name, known.Description, known.Meta.ToDictionary(entry => entry.Name, entry => entry.Value))
@@ -30,6 +35,14 @@ public sealed record NamedThingRequest(string Name, string Description, IEnumera
     {
         json.Add("Name", Name).Add("Description", Description).Add("Capabilities", Capabilities).Add("Quota", Quota).Add("Meta", Meta);
         if (IsConfined is { } isConfined) json.WriteBoolean("Confined", isConfined);
+        if (Previews is null) return;
+        json.AddObject("Previews", inner => inner
+            .Add("Application", Previews.Application)
+            .Add("Max", Previews.Max)
+            .Add("Expires", GoDuration.Format(Previews.Lifetime))
+            .Add("Addresses", Previews.Addresses)
+            .Add("DataFromNamespace", Previews.DataFrom?.Namespace)
+            .Add("DataFromJob", Previews.DataFrom?.Id));
     }
 }
 

@@ -27,6 +27,10 @@ public sealed record JobRegistered(JobId JobId, Job Job, Evaluation? Evaluation,
     /// <summary>The counts that the job's file gives the groups with a scaling policy. In an event, null keeps the earlier ones.</summary>
     [Feature(RecordFeatures.Scaling.Name), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public EquatableMap<int>? SubmittedCounts { get; init; }
+
+    /// <summary>The new expiry time of a preview. Null keeps the earlier one.</summary>
+    [Feature(Operators.PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ExpiresAt { get; init; }
 }
 
 /// <summary>The job is stopped.</summary>
@@ -56,7 +60,12 @@ public sealed record JobDeregistered(JobId JobId, bool Purge, Evaluation? Evalua
 /// <param name="Evaluation">The evaluation that follows.</param>
 /// <param name="RequestId">The request that made it.</param>
 /// <param name="At">When.</param>
-public sealed record JobEvaluated(JobId JobId, bool ForceReschedule, Evaluation? Evaluation, string RequestId, DateTimeOffset At) : IJobEvent;
+public sealed record JobEvaluated(JobId JobId, bool ForceReschedule, Evaluation? Evaluation, string RequestId, DateTimeOffset At) : IJobEvent
+{
+    /// <inheritdoc cref="JobRegistered.ExpiresAt"/>
+    [Feature(Operators.PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public DateTimeOffset? ExpiresAt { get; init; }
+}
 
 /// <summary>A version is known to be good, or no longer.</summary>
 /// <param name="JobId">The job.</param>

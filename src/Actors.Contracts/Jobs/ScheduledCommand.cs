@@ -54,6 +54,9 @@ public sealed partial record ScheduledCommand(string Cron, string TimeZone, Equa
         return task with { Meta = task.Meta.SetItem(KeyPrefix + name, json.ToJsonString()) };
     }
 
+    internal static JobTask RemoveFrom(JobTask task) =>
+        task with { Meta = Of(task).Aggregate(task.Meta, (meta, schedule) => meta.Remove(KeyPrefix + schedule.Name)) };
+
     private static ScheduledCommand? Parse(string text)
     {
         try

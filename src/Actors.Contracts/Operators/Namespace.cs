@@ -27,6 +27,10 @@ public sealed record Namespace
     [Feature("confined-namespaces"), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsConfined { get; init; }
 
+    /// <summary>The limits of its previews, or null for an ordinary namespace.</summary>
+    [Feature(PreviewPolicy.Feature), JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PreviewPolicy? Previews { get; init; }
+
     /// <summary>The index that created it; set by applying.</summary>
     public ulong CreateIndex { get; init; }
 

@@ -22,12 +22,23 @@ internal sealed record AppHostManifest(Dictionary<string, ManifestResource> Reso
             {
                 Name = name,
                 Details = known.GetValueOrDefault(name) ?? new ResourceDetails(),
-                Source = source is null ? null : Path.GetFullPath(source, folder),
-                BindMounts = resource.BindMounts.ConvertAll(mount => mount with { Source = Path.GetFullPath(mount.Source!, folder) }),
+                Source = source,
             };
         }
 
-        return new AppHostManifest(resources);
+        return new AppHostManifest(resources).MapPaths(path => Path.GetFullPath(path, folder));
+    }
+
+    /// <summary>Changes the paths of sources and bind mounts.</summary>
+    public AppHostManifest MapPaths(Func<string, string> change)
+    {
+        return new(Resources.ToDictionary(resource => resource.Key, resource => Change(resource.Value), StringComparer.OrdinalIgnoreCase));
+
+        ManifestResource Change(ManifestResource resource) => resource with
+        {
+            Source = resource.Source is null ? null : change(resource.Source),
+            BindMounts = resource.BindMounts.ConvertAll(mount => mount with { Source = change(mount.Source!) }),
+        };
     }
 
     public IEnumerable<ManifestResource> DatabasesOf(ManifestResource server) =>

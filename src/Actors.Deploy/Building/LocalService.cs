@@ -17,6 +17,9 @@ public sealed record LocalService(string Name, string Source, LocalImage Image, 
     /// <summary>The full path of its project, or null.</summary>
     public string? Project { get; init; }
 
+    /// <summary>The image of another environment that is promoted, or null if it was built here.</summary>
+    public StoredImage? Stored { get; init; }
+
     /// <summary>It serves the files of a front end.</summary>
     public bool IsSite { get; init; }
 

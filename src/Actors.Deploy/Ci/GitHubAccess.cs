@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Actors.Contracts.Text;
+using Actors.Deploy.Previews;
 
 namespace Actors.Deploy.Ci;
 
@@ -29,7 +30,13 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     /// <summary>The deployment runs the database check in the instances of the job.</summary>
     public bool ChecksDatabases { get; init; }
 
-    public string PolicyName => App.NameOf($"github-{Namespace}-{JobId}");
+    /// <summary>The previews that pull requests may deploy, or null if the branch deploys the job.</summary>
+    public PreviewEnvironment? Previews { get; init; }
+
+    public string PolicyName => Previews is null ? App.NameOf($"github-{Namespace}-{JobId}") : PreviewAccess.PolicyNameOf(Previews);
+
+    /// <summary>Says who may sign in.</summary>
+    public string Description => $"{(Previews is null ? Branch : "pull requests")} of {Repository}";
 
     public string PolicyDescription => $"Deployments of {JobId} from GitHub Actions";
 
@@ -37,8 +44,7 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
     /// GitHub ignores the case of repository names, so that of a remote may differ from the token's. Workflows for pull requests of strangers
     /// (<c>pull_request_target</c>) have the branch as their ref too, so the event counts.
     /// </summary>
-    public string Selector =>
-        $"value.repository matches \"(?i)^{Repository.Replace(".", "[.]", StringComparison.Ordinal)}$\" and value.ref == \"refs/heads/{Branch}\" and (value.event_name == \"push\" or value.event_name == \"workflow_dispatch\")";
+    public string Selector => $"value.repository matches \"(?i)^{Repository.Replace(".", "[.]", StringComparison.Ordinal)}$\" and {EventSelector}";
 
     /// <exception cref="DeployException">A name cannot be written literally.</exception>
     public string Rules => $$"""
@@ -51,6 +57,10 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
         }
         {{string.Concat(VolumePatterns.Select(volume => $"\nhost_volume \"{volume}\" {{\n  policy = \"write\"\n}}\n"))}}
         """;
+
+    private string EventSelector => Previews is null
+        ? $"value.ref == \"refs/heads/{Branch}\" and (value.event_name == \"push\" or value.event_name == \"workflow_dispatch\")"
+        : "value.event_name == \"pull_request\"";
 
     private string ExecCapability => ChecksDatabases ? ", \"alloc-exec\"" : "";
 

@@ -11,6 +11,8 @@ public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDiction
     /// <summary>The variable of the repository that has the address of <c>pbm-linux-x64.tar.gz</c>.</summary>
     public const string DownloadVariable = "PBM_URL";
 
+    private const string UnlessClosed = "if: env.ACTION != 'closed'";
+
     /// <summary>That address if the variable is not set, or null.</summary>
     public string? Download { get; init; }
 
@@ -22,8 +24,13 @@ public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDiction
     /// <summary>Relative to the root of the repository.</summary>
     public string Path => $".github/workflows/{Name}.yml";
 
+    /// <summary>The start of the job IDs of previews, or null if the workflow deploys the branch.</summary>
+    public string? PreviewPrefix { get; init; }
+
     /// <exception cref="DeployException">A setting or an argument cannot be written as text.</exception>
-    public string Write() => $$$"""
+    public string Write() => (PreviewPrefix is null ? ForBranch : ForPullRequests).ReplaceLineEndings("\n");
+
+    private string ForBranch => $$$"""
         # Deploys each push. The region trusts the token that GitHub signs for this run, so no secret is stored.
         name: {{{Name}}}
 
@@ -50,7 +57,66 @@ public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDiction
             steps:
               - uses: actions/checkout@v5
                 with:
-                  persist-credentials: false{{{string.Concat(SetupSteps().Select(line => "\n      " + line))}}}
+                  persist-credentials: false{{{Indent(SetupSteps(), 6)}}}
+        {{{SignInSteps}}}
+                  pbm up -yes {{{string.Join(' ', Arguments.Select(Word))}}}
+
+        """;
+
+    // A closed pull request needs no checkout, because its branch may be gone.
+    private string ForPullRequests => $$$"""
+        # Deploys a preview of each pull request, and removes it when the pull request closes. No secret is stored.
+        name: {{{Name}}}
+
+        on:
+          pull_request:
+            types: [opened, reopened, synchronize, closed]
+
+        permissions:
+          contents: read
+          id-token: write
+          pull-requests: write
+
+        concurrency: {{{Name}}}-${{ github.event.number }}
+
+        defaults:
+          run:
+            shell: bash
+
+        env:
+          NUMBER: ${{ github.event.number }}
+          ACTION: ${{ github.event.action }}
+
+        jobs:
+          preview:
+            if: github.event.pull_request.head.repo.full_name == github.repository && github.event.pull_request.user.login != 'dependabot[bot]'
+            # The runner must reach NOMAD_ADDR. For a region in a private network, use a self-hosted runner.
+            runs-on: ubuntu-latest
+            timeout-minutes: 45
+            steps:
+              - uses: actions/checkout@v5
+                {{{UnlessClosed}}}
+                with:
+                  ref: ${{ github.event.pull_request.head.sha }}
+                  persist-credentials: false{{{Indent(SetupSteps().SelectMany(SkipWhenClosed), 6)}}}
+        {{{SignInSteps}}}
+                  if [ "$ACTION" = closed ]; then
+                    cd "$RUNNER_TEMP"
+                    pbm remove -yes "{{{PreviewPrefix}}}pr-$NUMBER"
+                  else
+                    pbm up -yes "-env=preview/pr-$NUMBER" {{{string.Join(' ', Arguments.Select(Word))}}}
+                    pbm operator api "/v1/previews?namespace=$NOMAD_NAMESPACE" > "$RUNNER_TEMP/previews.json"
+                  fi
+              - name: Comment
+                if: ${{ !cancelled() }}
+                env:
+                  GH_TOKEN: ${{ github.token }}
+                  OUTCOME: ${{ job.status }}
+                run: |{{{Indent(ReadCommentScript(), 10)}}}
+
+        """;
+
+    private string SignInSteps => $$$"""
               - name: Install pbm
                 env:
                   PBM_URL: ${{ vars.{{{DownloadVariable}}}{{{(Download is null ? "" : $" || {Quote(Download)}")}}} }}
@@ -63,12 +129,20 @@ public sealed record GitHubWorkflow(string Name, string Branch, IReadOnlyDiction
                   jwt=$(curl --fail --silent --show-error --get --data-urlencode "audience=$NOMAD_ADDR" --header @- "$ACTIONS_ID_TOKEN_REQUEST_URL" <<< "Authorization: Bearer $ACTIONS_ID_TOKEN_REQUEST_TOKEN" | jq -r .value)
                   NOMAD_TOKEN=$(NOMAD_LOGIN_TOKEN=$jwt pbm login -method {{{GitHubAccess.Method}}} -json | jq -r .SecretID)
                   export NOMAD_TOKEN
-                  pbm up -yes {{{string.Join(' ', Arguments.Select(Word))}}}
-
-        """.ReplaceLineEndings("\n");
+        """;
 
     private string AuthoritySettings => Authority.Length == 0 ? "" :
         "\n          NOMAD_CACERT: ${{ runner.temp }}/region-ca.pem\n          REGION_CA: |" + string.Concat(Authority.Split('\n', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries).Select(line => "\n            " + line));
+
+    private static string Indent(IEnumerable<string> lines, int depth) => string.Concat(lines.Select(line => $"\n{new string(' ', depth)}{line}"));
+
+    private static string[] SkipWhenClosed(string line) => line.StartsWith('-') ? [line, $"  {UnlessClosed}"] : [line];
+
+    private static IEnumerable<string> ReadCommentScript()
+    {
+        using var script = new StreamReader(typeof(GitHubWorkflow).Assembly.GetManifestResourceStream("comment-preview.sh")!);
+        return script.ReadToEnd().TrimEnd().Split('\n').SkipWhile(line => line.StartsWith('#'));
+    }
 
     private List<string> SetupSteps()
     {

@@ -23,14 +23,13 @@ public sealed class ComposeFile
         ["compose.override.yml", "compose.override.yaml", "docker-compose.override.yml", "docker-compose.override.yaml"];
 
     private readonly string? _project;
-    private readonly Func<IReadOnlyDictionary<string, string>, ComposeFile> _readAgain;
+    private readonly Func<EnvironmentSecrets, ComposeFile> _readAgain;
 
-    private ComposeFile(
-        string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions options, IReadOnlyDictionary<string, string> secrets)
+    private ComposeFile(string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions options, EnvironmentSecrets secrets)
     {
         _readAgain = others => new ComposeFile(path, read, variable, options, others);
         var home = GetDirectoryName(Path = path)!;
-        Loader = new ComposeLoader(home, read) { Secrets = new EnvironmentSecrets(secrets) };
+        Loader = new ComposeLoader(home, read) { Secrets = secrets };
         Variables = Loader.ReadVariables(Outer, home, options.EnvFiles);
         var paths = options.Files.Count > 0 ? options.Files : FindFiles(path);
         Folder = GetDirectoryName(paths[0])!;
@@ -83,7 +82,7 @@ public sealed class ComposeFile
     /// <param name="variable">Finds an environment variable.</param>
     /// <exception cref="DeployException">A file is missing or no YAML, or <c>.env</c> is invalid.</exception>
     public static ComposeFile Read(string path, Func<string, string> read, Func<string, string?> variable, ComposeOptions? options = null) =>
-        new(path, ReadOnce(read), variable, options ?? new ComposeOptions([], []), new Dictionary<string, string>());
+        new(path, ReadOnce(read), variable, options ?? new ComposeOptions([], []), new EnvironmentSecrets(new Dictionary<string, string>()));
 
     /// <summary>The files that <c>COMPOSE_FILE</c> names for a folder.</summary>
     public static IReadOnlyList<string> ListedFor(string folder, Func<string, string> read, Func<string, string?> variable, IReadOnlyList<string> envFiles)
@@ -97,7 +96,7 @@ public sealed class ComposeFile
         (Loader.Documents.FirstOrDefault(document => document.Source.Name == problem.Span?.File) ?? Root).Source.Render(problem, colour);
 
     /// <summary>The same project for an environment whose variable has these items.</summary>
-    internal ComposeFile WithSecrets(IReadOnlyDictionary<string, string> items) => _readAgain(items);
+    internal ComposeFile WithSecrets(IReadOnlyDictionary<string, string> items, bool isForPreview = false) => _readAgain(new(items, isForPreview));
 
     // An env file may be a pipe.
     private static Func<string, string> ReadOnce(Func<string, string> read)

@@ -57,8 +57,9 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
             return [];
         var nodes = (await Target.ReadNodesAsync().ConfigureAwait(false)).Summary;
         var builder = new AppBuilder(nodes, _known.Driver, Target.WorkFolder);
-        var built = await BuildAsync(nodes, () => builder.BuildServicesAsync(Path.GetFileName(App.Path), _result.Builds, Target.Cancellation))
-            .ConfigureAwait(false);
+        var name = Path.GetFileName(App.Path);
+        var built = FindPromoted(nodes, _result.Builds.Keys.Select(service => $"{name}#{service}"))
+            ?? await BuildAsync(nodes, () => builder.BuildServicesAsync(name, _result.Builds, Target.Cancellation)).ConfigureAwait(false);
         var images = built.Services.ToDictionary(service => ServiceOf(service.Source), service => service.Image);
         _known = _known with
         {
@@ -112,14 +113,16 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
     {
         var path = JobSecrets.PathOf(Target.JobId);
         var stored = await Target.Variables.ReadAsync(path).ConfigureAwait(false);
-        if (stored?.Items.Count > 0)
+        if (Target.Secrets.Shared is { } shared)
+            file = file.WithSecrets(stored!.Items.UnionBy(shared, item => item.Key).ToDictionary(), isForPreview: true);
+        else if (stored?.Items.Count > 0)
             file = file.WithSecrets(stored.Items);
         else if (stored is null && _result.Secrets.Count > 0)
             Target.AddNote($"The token may not read the variable {path}, so the secrets that were set there are not used.");
         Read();
         if (_result.Secrets.Count > 0)
             await Target.Secrets.ReadRecordAsync(Target.JobBefore).ConfigureAwait(false);
-        if (stored is not null)
+        if (stored is not null && Settings.Preview is null)
             LeaveOutOutdated(path, stored);
 
         var secrets = file.Loader.Secrets;
@@ -173,7 +176,7 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
         _known = _known with
         {
             Driver = driver,
-            Environment = Settings.Environment,
+            Environment = Settings.EnvironmentKind,
             Running = Target.JobBefore,
             Volumes = await Target.Volumes.ReadAsync().ConfigureAwait(false),
             Counts = await Target.ReadCountsAsync().ConfigureAwait(false),
@@ -202,7 +205,9 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
 
     private async Task PullAsync()
     {
-        _known = _known with { Pulled = await new ImagePulls(Target, _known.Driver, Repositories, Target.AddNote).RunAsync(_result).ConfigureAwait(false) };
+        var pulling = Target.Options.Promotion?.TakePulledAsync(_result.Images, Target, Repositories)
+            ?? new ImagePulls(Target, _known.Driver, Repositories, Target.AddNote).RunAsync(_result);
+        _known = _known with { Pulled = await pulling.ConfigureAwait(false) };
         if (_known.Pulled.Count > 0)
             await ReadImagesAsync().ConfigureAwait(false);
     }

@@ -35,6 +35,10 @@ internal sealed class ImagePulls(DeployTarget target, string engine, string repo
         return pulled;
     }
 
+    /// <summary>An uploaded image keeps its path and its tag, by which databases are recognized.</summary>
+    public static string RepositoryOf(string repositories, ImageReference name) =>
+        $"{repositories}/pulled/{(name.NamesRegistry ? name.Repository[(name.Registry.Length + 1)..] : name.Repository)}";
+
     private static bool IsResolvedByRegion(string image) =>
         image.Contains('@') || RegionImage.IsOfRegion(image) || ImageReference.Parse(image) is { NamesRegistry: true, Tag: not "latest" };
 
@@ -68,12 +72,10 @@ internal sealed class ImagePulls(DeployTarget target, string engine, string repo
         return isNewer ? await UploadAsync(image, name).ConfigureAwait(false) : null;
     }
 
-    // The name keeps its path and its tag, by which databases are recognized.
     private async Task<string> UploadAsync(string image, ImageReference name)
     {
-        var path = name.NamesRegistry ? name.Repository[(name.Registry.Length + 1)..] : name.Repository;
         var exported = await EngineImage.ExportAsync(engine, image, target.WorkFolder, target.Cancellation).ConfigureAwait(false);
-        var stored = await target.Images.PushAsync($"{repositories}/pulled/{path}", name.Tag, exported, target.Cancellation).ConfigureAwait(false);
+        var stored = await target.Images.PushAsync(RepositoryOf(repositories, name), name.Tag, exported, target.Cancellation).ConfigureAwait(false);
         return StoreAddress.OfImage(stored.Repository, name.Tag, stored.Digest);
     }
 

@@ -44,7 +44,7 @@ public abstract class AppInput(DeployTarget target)
     {
         if (model.Services.Where(service => service.Migrates).Min(service => service.Main.Dotnet?.Version) is not { } version)
             return model;
-        var path = await MigrationHook.BuildAsync($"net{version}.0", target.WorkFolder, target.Cancellation).ConfigureAwait(false);
+        var path = await target.ProvideHookAsync(version).ConfigureAwait(false);
         var hook = await target.Images.PushFilesAsync($"{Repositories}/files/migrations", target.Options.Tag, path, target.Cancellation).ConfigureAwait(false);
         return model with { MigrationHook = hook };
     }

@@ -3,9 +3,12 @@ using Actors.Connection.Answers;
 using Actors.Contracts.Images;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Building;
+using Actors.Deploy.Dotnet;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.Deploy.Previews;
+using Actors.Deploy.Promoting;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
@@ -53,6 +56,15 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>Run the images that the tags of a compose file mean now.</summary>
     public bool Pulls { get; init; }
 
+    /// <summary>Null for other environments.</summary>
+    public PreviewEnvironment? Preview { get; init; }
+
+    /// <summary>The release that takes the place of the build, or null.</summary>
+    public Promotion? Promotion { get; init; }
+
+    /// <summary>Record the build, so that another environment can be deployed from it.</summary>
+    public bool IsPromotable { get; init; }
+
     /// <summary>End as soon as the region has accepted the job.</summary>
     public bool Detaches { get; init; }
 }
@@ -80,6 +92,9 @@ public sealed class DeployTarget : IDisposable
 
     /// <summary>All findings of this deployment: those of its build, mapping, secrets, plan and checks.</summary>
     internal AppReport Report { get; } = new();
+
+    /// <summary>Each step adds what a later promotion needs.</summary>
+    internal BuildRecord Build { get; } = new();
 
     public string JobId { get; }
 
@@ -149,6 +164,16 @@ public sealed class DeployTarget : IDisposable
     /// <param name="required">The architecture that a job file requires, or null.</param>
     public async Task<RegionNodes> ReadNodesAsync(string? required = null) => _nodes ??= await RegionNodes.ReadAsync(this, required).ConfigureAwait(false);
 
+    /// <summary>The path of the <see cref="MigrationHook"/> for a major version of .NET. A promotion brings it along, and so needs no SDK.</summary>
+    internal async Task<string> ProvideHookAsync(int version)
+    {
+        if (Options.Promotion?.Record.Hook is not { } recorded)
+            return await MigrationHook.BuildAsync($"net{version}.0", WorkFolder, Cancellation).ConfigureAwait(false);
+        var path = Path.Combine(WorkFolder, MigrationHook.FileName);
+        await File.WriteAllBytesAsync(path, recorded, Cancellation).ConfigureAwait(false);
+        return path;
+    }
+
     /// <summary>Adds a finding about the whole application that no setting fixes.</summary>
     internal void AddNote(string text) => Report.AddNote("", text);
 
@@ -186,9 +211,12 @@ public sealed class DeployTarget : IDisposable
     internal async Task<IReadOnlyList<TaskGroup>> ReadRunningGroupsAsync(string id) =>
         await FindJobAsync(id).ConfigureAwait(false) is { Stop: not true } job ? job.TaskGroups : [];
 
-    /// <summary>The counts that the groups have now. Somebody may have scaled the job during the build.</summary>
-    internal async Task<Dictionary<string, int>> ReadCountsAsync() =>
-        (await ReadRunningGroupsAsync(JobId).ConfigureAwait(false)).ToDictionary(group => group.Name, group => group.Count ?? 1, StringComparer.Ordinal);
+    /// <summary>The counts that the groups have now. Somebody may have scaled the job during the build. A preview keeps none.</summary>
+    internal async Task<Dictionary<string, int>> ReadCountsAsync()
+    {
+        var groups = Options.Preview is null ? await ReadRunningGroupsAsync(JobId).ConfigureAwait(false) : [];
+        return groups.ToDictionary(group => group.Name, group => group.Count ?? 1, StringComparer.Ordinal);
+    }
 
     /// <summary>Reads an image that is not built from the region or from the engine of this machine. Nothing is pulled.</summary>
     /// <returns>Its ports, and its <c>VOLUME</c> paths or null if they are unknown.</returns>

@@ -6,6 +6,8 @@ using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.Deploy.Previews;
+using Actors.Deploy.Promoting;
 using Actors.Deploy.Verifying;
 using Actors.State.Jobs;
 
@@ -19,6 +21,8 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     private readonly KeyRings _keyRings = new(input.Target.Variables, input.Target.AddNote);
     private readonly RegionReleases _releases = new(input.Target, user);
     private readonly NamespaceConfinement _confinement = new(input.Target, input.Target.AddNote);
+    private readonly PreviewDeployment? _preview = input.Target.Options.Preview is { } preview ? new(input.Target, preview, user) : null;
+    private readonly Promotion? _promotion = input.Target.Options.Promotion;
     private MajorUpgrade? _upgrade;
 
     /// <exception cref="DeployException">A step failed.</exception>
@@ -28,9 +32,10 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         _target.Report.ShowNote = user.ShowNote;
         try
         {
-            var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
+            var origin = await FindOriginAsync().ConfigureAwait(false);
             await CheckAsync(origin).ConfigureAwait(false);
             var built = await input.BuildAsync().ConfigureAwait(false);
+            _promotion?.CheckBuildEnv(built, _target.Options.Settings);
             var release = await UploadAsync(built).ConfigureAwait(false);
             var plan = await PlanAsync(release).ConfigureAwait(false);
             if (!await user.ConfirmAsync(plan).ConfigureAwait(false))
@@ -50,9 +55,24 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         }
     }
 
+    /// <inheritdoc cref="PreviewDeployment.WasRemovedAsync"/>
+    public Task<bool> WasPreviewRemovedAsync() => PreviewDeployment.WasRemovedAsync(_target);
+
+    private async Task<SourceOrigin> FindOriginAsync()
+    {
+        var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
+        if (_promotion is null)
+            return origin;
+        if (origin.Commit is not null && origin.Commit != _promotion.Commit)
+            _target.AddNote($"Settings and mounted files come from this folder, which has another commit: {origin.Commit}");
+        return origin with { Commit = _promotion.Commit };
+    }
+
     private async Task CheckAsync(SourceOrigin origin)
     {
         await input.CheckRightsAsync().ConfigureAwait(false);
+        if (_preview is not null)
+            await _preview.CheckAsync().ConfigureAwait(false);
         await _confinement.CheckAsync().ConfigureAwait(false);
         await _target.RememberJobAsync().ConfigureAwait(false);
         await _releases.CheckCommitAsync(origin).ConfigureAwait(false);
@@ -66,7 +86,9 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         foreach (var service in built)
         {
             var tag = service.Program is null ? _target.Options.Tag : $"{_target.Options.Tag}-program";
-            var push = _target.Images.PushAsync(input.RepositoryOf(service), tag, service.Image, _target.Cancellation);
+            var push = service.Stored is { } promoted
+                ? _promotion!.CopyAsync(promoted, _target, input.RepositoryOf(service), tag)
+                : _target.Images.PushAsync(input.RepositoryOf(service), tag, service.Image, _target.Cancellation);
             var image = await user.FollowUploadAsync(service.Name, push).ConfigureAwait(false);
             uploaded.Add(new BuiltService(service.Name, service.Source, image, service.Program, service.Port, service.IsAspNet) { Dotnet = service.Dotnet });
         }
@@ -75,6 +97,10 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
             user.ShowUploads(uploaded);
         var release = await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
         _target.Report.Include(release.Report);
+        _promotion?.CheckPrebuiltImages(release.Document.Job, _target.AddNote);
+        if (_target.Options.IsPromotable)
+            BuildRecords.AddServices(_target, built.Zip(uploaded), release.Document.Job);
+        release = _preview?.Reduce(release) ?? release;
         release = await new AppTelemetry(_target, user).AddAsync(release, uploaded).ConfigureAwait(false);
         var job = AddressAccess.Restrict(release.Document.Job with { Application = input.Kind }, _target.Options.Settings);
         job = StandbyCheck.WithoutInherited(job, _target.Options.Settings);
@@ -108,6 +134,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         return new DeploymentPlan(release.Document with { Job = job }, changes, volumes, secrets, backups)
         {
             Migrations = _target.JobBefore is { } before ? JobSchema.Pending(before, job) : [],
+            Preview = _preview?.Describe(job),
             Details = [.. _target.Report.Details],
             NewAddresses = PublicPorts.ListNew(job, _target.JobBefore),
             PublicDatabases = [.. PublicPorts.FindDatabases(job, _target.Namespace).Select(_target.Report.Describe)],
@@ -150,7 +177,10 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
     {
         var document = await input.CompleteAsync(plan.Document).ConfigureAwait(false);
         document = document with { Job = document.Job with { Application = input.Kind } };
-        return new Registration(document, await _guard.RegisterAsync(document.ToRequest(origin), _upgrade).ConfigureAwait(false));
+        await BuildRecords.StoreAsync(_target, document.Job).ConfigureAwait(false);
+        var request = document.ToRequest(origin);
+        var registering = _preview is { NeedsData: true } ? _preview.RegisterWithDataAsync(request, _guard) : _guard.RegisterAsync(request, _upgrade);
+        return new Registration(document, await registering.ConfigureAwait(false));
     }
 
     private async Task<DeploymentResult> VerifyAsync(DeploymentPlan plan, Registration registration)

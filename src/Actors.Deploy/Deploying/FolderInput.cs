@@ -1,5 +1,6 @@
 using Actors.Deploy.Building;
 using Actors.Deploy.Compose;
+using Actors.Deploy.Promoting;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Deploying;
@@ -36,6 +37,26 @@ public abstract class FolderInput(DeployTarget target, App app, AppSettings sett
             Target.AddNote(note);
 
         // Also if all nodes have this architecture now: others may be down, or join later.
-        return built with { Architecture = nodes.ArchitectureFor(built.Driver) };
+        Target.Build.Architecture = nodes.ArchitectureFor(built.Driver);
+        return built with { Architecture = Target.Build.Architecture };
+    }
+
+    /// <summary>The builds that the promoted release has for these sources, or null without a promotion.</summary>
+    protected BuiltApp? FindPromoted(NodeSummary nodes, IEnumerable<string> sources)
+    {
+        var builds = sources.Select(source => FindPromoted(nodes, source, service => service.Built.Source == source)).OfType<BuiltApp>().ToList();
+        return builds.Count == 0 ? null : builds[0] with { Services = [.. builds.SelectMany(built => built.Services)] };
+    }
+
+    /// <returns>Null without a promotion.</returns>
+    /// <exception cref="DeployException">The promoted release lacks that build, or no node can run it.</exception>
+    private protected BuiltApp? FindPromoted(NodeSummary nodes, string subject, Predicate<RecordedService> matches)
+    {
+        if (Target.Options.Promotion?.Take(subject, matches) is not { } built)
+            return null;
+        if (!nodes.Nodes.Any(node => node.Architecture == built.Architecture && node.Drivers.Contains(built.Driver)))
+            throw new DeployException($"{subject} was built for {built.Driver} on {built.Architecture}, which no node has here. Deploy without -from.");
+        Target.Build.Architecture = built.Architecture;
+        return built;
     }
 }

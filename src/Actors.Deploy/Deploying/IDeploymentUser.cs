@@ -69,6 +69,9 @@ public sealed record DeploymentPlan(
     /// <summary>The major upgrade of a database with its expected pause, or null.</summary>
     public string? Upgrade { get; init; }
 
+    /// <summary>The cost and lifetime of a preview, or null.</summary>
+    public string? Preview { get; init; }
+
     /// <summary>A line for each service that gets a new public address.</summary>
     public IReadOnlyList<string> NewAddresses { get; init; } = [];
 

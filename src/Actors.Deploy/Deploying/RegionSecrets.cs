@@ -4,6 +4,7 @@ using Actors.Contracts.Jobs;
 using Actors.Contracts.Text;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.State.Previews;
 using Actors.State.Variables;
 
 namespace Actors.Deploy.Deploying;
@@ -45,6 +46,12 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
     private ulong[] _deployedVersions = [];
     private Dictionary<string, string> _ignored = [];
 
+    /// <summary>The secrets of all previews, or null for other environments.</summary>
+    internal IReadOnlyDictionary<string, string>? Shared { get; private set; }
+
+    /// <summary>The items of <see cref="Shared"/> that the job needs in its own variable.</summary>
+    internal List<AppSecret> Inherited { get; } = [];
+
     private string RecordRights => $"The token needs \"read\" and \"write\" for the variable {_recordPath}.";
 
     /// <exception cref="DeployException">The job needs variables that the region does not have: the message names them.</exception>
@@ -56,9 +63,11 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
             // Who may run a job need not be able to read its secrets.
             if (await variables.ReadAsync(variable.Path, variable.Namespace).ConfigureAwait(false) is not { } stored)
                 continue;
-            var absent = variable.Keys.Where(key => !stored.Items.ContainsKey(key)).ToList();
-            if (absent.Count > 0 || stored.Index == 0)
-                commands.Add($"  {CommandToSet(variable.Path, absent)}");
+            var inherited = variable.Keys.Where(key => Shared?.ContainsKey(key) == true).ToList();
+            Inherited.AddRange(inherited.Select(key => new AppSecret(variable.Path, key, Shared![key], IsGiven: true)));
+            var absent = variable.Keys.Except(inherited).Except(stored.Items.Keys).ToList();
+            if (absent.Count > 0 || (stored.Index == 0 && inherited.Count == 0))
+                commands.Add($"  {CommandToSet(Shared is null ? variable.Path : PreviewNamespaces.SharedSecrets, absent)}");
         }
 
         if (commands.Count > 0)
@@ -78,6 +87,14 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
         _isRecordForbidden = _record is null;
         _registeredAt = deployed?.JobModifyIndex ?? 0;
         _deployedVersions = deployed is null ? [] : [.. DeployedSecrets.VersionsIn(deployed)];
+    }
+
+    /// <summary>Reads <see cref="Shared"/>, and what tells its copies from the values that were set for this preview alone.</summary>
+    internal async Task ReadSharedAsync(Job? deployed)
+    {
+        Shared = await ReadAsync(PreviewNamespaces.SharedSecrets).ConfigureAwait(false);
+        await ReadAsync(JobSecrets.PathOf(jobId)).ConfigureAwait(false);
+        await ReadRecordAsync(deployed).ConfigureAwait(false);
     }
 
     /// <summary>

@@ -3,6 +3,7 @@ using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Databases;
 using Actors.Deploy.Jobs;
+using Actors.Deploy.Previews;
 
 namespace Actors.Deploy.Deploying;
 
@@ -15,16 +16,19 @@ internal sealed class VersionGuard(DeployTarget target, Action<string> note)
     /// <summary>The job that the region had when it was last asked, also a stopped one; null: none, or the token may not read it.</summary>
     public Job? Known => _hasChecked ? _latest : target.JobBefore;
 
-    private bool IsOn => target.MayReadJob && target.Options.Forces != true;
+    // Even with -force, a preview must not be registered without the volumes that its removal has deleted.
+    private bool IsOn => target.MayReadJob && (target.Options.Forces != true || target.Options.Preview is not null);
 
     private JobOperations Jobs => target.Region.Jobs;
 
     /// <exception cref="DeployException">The job has a version that must not be replaced.</exception>
     public async Task CheckAsync()
     {
+        if (await PreviewDeployment.WasRemovedAsync(target).ConfigureAwait(false))
+            throw new DeployException($"Preview {target.JobId} was removed while this command ran. Run it again.");
         if (!IsOn) return;
         var job = await target.FindJobAsync(target.JobId).ConfigureAwait(false);
-        if (job is not null && await IsOvertakenAsync(Known, job).ConfigureAwait(false))
+        if (job is not null && target.Options.Forces != true && await IsOvertakenAsync(Known, job).ConfigureAwait(false))
             await RefuseUnlessOlderAsync(job).ConfigureAwait(false);
         _latest = job;
         _hasChecked = true;
@@ -82,7 +86,8 @@ internal sealed class VersionGuard(DeployTarget target, Action<string> note)
     {
         var submission = await ReadSubmissionAsync(job).ConfigureAwait(false);
         var happened = $"{Describe(job, submission)} while this command ran.";
-        if (job.Stop == true || !await SourceOrigin.IsEarlierCommitAsync(target.Options.Folder, submission.Commit, target.Cancellation).ConfigureAwait(false))
+        var canBeNewer = job.Stop != true && target.Options.Promotion is null;
+        if (!canBeNewer || !await SourceOrigin.IsEarlierCommitAsync(target.Options.Folder, submission.Commit, target.Cancellation).ConfigureAwait(false))
         {
             var force = target.Options.Forces is null ? "" : " or use -force";
             throw new DeployException($"{happened} The job was not changed. To replace that version, run the command again{force}.");

@@ -34,6 +34,8 @@ public sealed record DotnetProgram
     /// <summary>Those migrations, the oldest first.</summary>
     public IReadOnlyList<SchemaChange> Migrations { get; init; } = [];
 
+    public bool UsesEfCore => Packages.Contains("Microsoft.EntityFrameworkCore.Relational");
+
     /// <summary>It can keep a database of EF Core in a file.</summary>
     public bool HasSqlite => Packages.Any(name => name.StartsWith("Microsoft.EntityFrameworkCore.Sqlite", StringComparison.Ordinal));
 

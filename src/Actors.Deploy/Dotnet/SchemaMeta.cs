@@ -39,7 +39,7 @@ internal static class SchemaMeta
 
     private static bool IsHelper(TaskGroup group, JobTask task) => group.Tasks.Any(other => HelperSuffixes.Any(suffix => task.Name == other.Name + suffix));
 
-    private static bool Runs(JobTask task, BuiltService service) => service.Program is null
+    internal static bool Runs(JobTask task, BuiltService service) => service.Program is null
         ? task.Config.GetValueOrDefault("image")?.AsString()?.EndsWith(service.Image.Digest, StringComparison.Ordinal) == true
         : task.Artifacts.Any(artifact => artifact.Source == StoreAddress.OfLayer(service.Image.Repository, service.Image.Layers[^1]));
 }

@@ -26,7 +26,7 @@ public sealed record StoredImage(string Repository, string Digest, IReadOnlyList
 /// </summary>
 /// <param name="send">Sends requests to an agent.</param>
 /// <param name="folder">An existing folder for compressed layers. The caller deletes it.</param>
-public sealed class ImageUploader(SendToAgent send, string folder)
+public sealed partial class ImageUploader(SendToAgent send, string folder)
 {
     /// <summary>Small enough that a part arrives within the deadline of a request on a slow connection.</summary>
     private const int PartBytes = 4 * 1024 * 1024;
@@ -38,7 +38,7 @@ public sealed class ImageUploader(SendToAgent send, string folder)
     // Where this process has stored a layer: others with the same base need not upload it.
     private readonly Dictionary<string, string> _homes = new(StringComparer.Ordinal);
 
-    /// <summary>False for a preview: images are then stored by digest, so jobs that name their tag do not get them.</summary>
+    /// <summary>False for a dry run: images are then stored by digest, so jobs that name their tag do not get them.</summary>
     public bool MovesTags { get; set; } = true;
 
     /// <summary>Stores an image under a tag.</summary>
@@ -63,10 +63,7 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         {
             uploaded += await UploadAsync(
                 repository, ImageDigest.Of(configuration), configuration.Length, () => new MemoryStream(configuration), cancellation).ConfigureAwait(false);
-            var path = $"/v2/{repository}/manifests/{(MovesTags ? tag : digest)}";
-            HttpRequestMessage Request() => new(HttpMethod.Put, path) { Content = Body(manifest, ImageManifest.OciImage) };
-            using var answer = await SendAsync(Request, cancellation).ConfigureAwait(false);
-            await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
+            await StoreManifestAsync(repository, tag, manifest, cancellation).ConfigureAwait(false);
         }
 
         return new StoredImage(repository, digest, [.. layers.Select(layer => layer.Digest)], uploaded, reused);
@@ -100,6 +97,14 @@ public sealed class ImageUploader(SendToAgent send, string folder)
         await using var file = File.Create(path);
         await answer.Content.CopyToAsync(file, cancellation).ConfigureAwait(false);
         return path;
+    }
+
+    private async Task StoreManifestAsync(string repository, string tag, byte[] manifest, CancellationToken cancellation)
+    {
+        var path = $"/v2/{repository}/manifests/{(MovesTags ? tag : ImageDigest.Of(manifest))}";
+        HttpRequestMessage Request() => new(HttpMethod.Put, path) { Content = Body(manifest, ImageManifest.OciImage) };
+        using var answer = await SendAsync(Request, cancellation).ConfigureAwait(false);
+        await CheckAsync(answer, $"store the image {repository}:{tag}", cancellation).ConfigureAwait(false);
     }
 
     private async Task<(ManifestLayer Layer, long Uploaded)> EnsureAsync(string repository, LocalLayer local, IReadOnlyList<ManifestLayer> stored, CancellationToken cancellation)

@@ -50,11 +50,14 @@ internal static class ManifestWriter
         {
             ["schemaVersion"] = 2,
             ["mediaType"] = ImageManifest.OciImage,
-            ["config"] = new JsonObject { ["mediaType"] = ConfigurationMediaType, ["digest"] = ImageDigest.Of(configuration), ["size"] = configuration.Length },
+            ["config"] = Describe(configuration, ConfigurationMediaType),
             ["layers"] = new JsonArray([.. layers.Select(Write)]),
         };
         return JsonSerializer.SerializeToUtf8Bytes(manifest, NodeJson.Default.JsonNode);
     }
+
+    public static JsonObject Describe(byte[] content, string mediaType) =>
+        new() { ["mediaType"] = mediaType, ["digest"] = ImageDigest.Of(content), ["size"] = content.Length };
 
     /// <summary>The layers of a stored image.</summary>
     public static IReadOnlyList<ManifestLayer> ReadLayers(JsonNode manifest, JsonNode configuration) =>

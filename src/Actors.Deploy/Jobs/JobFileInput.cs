@@ -24,12 +24,13 @@ public sealed class JobFileInput(DeployTarget target, App app, AppSettings setti
             return [];
         var driver = DriverOf(tasks);
         var nodes = (await Target.ReadNodesAsync(BuiltJobs.ArchitectureOf(document.Job)).ConfigureAwait(false)).Summary;
-        _architecture = nodes.ArchitectureFor(driver);
         var builder = new AppBuilder(nodes, driver, Target.WorkFolder) { Settings = Settings.Values.Build, TargetOf = path => TargetOf(path, tasks) };
         var services = new List<LocalService>();
         foreach (var sources in tasks.Select(task => task.Source!).Distinct().Order(StringComparer.Ordinal).GroupBy(ComposeFileOf))
         {
-            var built = await BuildAsync(nodes, () => BuildSourcesAsync(builder, sources.Key, [.. sources])).ConfigureAwait(false);
+            var built = FindPromoted(nodes, sources)
+                ?? await BuildAsync(nodes, () => BuildSourcesAsync(builder, sources.Key, [.. sources])).ConfigureAwait(false);
+            _architecture = built.Architecture!;
 
             // The same names as without a job file, so that one written by -write finds its images again.
             LocalService AsGroup(LocalService service) => service with { Name = tasks.Find(task => task.Source == service.Source)!.Group };

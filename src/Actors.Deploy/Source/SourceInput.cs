@@ -9,6 +9,7 @@ using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Model;
+using Actors.Deploy.Promoting;
 using Actors.JobSpec;
 
 namespace Actors.Deploy.Source;
@@ -29,6 +30,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     protected override string Repositories => $"{Target.Namespace}/{(App.Kind == AppKind.Dotnet ? App.Name : OwnName)}";
 
+    private Promotion? Promotion => Target.Options.Promotion;
+
     private string OwnName => Settings.Values.Name.Length > 0 ? App.NameOf(Settings.Values.Name) : App.Name;
 
     private IEnumerable<KeyValuePair<string, ServiceSettings>> ImageSettings =>
@@ -46,7 +49,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
             _report.Add(await search.FindAsync(Target.Cancellation).ConfigureAwait(false));
         foreach (var site in _added.Where(added => added.Source.Kind == AppKind.Site))
         {
-            BuildTarget.Of(Target, site.Name).PrepareSite(site.Source, NameOf(site.Source));
+            if (Promotion is null)
+                BuildTarget.Of(Target, site.Name).PrepareSite(site.Source, NameOf(site.Source));
             if (search.FindMissingRoute(site.Name, FrontEnd.Read(site.Source.Folder)) is { } route)
                 _report.Add(route);
         }
@@ -98,15 +102,18 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     private async Task<AppHostServices?> ReadAppHostAsync(BuiltApp built, RegionNodes nodes)
     {
         var reader = new AppHostReader(App.Folder, Settings.Values, Target.JobBefore);
-        if (reader.Choose(built.AppHosts) is not { } project)
+        var hosts = Promotion?.Record.AppHosts.ConvertAll(host => host with { Path = ToFullPath(host.Path) }) ?? [.. built.AppHosts];
+        Target.Build.AppHosts = hosts.ConvertAll(host => host with { Path = ToRelativePath(host.Path), CompiledAssembly = "" });
+        if (reader.Choose(hosts) is not { } project)
         {
-            _report.Add(AppHostNote.Find(built.AppHosts, App.Folder, Settings.Values));
+            _report.Add(AppHostNote.Find(hosts, App.Folder, Settings.Values));
             return null;
         }
 
         try
         {
-            var manifest = await reader.ReadAsync(project, Target.WorkFolder, Target.Cancellation).ConfigureAwait(false);
+            var manifest = await ReadManifestAsync(reader, project).ConfigureAwait(false);
+            Target.Build.Manifest = manifest.MapPaths(ToRelativePath);
             var host = new AppHostServices(manifest, App.Folder, built.Services, Settings.Values, Target.JobBefore);
             var hasContainers = NodeSummary.IsContainerDriver(built.Driver) || host.Resources.Values.Any(resource => resource.Image is not null);
             var canConnect = nodes.Summary.ContainerDriver is { } engine && nodes.HaveBridge(engine);
@@ -120,6 +127,14 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
             _report.Add(reader.DescribeFailure(project, e.Message));
             return null;
         }
+    }
+
+    private async Task<AppHostManifest> ReadManifestAsync(AppHostReader reader, DotnetProject project)
+    {
+        if (Promotion is null)
+            return await reader.ReadAsync(project, Target.WorkFolder, Target.Cancellation).ConfigureAwait(false);
+        return Promotion.Record.Manifest?.MapPaths(ToFullPath)
+            ?? throw new DeployException($"{Promotion.Environment} was deployed without {project.Name}. Set apphost for it, or deploy without -from.");
     }
 
     /// <summary>Checks that the region has the AppHost's parameters, and proposes values for those that Aspire would generate.</summary>
@@ -142,6 +157,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     {
         var driver = Target.Options.Driver ?? nodes.KeptDriver(await ReadDriversAsync().ConfigureAwait(false));
         var name = App.Kind == AppKind.Dotnet ? null : await NameDockerfileServiceAsync().ConfigureAwait(false);
+        if (FindPromoted(nodes, NameOf(App), service => !service.IsAdded) is { } promoted)
+            return Rename(promoted, name);
         var builder = new AppBuilder(nodes, driver, Target.WorkFolder) { Settings = Settings.Values.Build, TargetOf = _ => BuildTarget.Of(Target, name!) };
         return await BuildAsync(nodes, () => BuildAsAsync(name, builder, App)).ConfigureAwait(false);
     }
@@ -149,6 +166,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     /// <param name="driverOfApp">The driver of the application's own services.</param>
     private async Task<BuiltApp> BuildAddedAsync(AddedBuild added, NodeSummary nodes, string driverOfApp)
     {
+        if (FindPromoted(nodes, added.Name, service => service.IsAdded && service.Built.Name == added.Name) is { } promoted)
+            return promoted;
         var folder = Directory.CreateDirectory(Path.Combine(Target.WorkFolder, $"service-{added.Name}")).FullName;
 
         // The context in the settings is that of the application's own Dockerfile.
@@ -197,15 +216,18 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     }
 
     /// <param name="name">That of its only service; null: the projects give the names.</param>
-    private async Task<BuiltApp> BuildAsAsync(string? name, AppBuilder builder, App source)
-    {
-        var built = await builder.BuildAsync(source, App.Folder, Target.Cancellation).ConfigureAwait(false);
-        return name is null ? built : built with { Services = [built.Services[0] with { Name = name }] };
-    }
+    private static BuiltApp Rename(BuiltApp built, string? name) => name is null ? built : built with { Services = [built.Services[0] with { Name = name }] };
+
+    private async Task<BuiltApp> BuildAsAsync(string? name, AppBuilder builder, App source) =>
+        Rename(await builder.BuildAsync(source, App.Folder, Target.Cancellation).ConfigureAwait(false), name);
 
     private bool IsFromOwnFile(JobTask task) => task.Meta.GetValueOrDefault(TaskMeta.SourceKey) == NameOf(App);
 
-    private string NameOf(App source) => Path.GetRelativePath(App.Folder, source.Path).Replace('\\', '/');
+    private string NameOf(App source) => ToRelativePath(source.Path);
+
+    private string ToRelativePath(string path) => Path.GetRelativePath(App.Folder, path).Replace('\\', '/');
+
+    private string ToFullPath(string path) => Path.GetFullPath(path, App.Folder);
 
     /// <summary>Whether a group was built from the application itself, and not from a folder that the settings add.</summary>
     private bool IsOfApp(TaskGroup group) => group.Tasks.Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey))
@@ -248,6 +270,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
 
     private async Task<bool> IsForWindowsAsync(NodeSummary nodes)
     {
+        if (Promotion is not null)
+            return Promotion.Record.Services.Exists(service => ServiceJob.IsForWindows(service.Built.Program));
         if (App.Kind != AppKind.Dotnet || Target.Options.Driver is not (null or "raw_exec") || nodes.OnWindows().Nodes.Count == 0)
             return false;
         return nodes.Kernel == NodeSummary.Windows
@@ -268,7 +292,7 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
         return new SourceTarget(Target.JobId, Target.Namespace, built.Driver, Settings.Values)
         {
             Architecture = built.Architecture,
-            Environment = Settings.Environment,
+            Environment = Settings.EnvironmentKind,
             Running = Target.JobBefore,
             HasSeveralNodes = nodes.Summary.Nodes.Count > 1,
             ContainerDriver = engine,

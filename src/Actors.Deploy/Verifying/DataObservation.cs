@@ -45,7 +45,7 @@ internal sealed class DataObservation(DeployTarget target, Job job, AppReport re
         var files = FindFilesAsync(plan);
         var services = report.Services.Where(NeedsCheck).ToList();
         var version = services.Where(service => FindArguments(service) is not null).Min(service => service.Main.Dotnet?.Version);
-        var hook = version is null ? null : MigrationHook.BuildAsync($"net{version}.0", target.WorkFolder, target.Cancellation);
+        var hook = version is null ? null : target.ProvideHookAsync(version.Value);
         var isUnchanged = plan.IsUnchanged && plan.Secrets.Changes.Count == 0;
         var outputs = await Task.WhenAll(services.Select(service => CheckAsync(service, hook, isUnchanged))).ConfigureAwait(false);
         var findings = services.Zip(outputs, (service, output) => Judge(service, output, report)).OfType<Finding>();
@@ -54,7 +54,7 @@ internal sealed class DataObservation(DeployTarget target, Job job, AppReport re
 
     private static bool NeedsCheck(AppService service)
     {
-        var usesEfCore = service.Main.Dotnet?.Packages.Contains("Microsoft.EntityFrameworkCore.Relational") == true;
+        var usesEfCore = service.Main.Dotnet?.UsesEfCore == true;
         var isScheduled = service.Settings.Schedules.Values.Any(schedule => schedule.Command.Count == 0);
         return usesEfCore && !isScheduled && !service.RunsOnce && service.Settings.Migrate != false;
     }

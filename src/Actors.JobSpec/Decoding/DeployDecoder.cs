@@ -14,6 +14,20 @@ internal static class DeployDecoder
     {
         Input = b.Text("input"),
         Environments = b.ByLabel("environment", "Environments", Common),
+        Preview = b.One("preview", "Preview", Preview),
+    };
+
+    private static PreviewSettings Preview(BlockReader b) => new()
+    {
+        Namespace = b.Text("namespace"),
+        Context = b.Text("context"),
+        Login = Checked(b, "login", user => RuleReader.Users(user)),
+        Allow = Checked(b, "allow", block => RuleReader.Network(block)),
+        Public = b.Flag("public"),
+        DataFrom = b.Text("data_from"),
+        Expires = b.Duration("expires"),
+        Max = Within(b, "max", 1, int.MaxValue),
+        Services = b.ByLabel("service", "Services", service => Service(service, PreviewAddresses.FindMistake)),
     };
 
     private static DeploySettings Common(BlockReader b) => new()
@@ -31,14 +45,14 @@ internal static class DeployDecoder
         Build = b.One("build", "Build", BuildSettings.Decode),
         AppHost = b.Text("apphost", "AppHost"),
         LeaveOut = b.Texts("leave_out"),
-        Services = b.ByLabel("service", "Services", Service),
+        Services = b.ByLabel("service", "Services", service => Service(service, AddressCheck.FindMistake)),
     };
 
-    private static ServiceSettings Service(BlockReader b) => new()
+    private static ServiceSettings Service(BlockReader b, Func<string, string?> findMistakeInAddress) => new()
     {
         Count = Within(b, "count", 0, int.MaxValue),
         Scale = ScaleSettings.Decode(b),
-        Address = CheckedText(b, "address", AddressCheck.FindMistake),
+        Address = CheckedText(b, "address", findMistakeInAddress),
         Redirect = CheckedText(b, "redirect", AddressCheck.FindMistakeInRedirect),
         Strip = Path(b, "strip", "/api"),
         Drain = UpToAnHour(b, "drain"),

@@ -1,7 +1,9 @@
+using System.Text.Json;
 using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Serialization;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Releases;
 using Actors.State;
@@ -88,6 +90,10 @@ public sealed record ChangeFacts(RegionState State, JobState Job, DateTimeOffset
     internal CommandContext NewContext() => new(NewId().ToString("D"), Now + CommandTimeout) { SeenIndex = State.Index, ChangeIndex = Change.ModifyIndex };
 
     internal ChangeEffect Send(Func<CommandContext, IRegionCommand> command) => new ChangeEffect.SendCommand(command(NewContext()));
+
+    /// <param name="json">That of a <see cref="RegisterJob"/>.</param>
+    internal ChangeEffect Register(string json) =>
+        Send(context => JsonSerializer.Deserialize(json, ContractsJson.Default.RegisterJob)! with { Context = context });
 
     internal NextStep Wait(string? problem = null) => new(Change with { Problem = problem }, []);
 

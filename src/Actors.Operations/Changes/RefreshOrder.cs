@@ -28,11 +28,16 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         SQL
         """;
 
-    /// <param name="at">A backup's ID, age or time; null makes backups now.</param>
-    public static ChangePlan Plan(RegionState state, JobState job, JobState source, string? at, DateTimeOffset now)
+    /// <summary>The JSON of the <see cref="RegisterJob"/> that starts the programs of a new preview, or null.</summary>
+    public string? Registration { get; init; }
+
+    /// <param name="at">A backup's ID, age or time; "" for the newest; null makes backups now.</param>
+    /// <param name="isPreviewSource">The job's namespace grants access to the source. Volumes without backups stay empty.</param>
+    public static ChangePlan Plan(RegionState state, JobState job, JobState source, string? at, DateTimeOffset now, bool isPreviewSource = false)
     {
         if ((AppChangeRules.WhyStopped(job) ?? AppChangeRules.WhyBusy(source)) is { } obstacle) return ChangePlan.Refuse(obstacle);
         var pairs = PairVolumes(source.Job, job.Job);
+        if (isPreviewSource) pairs.RemoveAll(pair => FindOnly(state, source, pair.From)?.WantsBackups() != true);
         if (pairs.Count == 0) return ChangePlan.Refuse($"The jobs {source.Id.Id} and {job.Id.Id} have no volumes that correspond to each other");
         var targets = pairs.ConvertAll(pair => pair.To);
         if (FindKeptPassword(job.Job, targets) is { } task)
@@ -64,11 +69,10 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
             ],
             Rights =
             [
-                Requirement.InNamespace(source.Id.Namespace, Capabilities.HostVolumeWrite),
-                Requirement.InNamespace(job.Id.Namespace, Capabilities.HostVolumeWrite),
+                .. isPreviewSource ? [] : RightsToRead(source, pairs.Select(pair => pair.From)),
+                Requirement.InNamespace(job.Id.Namespace, isPreviewSource ? Capabilities.HostVolumeDelete : Capabilities.HostVolumeWrite),
                 Requirement.InNamespace(job.Id.Namespace, Capabilities.AllocLifecycle),
                 .. renames.Select(_ => Requirement.InNamespace(job.Id.Namespace, Capabilities.AllocExec)),
-                .. pairs.Select(pair => new Requirement(AccessKinds.HostVolume, pair.From, [Capabilities.MountReadOnly, Capabilities.MountReadWrite])),
                 .. pairs.Select(pair => new Requirement(AccessKinds.HostVolume, pair.To, [Capabilities.MountReadWrite])),
             ],
         };
@@ -76,16 +80,20 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         bool IsRenamed(PostgresServer server) => renames.Exists(rename => rename.Task == server.Task.Name);
     }
 
-    internal override AppChange Begin(string id, JobState job) =>
-        new() { Id = id, Kind = AppChangeKind.Refresh, Phase = Restores[0].BackupId is null ? AppChangePhase.BackingUp : AppChangePhase.Staging };
+    internal override AppChange Begin(string id, JobState job)
+    {
+        var copying = Restores[0].BackupId is null ? AppChangePhase.BackingUp : AppChangePhase.Staging;
+        return new() { Id = id, Kind = AppChangeKind.Refresh, Phase = Registration is null ? copying : AppChangePhase.Checking };
+    }
 
     internal override NextStep Next(ChangeFacts facts) => facts.Change.Phase switch
     {
+        AppChangePhase.Checking => AwaitDatabases(facts),
         AppChangePhase.BackingUp => VolumeSteps.BackUp(facts, Restores.Select(restore => restore.SourceId!)) ?? facts.Enter(AppChangePhase.Staging),
         AppChangePhase.Staging => VolumeSteps.Stage(facts, Restores) ?? BeginSwitch(facts),
         AppChangePhase.Switching => VolumeSteps.Switch(facts, RestoresOfDatabases(facts.Job.Job)) ?? facts.Enter(AppChangePhase.Recovering),
         AppChangePhase.Recovering => Recover(facts),
-        AppChangePhase.Restarting => VolumeSteps.Switch(facts, Restores) ?? RestartPrograms(facts),
+        AppChangePhase.Restarting => VolumeSteps.Switch(facts, Restores) ?? StartPrograms(facts),
         _ => Finish(facts),
     };
 
@@ -93,6 +101,19 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
     {
         var restored = VolumeSteps.NameRestored(facts, Restores);
         return facts.EndWith(restored.Length == 0 ? "The data is as before" : $"The new data is in {restored}. Repeat the refresh to complete it");
+    }
+
+    private static IEnumerable<Requirement> RightsToRead(JobState source, IEnumerable<string> volumes) =>
+    [
+        Requirement.InNamespace(source.Id.Namespace, Capabilities.HostVolumeWrite),
+        .. volumes.Select(volume => new Requirement(AccessKinds.HostVolume, volume, [Capabilities.MountReadOnly, Capabilities.MountReadWrite])),
+    ];
+
+    // The copy takes its logins from the database that it replaces.
+    private static NextStep AwaitDatabases(ChangeFacts facts)
+    {
+        if (RunningDatabases.IncompleteGroups(facts).FirstOrDefault() is not { } group) return facts.Enter(AppChangePhase.Staging);
+        return facts.IsOverdue ? facts.Abort($"{group} has not started") : facts.Wait();
     }
 
     /// <summary>Pairs the volumes that the same task of both jobs writes at the same folder.</summary>
@@ -107,7 +128,7 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
     }
 
     /// <summary>The name of a database task that would keep a password that its job does not have, or null.</summary>
-    private static string? FindKeptPassword(Job target, List<string> volumes) => (
+    internal static string? FindKeptPassword(Job target, List<string> volumes) => (
         from database in JobSchema.DatabasesOf(target)
         let kind = KnownImage.Of(ImageOf(database.Task)).Official
         where volumes.Contains(database.Volume) && (kind is OfficialImage.MySql or OfficialImage.SqlServer)
@@ -186,6 +207,9 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         if (stopping.Concat(RunningDatabases.IncompleteGroups(facts)).FirstOrDefault() is not { } group) return facts.Enter(AppChangePhase.Done);
         return facts.IsOverdue ? facts.Fail($"The job has the new data, but {group} has not become healthy") : facts.Wait();
     }
+
+    private NextStep StartPrograms(ChangeFacts facts) =>
+        Registration is null ? RestartPrograms(facts) : facts.Enter(AppChangePhase.Done, facts.Register(Registration));
 
     private List<PlannedRestore> RestoresOfDatabases(Job job) =>
         [.. Restores.IntersectBy(JobSchema.DatabasesOf(job).Select(database => database.Volume), restore => restore.Name)];

@@ -5,6 +5,7 @@ using Actors.Operations.Releases;
 using Actors.State;
 using Actors.State.Access;
 using Actors.State.Jobs;
+using Actors.State.Previews;
 using Actors.State.Volumes;
 
 namespace Actors.Operations.Changes;
@@ -42,7 +43,8 @@ public sealed record RemovalOrder(IReadOnlyList<string> VolumeIds, IReadOnlyList
         };
     }
 
-    public static bool CanBackUp(RegionState state, HostVolume volume) => volume.WantsBackups() && state.StatusOf(volume) == HostVolumes.Ready;
+    public static bool CanBackUp(RegionState state, HostVolume volume) =>
+        volume.WantsBackups() && state.StatusOf(volume) == HostVolumes.Ready && !state.HoldsPreviews(volume.Namespace);
 
     /// <summary>The rights for the deletions.</summary>
     public static IEnumerable<Requirement> RightsFor(JobState job, AppParts parts) =>

@@ -57,7 +57,7 @@ public sealed record UpgradeOrder(string VolumeId, DatabaseUpgrade Upgrade, stri
         return facts.Change.Phase switch
         {
             AppChangePhase.Staging => Convert(facts, volume),
-            AppChangePhase.Registering => facts.Enter(AppChangePhase.Switching, IsRegistered(facts) ? [] : [facts.Send(ReadRegistration)]),
+            AppChangePhase.Registering => facts.Enter(AppChangePhase.Switching, IsRegistered(facts) ? [] : [facts.Register(Registration)]),
             _ => Finish(facts, volume),
         };
     }
@@ -87,7 +87,4 @@ public sealed record UpgradeOrder(string VolumeId, DatabaseUpgrade Upgrade, stri
         facts.State.FindVolume(VolumeId)?.Last(VolumeOperationKind.Upgrade) is { } ended && ended.ChangeId == facts.Change.Id ? ended : null;
 
     private bool IsRegistered(ChangeFacts facts) => JobSchema.Of(facts.Job.Job).Any(migration => migration.Id == Upgrade.Migration);
-
-    private RegisterJob ReadRegistration(CommandContext context) =>
-        JsonSerializer.Deserialize(Registration, ContractsJson.Default.RegisterJob)! with { Context = context };
 }

@@ -1,9 +1,12 @@
 using Actors.Contracts;
 using Actors.Contracts.Allocations;
+using Actors.Contracts.Collections;
 using Actors.Contracts.Evaluations;
+using Actors.Contracts.Operators;
 using Actors.Contracts.Scheduling;
 using Actors.State;
 using Actors.State.Jobs;
+using Actors.State.Previews;
 using Actors.State.Volumes;
 
 namespace Actors.Scheduling.Nodes;
@@ -11,6 +14,8 @@ namespace Actors.Scheduling.Nodes;
 public sealed partial class NodeTable
 {
     private SchedulerConfiguration? _configured;
+    private EquatableMap<Namespace>? _namespaces;
+    private HashSet<string> _previewNamespaces = [];
 
     /// <summary>Builds the table for a state, as a new leader does.</summary>
     public static NodeTable Build(RegionState state)
@@ -72,8 +77,19 @@ public sealed partial class NodeTable
         Configure(state);
     }
 
+    internal bool IsPreview(int job) => _previewNamespaces.Contains(JobAt(job).Id.Namespace);
+
+    /// <summary>Previews make room for every other job, whatever the configuration says about preemption.</summary>
+    internal bool MayPreemptPreviews(int job) => _previewNamespaces.Count > 0 && !IsPreview(job);
+
     private void Configure(RegionState state)
     {
+        if (!ReferenceEquals(_namespaces, state.Operator.Namespaces))
+        {
+            _namespaces = state.Operator.Namespaces;
+            _previewNamespaces = [.. PreviewNamespaces.All(state).Select(found => found.Name)];
+        }
+
         if (ReferenceEquals(_configured, state.SchedulerConfiguration)) return;
         Configuration = _configured = state.SchedulerConfiguration;
     }

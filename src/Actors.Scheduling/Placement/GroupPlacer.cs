@@ -32,7 +32,8 @@ internal sealed class GroupPlacer
         _scores = new NodeScores(nodes, wanted, table.Configuration.Algorithm, _room, distribution, scratch);
         _candidates = new CandidateNodes(table, wanted, _filter, _room, distribution, _scores, scratch, seed, isNamed);
         _assigner = new ResourceAssigner(table, wanted, _candidates, _room, group, seed);
-        _preemption = canPreempt ? new Preemption(table, _candidates, _assigner, new VictimSearch(table, wanted, _room, slots.Job)) : null;
+        if (canPreempt || table.MayPreemptPreviews(slots.Job))
+            _preemption = new Preemption(table, _candidates, _assigner, new VictimSearch(table, wanted, _room, slots.Job, canPreempt));
         Explanation = new PlacementExplanation(table, wanted, _candidates, _scores, new NodeVerdicts(table, wanted, _filter, _candidates, _room, distribution));
     }
 

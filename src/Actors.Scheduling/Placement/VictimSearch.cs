@@ -7,7 +7,8 @@ namespace Actors.Scheduling.Placement;
 
 /// <summary>Finds the allocations on a node whose preemption makes room for another one at the lowest cost.</summary>
 /// <param name="job">The number of the job that needs room.</param>
-internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, NodeRoom room, int job)
+/// <param name="usesPriorities">False if only previews may be preempted.</param>
+internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, NodeRoom room, int job, bool usesPriorities)
 {
     // Nomad's rule: only allocations whose priority is lower by this much are preempted.
     private const int PriorityGap = 10;
@@ -17,6 +18,7 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
 
     private readonly NodeColumns _nodes = table.Columns;
     private readonly int _highestPriority = table.JobAt(job).Priority - PriorityGap;
+    private readonly bool _preemptsPreviews = table.MayPreemptPreviews(job);
     private readonly List<int> _possible = [];
     private readonly List<int> _victims = [];
 
@@ -31,7 +33,7 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
         for (var slot = _nodes.Head[row]; slot >= 0; slot = table.AllocationAt(slot).NextOnNode)
         {
             ref readonly var allocation = ref table.AllocationAt(slot);
-            if (allocation is { Suspended: false, Reserved: false, Stopping: false } && allocation.Job != job && PriorityOf(slot) <= _highestPriority) _possible.Add(slot);
+            if (allocation is { Suspended: false, Reserved: false, Stopping: false } && allocation.Job != job && CanPreempt(slot)) _possible.Add(slot);
         }
 
         if (_possible.Count == 0) return null;
@@ -48,6 +50,9 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
         if (_victims.Count > 1) missing = FindFewer(row, missing);
         return CostOf(row, missing);
     }
+
+    private bool CanPreempt(int slot) =>
+        (usesPriorities && PriorityOf(slot) <= _highestPriority) || (_preemptsPreviews && table.IsPreview(table.AllocationAt(slot).Job));
 
     private PreemptionCost CostOf(int row, in Shortage missing)
     {

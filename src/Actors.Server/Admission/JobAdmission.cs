@@ -3,6 +3,7 @@ using Actors.Contracts.Jobs;
 using Actors.JobSpec;
 using Actors.JobSpec.Canonical;
 using Actors.Operations.Sizing;
+using Actors.Server.Previews;
 using Actors.Server.Scaling;
 using Actors.State;
 using Actors.State.Jobs;
@@ -67,7 +68,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
         if (state.Operator.FindNamespace(home) is not { } found)
             return new CheckedJob(job, []) { Misplaced = Homeless(home) };
 
-        job = job with { Namespace = home, Region = region };
+        job = PreviewAdmission.Complete(state, job with { Namespace = home, Region = region });
         job = JobCanonicalizer.Canonicalize(found.IsConfined ? ConfinedJobs.Complete(job) : job);
         if (!NodePools.Exists(state, job.NodePool))
             return new CheckedJob(job, []) { Misplaced = new CommandRefused(RefusalKind.Invalid, $"nonexistent node pool \"{job.NodePool}\": the region has {Listed(NodePools.All(state).Select(p => p.Name))}") };
@@ -79,6 +80,7 @@ public sealed class JobAdmission(string region, DriverConfigCheck? driverConfig 
             .. CheckSpecification(state, job),
             .. OversubscriptionRules.Check(job, state.SchedulerConfiguration),
             .. NamespaceRules.Check(job, found),
+            .. PreviewAdmission.Check(state, job),
             .. AddressRules.Check(state, job),
             .. AwaitedServices.Check(state, job),
             .. KillTimeoutRules.Check(state, job),

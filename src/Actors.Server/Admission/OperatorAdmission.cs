@@ -3,6 +3,7 @@ using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.JobSpec;
 using Actors.Operations.Volumes;
+using Actors.Server.Previews;
 using Actors.State;
 using Actors.State.Operators;
 
@@ -27,6 +28,8 @@ public static class OperatorAdmission
         var problems = DiagnosticTexts.Of(HostVolumeValidator.Validate(volume, command.IsRegistration), DiagnosticSeverity.Error);
         if (problems.Count > 0)
             return Decision.Refuse(RefusalKind.Invalid, DiagnosticTexts.Join(problems));
+        if (PreviewAdmission.FindProblem(state, volume) is { } problem)
+            return Decision.Refuse(RefusalKind.Invalid, problem);
 
         if (known is null && !command.IsRegistration)
         {
@@ -36,6 +39,6 @@ public static class OperatorAdmission
             volume = volume with { NodeId = node.Id.ToString() };
         }
 
-        return OperatorDecisions.Decide(state, command with { Volume = volume }, context);
+        return OperatorDecisions.Decide(state, command with { Volume = PreviewAdmission.Complete(state, volume) }, context);
     }
 }

@@ -13,6 +13,8 @@ internal static class StablePorts
     private const int First = 10_000;
     private const int Count = 5_000;
 
+    public static bool IsAutomatic(int port) => port is >= First and < First + Count;
+
     public static Job Assign(RegionState state, Job job)
     {
         if (!ServicesOf(job).Any(Asks)) return job;

@@ -68,10 +68,11 @@ internal sealed partial class CertificateKeeper(
         var pausedUntil = CertificateRules.PausedUntil(stored.Records.Values, _options);
         var dns = hosts.FindSettings(state);
         var asked = CertificateRules.HostsOf(RoutesOf(state));
+        var covering = CertificateRules.WithPreviewWildcards(asked, state);
         return
         [
             .. from host in asked.Order(StringComparer.Ordinal)
-               let status = StatusOf(CertificateRules.OrderedFor(host, asked, stored.Records, _options, dns)) with { Host = host }
+               let status = StatusOf(CertificateRules.OrderedFor(host, covering, stored.Records, _options, dns)) with { Host = host }
                let fileEnd = status.Expires is null ? FindFileEnd(state, host) : null
                select fileEnd is null ? status : status with { Expires = fileEnd, Problem = "", IsFile = true },
         ];
@@ -130,7 +131,8 @@ internal sealed partial class CertificateKeeper(
         if (_asked.Index != index) _asked = (index, CertificateRules.HostsOf(RoutesOf(state)));
         var records = store.Read(state).Records;
         var dns = hosts.FindSettings(state);
-        var ordered = _asked.Hosts.Select(host => CertificateRules.OrderedFor(host, _asked.Hosts, records, _options, dns));
+        var covering = CertificateRules.WithPreviewWildcards(_asked.Hosts, state);
+        var ordered = _asked.Hosts.Select(host => CertificateRules.OrderedFor(host, covering, records, _options, dns));
         _wanted = [.. ordered.Where(host => CertificateRules.WhyNot(host, _options, dns) is null)];
         foreach (var unused in records.Values.Where(record => !_wanted.Contains(record.Host) && CertificateRules.IsGarbage(record, now)))
             await store.DeleteAsync(state, unused.Host, cancellationToken).ConfigureAwait(false);

@@ -2,6 +2,8 @@ using System.Text.Json.Serialization;
 using Actors.Contracts;
 using Actors.Ingress;
 using Actors.Server.Entrance;
+using Actors.State;
+using Actors.State.Previews;
 
 namespace Actors.Server.Certificates;
 
@@ -71,6 +73,10 @@ internal static class CertificateRules
         .Where(route => route is { Conflict.Length: 0, Address: { Protocol: IngressProtocol.Https, Host.Length: > 0 } })
         .Select(route => route.Address.Host)
         .ToHashSet(StringComparer.Ordinal);
+
+    /// <summary>Adds the wildcards that preview namespaces ask for, so that a new preview needs no order of its own.</summary>
+    public static IReadOnlySet<string> WithPreviewWildcards(IEnumerable<string> hosts, RegionState state) =>
+        hosts.Concat(PreviewNamespaces.All(state).SelectMany(home => PreviewAddresses.WildcardsOf(home.Previews!))).ToHashSet(StringComparer.Ordinal);
 
     /// <summary>The name whose certificate a host uses: its wildcard if an address asks for that, unless its order fails.</summary>
     public static string OrderedFor(

@@ -103,7 +103,7 @@ internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, App
         }
     }
 
-    private async Task DeleteFilesAsync(HostVolume volume, CancellationToken cancellationToken)
+    public async Task DeleteFilesAsync(HostVolume volume, CancellationToken cancellationToken)
     {
         var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null } };
         try

@@ -102,6 +102,7 @@ public static class ServerHosting
             .AddSingleton<ChangeEffects>()
             .AddSingleton<EarlierChanges>()
             .AddDuty<ChangeRunner>()
+            .AddDuty<Previews.PreviewKeeper>()
             .AddSingleton<Ingress.ClaimFeed>()
             .AddSingleton(options.Dns)
             .AddSingleton<HostResolver>(System.Net.Dns.GetHostEntryAsync)

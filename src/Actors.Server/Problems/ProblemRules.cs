@@ -19,6 +19,18 @@ public static class ProblemRules
 
     /// <summary>All problems, including the unlisted ones that keep incidents open.</summary>
     public static IReadOnlyList<Problem> Find(ProblemFacts facts) =>
+        [.. FindAtFullSeverity(facts).Select(problem => PreviewProblems.Soften(facts.State, problem)), .. PreviewProblems.FindFailedCleanups(facts)];
+
+    /// <summary>The keys and incidents of local problems that are certainly over, and the jobs that are stopped.</summary>
+    public static IEnumerable<string> Ended(ProblemFacts facts) =>
+    [
+        .. MachineProblems.Ended(facts),
+        .. RegionProblems.Ended(facts),
+        .. CertificateProblems.Ended(facts),
+        .. facts.Jobs.Where(job => job.Job.Stop == true).Select(job => $"{job.Id}"),
+    ];
+
+    private static List<Problem> FindAtFullSeverity(ProblemFacts facts) =>
     [
         .. RegionProblems.FindWriteProblem(facts),
         .. facts.Only is null ? RegionProblems.Find(facts).Concat(MachineProblems.Find(facts)) : [],
@@ -30,15 +42,6 @@ public static class ProblemRules
         .. CertificateProblems.Find(facts),
         .. VolumeProblems.Find(facts),
         .. InterruptionProblems.FindFailovers(facts),
-    ];
-
-    /// <summary>The keys and incidents of local problems that are certainly over, and the jobs that are stopped.</summary>
-    public static IEnumerable<string> Ended(ProblemFacts facts) =>
-    [
-        .. MachineProblems.Ended(facts),
-        .. RegionProblems.Ended(facts),
-        .. CertificateProblems.Ended(facts),
-        .. facts.Jobs.Where(job => job.Job.Stop == true).Select(job => $"{job.Id}"),
     ];
 
     private static List<Problem> FindOfJob(ProblemFacts facts, JobState job)

@@ -13,6 +13,7 @@ using Actors.Server.Variables;
 using Actors.State;
 using Actors.State.Images;
 using Actors.State.Jobs;
+using Actors.State.Previews;
 using Actors.State.Volumes;
 
 namespace Actors.Server.Releases;
@@ -63,17 +64,11 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRe
         return new AppParts([.. volumes], [.. variables], [.. images], [.. hosts]);
     }
 
-    /// <summary>Remembers the backups and variables of an application for some days, and deletes its variables and certificates.</summary>
+    /// <summary>Deletes the variables and certificates of an application. Unless it is a preview, its data can be restored for some days.</summary>
     /// <exception cref="RegionUnavailableException">The region does not accept changes now.</exception>
     public async Task RetireAsync(JobId job, AppParts parts, CancellationToken cancellationToken)
     {
-        var saved = parts.Volumes.Where(volume => volume.LastBackup() is not null)
-            .Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.HostVolume));
-        var removed = new RemovedApp(job, time.GetUtcNow(), [.. saved], parts.Variables);
-
-        // A removal that is repeated finds less than the first one did.
-        await records.ChangeAsync(RemovedApp.KeyOf(job), earlier => earlier is null ? removed : Join(removed, earlier), cancellationToken)
-            .ConfigureAwait(false);
+        if (!region.State.HoldsPreviews(job.Namespace)) await RememberAsync(job, parts, cancellationToken).ConfigureAwait(false);
         var certificates = parts.Hosts.Select(host => (JobId.DefaultNamespace, CertificateStore.PathOf(host)));
         foreach (var (home, path) in certificates.Concat(parts.Variables.Select(values => (job.Namespace, values.Path))))
         {
@@ -90,6 +85,17 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRe
             if (time.GetUtcNow() - records.Find(state, key)?.At > ReleaseHistory.KeptFor)
                 await records.DeleteAsync(state, key, cancellationToken).ConfigureAwait(false);
         }
+    }
+
+    private async Task RememberAsync(JobId job, AppParts parts, CancellationToken cancellationToken)
+    {
+        var saved = parts.Volumes.Where(volume => volume.LastBackup() is not null)
+            .Select(volume => JsonSerializer.Serialize(volume, ContractsJson.Default.HostVolume));
+        var removed = new RemovedApp(job, time.GetUtcNow(), [.. saved], parts.Variables);
+
+        // A removal that is repeated finds less than the first one did.
+        await records.ChangeAsync(RemovedApp.KeyOf(job), earlier => earlier is null ? removed : Join(removed, earlier), cancellationToken)
+            .ConfigureAwait(false);
     }
 
     private static RemovedApp Join(RemovedApp removed, RemovedApp earlier)
@@ -110,7 +116,5 @@ public sealed class AppRemovals(IRegion region, RegionRecords records, ReleaseRe
 
     private static bool Needs(JobState job, string repository) => job.Versions.Any(version => ImageUse.NeedsRepository(version, repository));
 
-    private static IEnumerable<string> HostsOf(JobState job) => JobClaim.Of(job.Job with { Stop = false }) is { } claim
-        ? ServiceOffer.Of(claim, withTags: true).SelectMany(offer => offer.Rule.ClaimedAddresses).Select(address => address.Host)
-        : [];
+    private static IEnumerable<string> HostsOf(JobState job) => AddressCheck.AddressesOf(job.Job with { Stop = false }).Select(address => address.Host);
 }

@@ -30,6 +30,7 @@ public static class ChangeTexts
     public static string Describe(this AppChange change) => (change.Phase, change.Kind) switch
     {
         (AppChangePhase.Checking, AppChangeKind.Backup) => "Creating a restore point in the WAL archive",
+        (AppChangePhase.Checking, AppChangeKind.Refresh) => "Creating the databases",
         (AppChangePhase.Checking, _) => "Looking for the programs that set the password",
         (AppChangePhase.BackingUp, AppChangeKind.Remove) => "Making a last backup",
         (AppChangePhase.BackingUp, _) => "Making a backup",

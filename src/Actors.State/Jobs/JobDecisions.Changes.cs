@@ -13,13 +13,14 @@ public static partial class JobDecisions
         if (isNew && state.RunningChange is { } running)
             return Decision.Refuse(RefusalKind.Conflict, ChangeTexts.Busy(state.Id, running));
 
-        var isOutdated = isNew
-            ? state.Job.JobModifyIndex > command.PlannedAt || state.LatestChange?.ModifyIndex > command.PlannedAt
-            : state.RunningChange?.ModifyIndex != change.ModifyIndex;
+        var isOutdated = isNew ? HasChangedSince(state, command.PlannedAt) : state.RunningChange?.ModifyIndex != change.ModifyIndex;
         if (isOutdated)
             return Decision.Refuse(RefusalKind.Conflict, $"Job {state.Id.Id} has changed meanwhile. Try again");
         return Decision.Of(new AppChangeRecorded(state.Id, change, command.Context.RequestId, context.Now), index => new CommandAccepted(index));
     }
+
+    private static bool HasChangedSince(JobState state, ulong index) =>
+        state.Job.JobModifyIndex > index || state.LatestChange?.ModifyIndex > index || state.Expiry?.Index > index;
 
     /// <summary>Why a command does not fit the job's recorded change; null if it does.</summary>
     private static string? FindConflict(JobState? state, IJobCommand command)

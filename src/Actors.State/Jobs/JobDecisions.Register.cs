@@ -1,6 +1,7 @@
 using Actors.Contracts.Deployments;
 using Actors.Contracts.Evaluations;
 using Actors.Contracts.Jobs;
+using Actors.State.Previews;
 
 namespace Actors.State.Jobs;
 
@@ -31,6 +32,7 @@ public static partial class JobDecisions
         if (existing is not null) version = command.PreserveCounts ? WithCountsOf(existing.Job, version) : ScaledCounts.KeepUnlessEdited(existing, version);
         version = SingleWriters.Limit(region, version);
         var decision = NewVersion(state, region, version, EvaluationTriggers.JobRegister, command.Context.RequestId, context, command.EvaluationPriority, command.Submission);
+        decision = PreviewNamespaces.Renew(region, command.JobId, decision, context.Now);
         return ScaledCounts.Remember(existing, command.Job) is { } counts
             ? decision with { Events = [.. decision.Events.Select(e => e is JobRegistered registered ? registered with { SubmittedCounts = counts } : e)] }
             : decision;

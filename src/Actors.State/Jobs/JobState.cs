@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.State.Previews;
 
 namespace Actors.State.Jobs;
 
@@ -44,6 +45,10 @@ public sealed record JobState
 
     /// <summary>The latest recorded changes, the newest first; null if there was none.</summary>
     public EquatableList<AppChange>? Changes { get; init; }
+
+    /// <summary>Null for a job that is no preview.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PreviewExpiry? Expiry { get; init; }
 
     [JsonIgnore]
     public bool IsApplication => AppJobs.IsGenerated(Job);

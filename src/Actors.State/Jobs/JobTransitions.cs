@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Jobs;
+using Actors.State.Previews;
 
 namespace Actors.State.Jobs;
 
@@ -25,6 +26,8 @@ public static class JobTransitions
             DeploymentChanged deployment => AfterDeployment(Existing(state, happened, index), deployment, index),
             _ => throw new InvalidOperationException($"index {index}: {happened.GetType().Name} of job {happened.JobId} is no event that a job knows"),
         };
+        var expiresAt = (happened as JobRegistered)?.ExpiresAt ?? (happened as JobEvaluated)?.ExpiresAt;
+        if (expiresAt is not null) changed = changed with { Expiry = new PreviewExpiry(expiresAt.Value, index) };
         return Remember(changed, happened, index);
     }
 
@@ -55,6 +58,7 @@ public static class JobTransitions
             Submissions = Keep(continues ? state!.Submissions : null, earlier, job.Version, submission),
             Scalings = continues ? state!.Scalings : null,
             Changes = continues ? state!.Changes : null,
+            Expiry = continues ? state!.Expiry : null,
             SubmittedCounts = submittedCounts ?? (continues ? state!.SubmittedCounts : null),
         };
     }

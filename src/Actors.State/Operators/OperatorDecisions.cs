@@ -6,6 +6,7 @@ using Actors.Contracts.Operators;
 using Actors.Contracts.Volumes;
 using Actors.State.Access;
 using Actors.State.Images;
+using Actors.State.Previews;
 using Actors.State.Variables;
 using Actors.State.Volumes;
 
@@ -36,6 +37,7 @@ public static partial class OperatorDecisions
                 : Done(new RegionRestored(restore.State, request, now) { KeepsVolumes = true }),
             ApplyNamespace { Namespace: var applied } => NotAName(applied.Name, "namespace") ?? TooLong(applied.Description)
                 ?? (applied.Quota is { } named && !state.Quotas.ContainsKey(named) ? Decision.Refuse(RefusalKind.Invalid, $"quota \"{named}\" not found") : null)
+                ?? (PreviewNamespaces.WhyNot(region, applied) is { } mistake ? Decision.Refuse(RefusalKind.Invalid, mistake) : null)
                 ?? (Confinements.WhyNot(region, applied) is { } obstacle ? Decision.Refuse(RefusalKind.Invalid, obstacle) : null)
                 ?? Done(new NamespaceApplied(applied, request, now)),
             DeleteNamespace { Name: var name } => name == JobId.DefaultNamespace

@@ -1,6 +1,7 @@
 using Actors.Api.Explaining;
 using Actors.Contracts.Jobs;
 using Actors.Operations.Health;
+using Actors.Operations.Previews;
 using Actors.Scheduling.Explaining;
 using Actors.State;
 using Actors.State.Jobs;
@@ -25,6 +26,8 @@ public sealed record JobModel(JobHeadModel Head, IReadOnlyList<WhyModel> Whys, D
 
     /// <summary>To which time the volumes of each group can be restored.</summary>
     public ILookup<string, string>? Backups { get; init; }
+
+    public IReadOnlyList<PreviewSummary> Previews { get; init; } = [];
 
     public ChartsModel? Charts { get; init; }
 

@@ -48,6 +48,7 @@ public sealed class ChangeHost : TimeProvider, IAsyncLifetime, IDisposable
             .AddSingleton(CreatePointWriter)
             .AddTransient<ChangeEffects>()
             .AddTransient<ChangeRunner>()
+            .AddTransient<Server.Previews.PreviewKeeper>()
             .AddTransient<EarlierChanges>()
             .AddTransient(CreateReleaseKeeper)
             .AddActorsAccess(new AccessOptions { Enabled = true }));

@@ -50,6 +50,9 @@ internal sealed class ChangingShop
 
     public static JobId Id { get; } = new("team", "shop");
 
+    /// <summary>The namespace of the requests.</summary>
+    public string Namespace { get; set; } = Id.Namespace;
+
     public InMemoryRegion Region => _host.Region;
 
     public SimulatedNode Node { get; }
@@ -150,7 +153,7 @@ internal sealed class ChangingShop
         return text.Length == 0 ? null : JsonNode.Parse(text);
     }
 
-    public async Task<JsonNode> GetAsync(string route) => (await Http.GetFromJsonAsync<JsonNode>($"/v1/{route}?namespace=team"))!;
+    public async Task<JsonNode> GetAsync(string route) => (await Http.GetFromJsonAsync<JsonNode>($"/v1/{route}?namespace={Namespace}"))!;
 
     /// <summary>A new runner takes a step, and dies after a write. The next one may write once more, until the step is complete.</summary>
     public async Task StepAsync()
@@ -216,7 +219,7 @@ internal sealed class ChangingShop
 
     private async Task<HttpResponseMessage> SendAsync(HttpMethod method, string route, string body)
     {
-        using var request = new HttpRequestMessage(method, $"/v1/{route}{(route.Contains('?') ? '&' : '?')}namespace=team");
+        using var request = new HttpRequestMessage(method, $"/v1/{route}{(route.Contains('?') ? '&' : '?')}namespace={Namespace}");
         request.Content = new StringContent(body);
         return await Http.SendAsync(request);
     }

@@ -71,8 +71,9 @@ public sealed class GitHubWorkflowSpecs
         var full = plain with { Tools = tools, Download = "https://example.com/pbm-linux-x64.tar.gz", Authority = Authority };
         await File.WriteAllTextAsync(folder.At("plain.yml"), plain.Write());
         await File.WriteAllTextAsync(folder.At("full.yml"), full.Write());
+        await File.WriteAllTextAsync(folder.At("previews.yml"), (full with { PreviewPrefix = "shop-" }).Write());
         var ours = Directory.GetFiles(Manual.Repository.At(".github/workflows"));
-        await using var actionlint = PbmProcess.StartProgram("actionlint", [folder.At("plain.yml"), folder.At("full.yml"), .. ours]);
+        await using var actionlint = PbmProcess.StartProgram("actionlint", [.. Directory.GetFiles(folder.Path), .. ours]);
         Assert.True(await actionlint.EndAsync(TimeSpan.FromMinutes(1)) == 0, actionlint.Output);
     }
 

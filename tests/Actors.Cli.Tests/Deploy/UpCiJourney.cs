@@ -30,6 +30,22 @@ public sealed class UpCiJourney : IAsyncLifetime
           db_data:
         """;
 
+    private const string PreviewSettings = """
+        preview {
+          public = true
+          max    = 1
+          service "web" { address = "https://{name}.app.test" }
+        }
+        """;
+
+    // A pull request that was just opened has no comment yet. Changes are only printed.
+    private const string GitHubCli = """
+        OUTCOME=success GITHUB_WORKFLOW=preview-app GITHUB_REPOSITORY=acme/shop.net
+        comments='[{"id": 7, "user": {"type": "Bot"}, "body": "<!-- preview-app -->"}]'
+        [ "$ACTION" != opened ] || comments='[]'
+        gh() { if [ "$2" = --paginate ]; then echo "$comments"; else echo "$@"; fi; }
+        """;
+
     private static readonly TimeSpan Patience = TimeSpan.FromMinutes(3);
 
     private readonly TemporaryFolder _folder = new("pbm-ci-");
@@ -40,7 +56,7 @@ public sealed class UpCiJourney : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await File.WriteAllTextAsync(_folder.At("acl.hocon"), "actors.acl.enabled = true");
+        await File.WriteAllTextAsync(_folder.At("acl.hocon"), "actors { acl.enabled = true, client.cloud-metadata = \"\" }");
         _agent = PbmProcess.Start("agent", "-dev", "-tls", "-data-dir", _folder.At("data"), "-config", _folder.At("acl.hocon"), "-http-port", $"{_ports[0]}", "-rpc-port", $"{_ports[1]}", "-cluster-port", $"{_ports[2]}");
         _github = await TokenIssuer.StartAsync(_folder.At("pbm.tar.gz"));
         await BaseImage.RunAsync("bash", "-euc", Prepare, "bash", _folder.Path, PbmProcess.Program);
@@ -74,9 +90,7 @@ public sealed class UpCiJourney : IAsyncLifetime
         var text = await File.ReadAllTextAsync(_folder.At("checkout", ".github", "workflows", "deploy-app-prod.yml"));
         Assert.DoesNotContain(_admin["NOMAD_TOKEN"], text, StringComparison.Ordinal);
         Assert.DoesNotMatch(@"secrets\.|PRIVATE", text);
-        var workflow = new YamlStream();
-        workflow.Load(new StringReader(text));
-        var steps = ((YamlSequenceNode)workflow.Documents[0].RootNode["jobs"]["deploy"]["steps"]).Cast<YamlMappingNode>().Where(step => step.Children.ContainsKey("run")).ToList();
+        var steps = ReadScriptSteps(text, "deploy");
         Assert.Equal(0, (await RunAsync(steps[0], "")).ExitCode);
 
         foreach (var (repository, reference, trigger) in new[] { ("acme/shop-net", "refs/heads/main", "push"), ("acme/shop.net", "refs/heads/next", "push"), ("acme/shop.net", "refs/heads/main", "pull_request_target") })
@@ -94,6 +108,39 @@ public sealed class UpCiJourney : IAsyncLifetime
 
         var elsewhere = await RunAsync(steps[1], allowed, script => script.Replace("pbm up", "pbm up -namespace default", StringComparison.Ordinal));
         Assert.True(elsewhere.ExitCode != 0 && elsewhere.Output.Contains("403", StringComparison.Ordinal), elsewhere.Output);
+    }
+
+    [Fact]
+    public async Task A_pull_request_deploys_its_preview_keeps_one_comment_and_removes_it()
+    {
+        await File.WriteAllTextAsync(_folder.At("checkout", "app", "deploy.hcl"), PreviewSettings);
+        await File.WriteAllTextAsync(_folder.At("checkout", "app", "compose.yaml"), "services: { web: { image: web, scale: 0, ports: ['80:80'] } }");
+        await SucceedsAsync("up", "-ci", "github", "-ci-issuer", _github.Url, "-env", "preview");
+        var steps = ReadScriptSteps(await File.ReadAllTextAsync(_folder.At("checkout", ".github", "workflows", "preview-app.yml")), "preview");
+        await RunStepAsync(0, "opened");
+
+        Assert.Contains("no role or policy bindings matched", await RunStepAsync(1, "opened", trigger: "pull_request_target"));
+        Assert.Contains("Preview  pr-12", await RunStepAsync(1, "opened"));
+        Assert.Contains("The limit of 1 previews", await RunStepAsync(1, "opened", number: 13));
+        Assert.Matches("(?s)issues/12/comments --raw-field.*https://pr-12.app.test", await RunStepAsync(2, "opened"));
+        Assert.Contains("PATCH repos/acme/shop.net/issues/comments/7", await RunStepAsync(2, "synchronize"));
+        Assert.Contains("app-pr-1 does not exist", await RunStepAsync(1, "closed", number: 1));
+        Assert.Contains("Removed preview app-pr-12", await RunStepAsync(1, "closed"));
+        Assert.Equal("No previews", (await SucceedsAsync("status", "-env", "preview")).Trim());
+
+        async Task<string> RunStepAsync(int step, string action, int number = 12, string trigger = "pull_request")
+        {
+            var url = _github.RequestUrl("acme/shop.net", $"refs/pull/{number}/merge", trigger);
+            return (await RunAsync(steps[step], url, script => $"NUMBER={number} ACTION={action}\n{GitHubCli}\n{script}")).Output;
+        }
+    }
+
+    private static List<YamlMappingNode> ReadScriptSteps(string text, string job)
+    {
+        var workflow = new YamlStream();
+        workflow.Load(new StringReader(text));
+        var steps = (YamlSequenceNode)workflow.Documents[0].RootNode["jobs"][job]["steps"];
+        return [.. steps.Cast<YamlMappingNode>().Where(step => step.Children.ContainsKey("run"))];
     }
 
     private async Task<(int ExitCode, string Output)> RunAsync(YamlMappingNode step, string requestUrl, Func<string, string>? change = null)

@@ -36,6 +36,22 @@ public sealed partial class UpComposeJourney(ComposeRegion region) : IClassFixtu
         Assert.Equal(before, await InstancesAsync("shop"));
     }
 
+    [Fact]
+    public async Task A_promotion_runs_the_image_of_staging_with_its_own_settings_whatever_the_source_is_now()
+    {
+        var folder = region.Copy("promoted");
+        await region.UpAsync(folder, ["-env=staging"]);
+        await File.WriteAllTextAsync(Path.Combine(folder, "Dockerfile"), "This cannot be built.");
+
+        Assert.Contains("Promote  version 0 of staging", await region.UpAsync(folder, ["-from=staging"]), StringComparison.Ordinal);
+
+        await region.OutputAsync("promoted", "worker", "tested build in production");
+        Assert.Equal(await ReadDigestAsync("promoted-staging"), await ReadDigestAsync("promoted"));
+
+        async Task<string> ReadDigestAsync(string job) =>
+            $"{(await region.Nodes.Api.GetAsync($"/v1/job/{job}"))["TaskGroups"]![0]!["Tasks"]![0]!["Config"]!["image"]}".Split('@')[1];
+    }
+
     [Theory]
     [InlineData("machine.yaml")]
     [InlineData("order.yaml")]

@@ -3,6 +3,7 @@ using Actors.Server.Backups.Repositories;
 using Actors.Server.Changes;
 using Actors.Server.Hosting;
 using Actors.Server.Leader;
+using Actors.Server.Previews;
 using Actors.Server.Releases;
 using Actors.Server.Variables;
 using Actors.Server.Volumes;
@@ -57,6 +58,7 @@ internal sealed class Leader
         _world.Repeat(VolumeLoop.LookInterval.TotalSeconds, LookSoon, stopped);
         _ = _world.RepeatAsync(seconds: 1, () => Get<ChangeRunner>().StepAsync(stopped), stopped);
         _ = _world.RepeatAsync(seconds: 5, () => Get<ReleaseKeeper>().StepAsync(stopped), stopped);
+        if (_world.History.HasPreviews) _ = _world.RepeatAsync(seconds: 15, () => Get<PreviewKeeper>().StepAsync(stopped), stopped);
     }
 
     /// <summary>A server that still runs needs some seconds to notice.</summary>
@@ -152,6 +154,7 @@ internal sealed class Leader
             .AddSingleton<EarlierChanges>()
             .AddSingleton<ChangeEffects>()
             .AddSingleton<ChangeRunner>()
+            .AddSingleton<PreviewKeeper>()
             .BuildServiceProvider();
     }
 }

@@ -4,7 +4,8 @@ namespace Actors.Deploy.Compose;
 /// The items of the job's variable, which win over the variables of this machine: one <c>.env</c> serves all environments, and they serve one.
 /// Only secrets are taken, because other values, such as the tag of an image, are written into the job and change with each release.
 /// </summary>
-internal sealed class EnvironmentSecrets(IReadOnlyDictionary<string, string> items)
+/// <param name="isForPreview">The secrets of this machine are left out, because they may be those of production.</param>
+internal sealed class EnvironmentSecrets(IReadOnlyDictionary<string, string> items, bool isForPreview = false)
 {
     /// <summary>The secrets that the project has asked for, whether or not the region has them.</summary>
     public SortedSet<string> Asked { get; } = new(StringComparer.Ordinal);
@@ -21,8 +22,14 @@ internal sealed class EnvironmentSecrets(IReadOnlyDictionary<string, string> ite
         var stored = items.GetValueOrDefault(name, "");
         if (local?.IsSecret != true && !SecretRules.IsSecret(name, stored)) return local;
         Asked.Add(name);
-        if (stored.Length == 0) return local;
-        if (local is not null && local.Text != stored) Replaced.Add(name);
+        if (stored.Length == 0) return isForPreview && local?.Text.Length > 0 ? Withhold(name) : local;
+        if (!isForPreview && local is not null && local.Text != stored) Replaced.Add(name);
         return new Expanded(stored, IsSecret: true);
     }
+
+    /// <summary>What a preview gets instead of a secret's file, or null for other environments.</summary>
+    public Expanded? ReplaceFile(string name) => isForPreview ? Choose(name, Withhold(name)) : null;
+
+    private static Expanded Withhold(string name) =>
+        new("", IsSecret: true, ValueOrigin.Missing, $"previews get no secrets from this machine. Run: pbm var set -env preview {name}=<value>");
 }

@@ -95,6 +95,7 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
     {
         reader.Map(source, ["file", "environment", "content", "external", "name"], "labels");
         var path = reader.Text(source["file"]) is { } file ? source.FullPath(file) : null;
+        var ofPreview = isSecret && path is not null ? reader.File.Loader.Secrets.ReplaceFile(source.Key) : null;
         if (!isSecret && path is not null && !File.Exists(path))
         {
             reader.Error(source["file"]!, $"there is no file {reader.Text(source["file"])}", "create it, or write its text under \"content\"", DiagnosticCodes.DanglingReference);
@@ -103,7 +104,7 @@ internal sealed class TaskFiles(ComposeReader reader, ComposeService service, Co
         {
             AddUpload(new ProjectUpload(path, []), $"/{Path.GetFileName(path)}", inside, isReadOnly: true);
         }
-        else if (Content(source, path) is { } content)
+        else if ((ofPreview ?? Content(source, path)) is { } content)
         {
             AddText(source, source.Key, content, inside, isReadOnly: true, isSecret || content.Origin == ValueOrigin.Missing || content.Text.Length == 0);
             Templates[^1] = Templates[^1] with { Perms = reader.Mode(item["mode"]) ?? Templates[^1].Perms, Uid = reader.Number(item["uid"]), Gid = reader.Number(item["gid"]) };

@@ -1,0 +1,33 @@
+using Actors.Contracts.Collections;
+
+namespace Actors.Contracts.Operators;
+
+/// <summary>The limits of a namespace whose jobs are previews: temporary copies of one application, which the region removes.</summary>
+/// <param name="Application">The ID of each job is this name, a dash, and the name of the preview.</param>
+/// <param name="Max">The maximum number of previews.</param>
+/// <param name="Lifetime">The time from a preview's last deployment to its removal.</param>
+public sealed record PreviewPolicy(string Application, int Max, TimeSpan Lifetime)
+{
+    /// <summary>Stands for the name of a preview.</summary>
+    public const string Placeholder = "{name}";
+
+    /// <summary>The feature that all servers need for previews.</summary>
+    public const string Feature = "previews";
+
+    /// <summary>The public addresses that a preview may have, with any path. Each host contains <see cref="Placeholder"/>.</summary>
+    public EquatableList<string> Addresses { get; init => field = value ?? []; } = [];
+
+    /// <summary>The job whose backups previews may copy, or null for none.</summary>
+    public JobId? DataFrom { get; init; }
+
+    /// <summary>Replaces <see cref="Placeholder"/> in a text.</summary>
+    public static string Expand(string text, string name) => text.Replace(Placeholder, name, StringComparison.Ordinal);
+
+    /// <summary>Whether a text is a DNS label without double dashes, which separate the parts of volume names.</summary>
+    public static bool IsName(string text) =>
+        text.Length <= 63 && text.Split('-').All(word => word.Length > 0 && word.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9')));
+
+    /// <summary>The name of the preview with this job ID, or null if no preview can have the ID.</summary>
+    public string? NameOf(string jobId) =>
+        IsName(jobId) && jobId.StartsWith($"{Application}-", StringComparison.Ordinal) ? jobId[(Application.Length + 1)..] : null;
+}

@@ -1,0 +1,96 @@
+using Actors.Contracts;
+using Actors.Contracts.Collections;
+using Actors.Contracts.Operators;
+using Actors.Ingress;
+using Actors.JobSpec;
+
+namespace Actors.Deploy.Previews;
+
+/// <summary>What <c>-env preview</c> or <c>-env preview/pr-12</c> means.</summary>
+/// <param name="File">Settings with a <c>preview</c> block.</param>
+/// <param name="OwnName">The name that the application has without settings.</param>
+/// <param name="Name">The name of one preview, or null for all.</param>
+public sealed record PreviewEnvironment(DeploySettings File, string OwnName, string? Name)
+{
+    public const string Word = "preview";
+    public const string SetupAdvice = "Run \"pbm up -env preview\" with a management token.";
+    public const string Example = """
+        preview {
+          allow = ["203.0.113.0/24"]
+          service "web" { address = "https://{name}.preview.example.com" }
+        }
+        """;
+
+    private const int DefaultMax = 10;
+
+    private static readonly TimeSpan DefaultLifetime = TimeSpan.FromHours(72);
+
+    public string Application => App.NameOf(File.Name.Length > 0 ? File.Name : OwnName);
+
+    public string Namespace => Block.Namespace.Length > 0 ? Block.Namespace : $"{Application}-previews";
+
+    /// <summary>The job's ID, or the start of the IDs of all previews.</summary>
+    public string Job => $"{Application}-{Name}";
+
+    public PreviewSettings Block => File.Preview!;
+
+    /// <summary>An environment that the file declares with this name wins.</summary>
+    public static bool IsMeant(DeploySettings file, string environment) => environment.Split('/')[0] == Word && !file.Environments.ContainsKey(environment);
+
+    /// <exception cref="DeployException">The name is invalid.</exception>
+    public static PreviewEnvironment Of(DeploySettings file, string ownName, string environment)
+    {
+        var preview = new PreviewEnvironment(file, ownName, environment.Split('/', 2).ElementAtOrDefault(1));
+        if (preview.Name is null || PreviewPolicy.IsName(preview.Job)) return preview;
+        throw new DeployException($"-env {environment}: expected a short name of lowercase letters, digits and single dashes, such as {Word}/pr-12.");
+    }
+
+    public static string Show(TimeSpan lifetime) => lifetime.Minutes == 0 ? $"{lifetime.TotalHours:0} h" : $"{lifetime.TotalMinutes:0} min";
+
+    /// <summary>The limits that the file asks for. Those of the namespace apply.</summary>
+    /// <exception cref="DeployException">The block is incomplete, or its source of data cannot be used.</exception>
+    public PreviewPolicy ToPolicy()
+    {
+        var addresses = Block.Services.Values.SelectMany(service => PreviewAddresses.Split(service.Address)).ToEquatableList();
+        if (!addresses.IsEmpty && Block.Public != true && ToSettings() is { Login.Count: 0, Allow.Count: 0 })
+            throw new DeployException($"{DeployFile.Name}: everybody could open the previews. Add login, allow or public = true to the preview block.");
+        return new PreviewPolicy(Application, Block.Max ?? DefaultMax, Block.Expires ?? DefaultLifetime) { Addresses = addresses, DataFrom = FindSource() };
+    }
+
+    internal DeploySettings ToSettings()
+    {
+        var inherited = File with { Dashboard = "", Services = MapValues(File.Services, Inherit) };
+        var merged = inherited.In(new DeploySettings
+        {
+            Namespace = Namespace,
+            Context = Block.Context,
+            Login = Block.Login,
+            Allow = Block.Allow,
+            Confined = true,
+            Rollback = false,
+            Services = MapValues(Block.Services, Expand),
+        });
+        return merged with { Services = MapValues(merged.Services, service => service with { Redirect = "", LocalPort = null, Standby = null, Backup = null }) };
+    }
+
+    private static ServiceSettings Inherit(ServiceSettings service) => service with { Address = "", Scale = null, Count = service.Count == 0 ? 0 : null };
+
+    private static EquatableMap<T> MapValues<T>(EquatableMap<T> map, Func<T, T> change) =>
+        map.Select(entry => KeyValuePair.Create(entry.Key, change(entry.Value))).ToEquatableMap();
+
+    private ServiceSettings Expand(ServiceSettings service) =>
+        service with { Address = Expand(service.Address), Env = MapValues(service.Env, Expand), BuildEnv = MapValues(service.BuildEnv, Expand) };
+
+    private string Expand(string text) => PreviewPolicy.Expand(text, Name ?? Word);
+
+    private JobId? FindSource()
+    {
+        if (Block.DataFrom.Length == 0) return null;
+        if (!File.Environments.ContainsKey(Block.DataFrom))
+            throw new DeployException($"{DeployFile.Name}: data_from names the environment \"{Block.DataFrom}\", which the file does not have.");
+        var source = AppSettings.Of(File, Block.DataFrom);
+        if (source.Values.Context != ToSettings().Context)
+            throw new DeployException($"{DeployFile.Name}: previews copy data within one region. Give them the same context as {Block.DataFrom}.");
+        return new JobId(source.Values.Namespace.Length > 0 ? source.Values.Namespace : JobId.DefaultNamespace, source.JobId(OwnName));
+    }
+}

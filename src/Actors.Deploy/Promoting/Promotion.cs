@@ -1,0 +1,163 @@
+using Actors.Contracts.Images;
+using Actors.Contracts.Jobs;
+using Actors.Deploy.Building;
+using Actors.Deploy.Compose;
+using Actors.Deploy.Deploying;
+using Actors.Deploy.Images;
+using Actors.Deploy.Jobs;
+using Actors.JobSpec;
+using Actors.State.Jobs;
+
+namespace Actors.Deploy.Promoting;
+
+/// <summary>The release that another environment runs. It takes the place of the build.</summary>
+public sealed class Promotion
+{
+    private readonly DeployTarget _source;
+    private readonly Job _job;
+
+    internal Promotion(string environment, DeployTarget source, Job job, BuildRecord record)
+    {
+        Environment = environment;
+        Record = record;
+        _source = source;
+        _job = job;
+    }
+
+    public string Environment { get; }
+
+    public ulong Version => _job.Version;
+
+    /// <summary>The commit from which it was built, or null.</summary>
+    public string? Commit { get; private init; }
+
+    /// <summary>A sentence that says how the release has failed, or null.</summary>
+    public string? Failure { get; private init; }
+
+    internal BuildRecord Record { get; }
+
+    /// <exception cref="DeployException">The environment runs nothing that can be promoted.</exception>
+    public static async Task<Promotion> ReadAsync(string environment, DeployTarget source)
+    {
+        var advice = $"Deploy it first: pbm up -env {environment}";
+        var job = await source.FindJobAsync(source.JobId).ConfigureAwait(false);
+        if (job is null || job.Stop == true)
+            throw new DeployException($"The environment {environment} does not run (job {source.JobId} in namespace {source.Namespace}). {advice}");
+        var record = await BuildRecords.FindAsync(source.Images, job, source.Cancellation).ConfigureAwait(false);
+        if (record is null && BuildRecords.TasksOf(job).Any(task => task.Meta.ContainsKey(TaskMeta.SourceKey)))
+            throw new DeployException($"Version {job.Version} of {environment} was deployed with an earlier pbm, or edited afterwards. {advice}");
+        return new Promotion(environment, source, job, record ?? new BuildRecord())
+        {
+            Commit = await FindCommitAsync(source, job).ConfigureAwait(false),
+            Failure = await FindFailureAsync(source, job).ConfigureAwait(false),
+        };
+    }
+
+    /// <summary>The recorded services that match, as a build would return them.</summary>
+    /// <param name="subject">What would be built.</param>
+    /// <exception cref="DeployException">None matches.</exception>
+    internal BuiltApp Take(string subject, Predicate<RecordedService> matches)
+    {
+        var services = Record.Services.FindAll(matches);
+        if (services.Count == 0)
+            throw new DeployException($"{Environment} runs no build of {subject}. Deploy this version there first, or check out the commit that it runs.");
+        return new BuiltApp(services.ConvertAll(ToLocal), services[0].Driver, Record.Architecture, LeftOut: [], Note: null);
+    }
+
+    /// <exception cref="DeployException">A service was built with other values than the settings have.</exception>
+    internal void CheckBuildEnv(IEnumerable<LocalService> services, DeploySettings settings)
+    {
+        foreach (var service in services)
+        {
+            var built = Record.Services.First(recorded => recorded.Built.Image == service.Stored).BuildEnv;
+            var wanted = (settings.Services.GetValueOrDefault(service.Name) ?? new ServiceSettings()).BuildEnv;
+            var differing = string.Join(", ", built.Keys.Union(wanted.Keys).Where(key => built.GetValueOrDefault(key) != wanted.GetValueOrDefault(key)));
+            if (differing.Length == 0) continue;
+            throw new DeployException($"Cannot promote {service.Name}, because its build_env differs from that of {Environment}: {differing}. "
+                + $"These values are compiled into its files, so it would use those of {Environment}. Nothing was changed. "
+                + "Use the same values in both, such as a relative URL, or deploy without -from.");
+        }
+    }
+
+    /// <summary>Compares the images that are not built. A database may differ, because each environment upgrades its own data.</summary>
+    /// <exception cref="DeployException">Another service would run an image that the source does not.</exception>
+    internal void CheckPrebuiltImages(Job job, Action<string> note)
+    {
+        var databases = State.Jobs.JobSchema.DatabasesOf(job).Select(database => BuildRecords.ImageOf(database.Task)).ToHashSet();
+        var differences =
+            from task in BuildRecords.TasksOf(job)
+            join tested in BuildRecords.TasksOf(_job) on task.Name equals tested.Name
+            where IdentityOf(task) != IdentityOf(tested)
+            select (task.Name, Image: BuildRecords.ImageOf(task), Tested: BuildRecords.ImageOf(tested));
+        foreach (var (name, image, tested) in differences)
+        {
+            var problem = $"{name} gets the image {image}, but {Environment} runs {tested}.";
+            if (!databases.Contains(image))
+                throw new DeployException($"{problem} Nothing was changed. Name the same image in both environments.");
+            note(problem);
+        }
+    }
+
+    /// <summary>The images that the source runs by digest, for the services of a compose file that name the same tag.</summary>
+    /// <param name="written">The images of the file, by service.</param>
+    /// <param name="repositories">The beginning of the names of the target's images.</param>
+    internal async Task<Dictionary<string, string>> TakePulledAsync(IReadOnlyDictionary<string, string> written, DeployTarget target, string repositories)
+    {
+        var pulled = new Dictionary<string, string>();
+        foreach (var (service, name) in written)
+        {
+            var tested = BuildRecords.TasksOf(_job).FirstOrDefault(task => ImagePulls.Origin.Read(task.Meta) == name || IsPinOf(name, task));
+            if (tested is null) continue;
+            pulled[service] = BuildRecords.ImageOf(tested);
+            if (RegionImage.Parse(pulled[service]) is not { } uploaded || RegionImage.IsOfRegion(name)) continue;
+            var repository = ImagePulls.RepositoryOf(repositories, ImageReference.Parse(name));
+            await CopyAsync(new Images.StoredImage(uploaded.Repository, uploaded.Digest, [], 0, 0), target, repository, uploaded.Tag).ConfigureAwait(false);
+            pulled[service] = StoreAddress.OfImage(repository, uploaded.Tag, uploaded.Digest);
+        }
+
+        return pulled;
+
+        static bool IsPinOf(string name, JobTask task) => BuildRecords.ImageOf(task).StartsWith($"{name}@", StringComparison.Ordinal);
+    }
+
+    /// <summary>The target gets its own copy, so that it does not depend on the other environment's namespace.</summary>
+    internal Task<Images.StoredImage> CopyAsync(Images.StoredImage image, DeployTarget target, string repository, string tag)
+    {
+        var store = _source.Region.Address == target.Region.Address ? target.Images : _source.Images;
+        return target.Images.CopyAsync(store, image, repository, tag, target.Cancellation);
+    }
+
+    private static string IdentityOf(JobTask task) => BuildRecords.ImageOf(task).Split('@')[^1];
+
+    private static LocalService ToLocal(RecordedService service)
+    {
+        var built = service.Built;
+        return new LocalService(built.Name, built.Source, new LocalImage(service.Configuration, []), built.Program, built.Port, built.IsAspNet)
+        {
+            IsSite = service.IsSite,
+            Dotnet = built.Dotnet,
+            Stored = built.Image,
+        };
+    }
+
+    // A version that only scales has no submission.
+    private static async Task<string?> FindCommitAsync(DeployTarget source, Job job)
+    {
+        var jobs = source.Region.Jobs;
+        var history = await jobs.FindVersionsAsync(job.Id, source.Namespace, source.Cancellation).ConfigureAwait(false);
+        foreach (var same in (history?.Versions ?? []).Select(version => version.ToJob()).Where(version => JobDecisions.IsSameRelease(version, job)))
+        {
+            var submission = await jobs.FindSubmissionAsync(job.Id, (long)same.Version, source.Namespace, source.Cancellation).ConfigureAwait(false);
+            if (submission?.Commit.Length > 0) return submission.Commit;
+        }
+
+        return null;
+    }
+
+    private static async Task<string?> FindFailureAsync(DeployTarget source, Job job)
+    {
+        var release = await source.Region.Releases.FindAsync(job.Id, source.Namespace, source.Cancellation).ConfigureAwait(false);
+        if (release?.Verdict == "Failing") return release.Finding;
+        return job.Type == JobTypes.Service && job.Stable != true ? "Its deployment has failed, or has not finished." : null;
+    }
+}

@@ -1,0 +1,3 @@
+ARG BASE
+FROM $BASE
+CMD echo "tested build in $PLACE"; sleep 9999

@@ -1,0 +1,3 @@
+environment "staging" {
+  service "worker" { env = { PLACE = "staging" } }
+}

@@ -1,0 +1,74 @@
+using System.Text.Json;
+using Actors.Contracts.Jobs;
+using Actors.Deploy;
+using Actors.Deploy.Jobs;
+using Actors.Deploy.Promoting;
+using Actors.JobSpec;
+
+namespace Actors.Cli.Tests.Deploy;
+
+public sealed class PromotionSpecs : TestSource
+{
+    private const string Settings = "service \"db\" { image = \"postgres:17\" }\nservice \"cache\" { image = \"memcached:1.6\" }";
+
+    private static readonly BuiltService Shop = Web(dotnet: Configured("ConnectionStrings:Main=Host=localhost") with
+    {
+        Version = 10,
+        HasHubs = true,
+        HasMigrations = true,
+        Migrations = [new("1_DropText", "drops a column")],
+        LocalUris = [new("http://localhost:5001")],
+        Packages = new HashSet<string> { "Npgsql" },
+    });
+
+    [Fact]
+    public void A_recorded_build_gives_the_same_job()
+    {
+        var json = JsonSerializer.Serialize(Record([]), BuildJson.Default.BuildRecord);
+
+        var read = Assert.Single(JsonSerializer.Deserialize(json, BuildJson.Default.BuildRecord)!.Services).Built;
+
+        Assert.Equal(Map(Target(Settings), Shop), Map(Target(Settings), read));
+        Assert.Equal(Shop.Dotnet!.Migrations, read.Dotnet!.Migrations);
+    }
+
+    [Fact]
+    public void A_record_belongs_to_one_build_however_its_job_is_scaled()
+    {
+        var job = Map(Target(Settings), Shop);
+        var scaled = JobCanonicalizer.Canonicalize(job with { TaskGroups = job.TaskGroups.Map(group => group with { Count = 0 }) });
+        var rebuilt = Map(Target(Settings), Shop with { Image = Shop.Image with { Digest = $"sha256:{new string('b', 64)}" } });
+
+        Assert.Equal(BuildRecords.TagOf(job), BuildRecords.TagOf(scaled));
+        Assert.NotEqual(BuildRecords.TagOf(job), BuildRecords.TagOf(rebuilt));
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("service \"web\" { build_env = { API = \"https://shop.test\" } }")]
+    public void Another_build_env_is_refused(string settings)
+    {
+        var promotion = new Promotion("staging", source: null!, new Job(), Record(new() { ["API"] = "/api" }));
+        var services = promotion.Take("web", _ => true).Services;
+        promotion.CheckBuildEnv(services, Target("service \"web\" { build_env = { API = \"/api\" } }").Settings);
+
+        var refusal = Assert.Throws<DeployException>(() => promotion.CheckBuildEnv(services, Target(settings).Settings));
+
+        Assert.Contains("differs from that of staging: API", refusal.Message);
+    }
+
+    [Fact]
+    public void Only_a_database_may_have_another_prebuilt_image()
+    {
+        var promotion = new Promotion("staging", source: null!, Map(Target(Settings), Shop), Record([]));
+        var notes = new List<string>();
+
+        promotion.CheckPrebuiltImages(Map(Target(Settings.Replace(":17", ":16")), Shop), notes.Add);
+
+        Assert.Equal(["db gets the image postgres:16, but staging runs postgres:17."], notes);
+        Assert.Throws<DeployException>(() => promotion.CheckPrebuiltImages(Map(Target(Settings.Replace("1.6", "1.5")), Shop), notes.Add));
+    }
+
+    private static BuildRecord Record(Dictionary<string, string> buildEnv) =>
+        new() { Services = [new RecordedService(Shop, [], buildEnv, "docker", IsSite: false, IsAdded: false)] };
+}
