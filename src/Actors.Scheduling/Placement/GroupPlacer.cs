@@ -21,14 +21,17 @@ internal sealed class GroupPlacer
     /// <param name="group">The group's number in the table.</param>
     /// <param name="isNamed">Every allocation names its node, so that none has to be found.</param>
     /// <param name="canPreempt">Allocations with a lower priority may be stopped to make room.</param>
-    public GroupPlacer(NodeTable table, PlacementScratch scratch, GroupRequirements wanted, EvaluationId evaluation, JobSlots slots, int group, bool isNamed, bool canPreempt)
+    /// <param name="replacesAll">The new allocations are canaries that take the place of all present ones.</param>
+    public GroupPlacer(
+        NodeTable table, PlacementScratch scratch, GroupRequirements wanted, EvaluationId evaluation, JobSlots slots, int group,
+        bool isNamed, bool canPreempt, bool replacesAll)
     {
         var (nodes, seed) = (table.Columns, Hash.Of(evaluation.Value));
         scratch.Reset(nodes.Count);
         (_table, _wanted) = (table, wanted);
         _filter = new NodeFilter(nodes, wanted);
         _room = new NodeRoom(nodes, wanted, scratch);
-        var distribution = new JobDistribution(table, wanted, slots, group, scratch);
+        var distribution = new JobDistribution(table, wanted, slots, group, scratch, replacesAll);
         _scores = new NodeScores(nodes, wanted, table.Configuration.Algorithm, _room, distribution, scratch);
         _candidates = new CandidateNodes(table, wanted, _filter, _room, distribution, _scores, scratch, seed, isNamed);
         _assigner = new ResourceAssigner(table, wanted, _candidates, _room, group, seed);

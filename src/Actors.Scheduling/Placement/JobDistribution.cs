@@ -15,7 +15,8 @@ internal sealed class JobDistribution
     private readonly PropertyColumn[] _distinct;
 
     /// <param name="group">The group's number in the table.</param>
-    public JobDistribution(NodeTable table, GroupRequirements wanted, JobSlots slots, int group, PlacementScratch scratch)
+    /// <param name="replacesAll">The group's present allocations will stop, so only hard limits count them.</param>
+    public JobDistribution(NodeTable table, GroupRequirements wanted, JobSlots slots, int group, PlacementScratch scratch, bool replacesAll)
     {
         var nodes = table.Columns;
         _wanted = wanted;
@@ -29,7 +30,7 @@ internal sealed class JobDistribution
         {
             for (var slot = table.JobAt(slots.Job).Head; slot >= 0; slot = table.AllocationAt(slot).NextOfJob) Count(slot);
         }
-        else
+        else if (IsLimited || !replacesAll)
         {
             foreach (var slot in slots.Of(group)) Count(slot);
         }

@@ -102,6 +102,10 @@ internal sealed class RequestPlacer
         return groups.OrderByDescending(g => g.Wanted.Cores).ThenByDescending(g => Math.Max(g.Wanted.CpuMhz / cpu, g.Wanted.MemoryMb / memory));
     }
 
+    // Canaries that avoid the old instances can end up together on the one other node. Job files keep Nomad's scores.
+    private bool ReplacesAll(GroupPlacement group, GroupRequirements wanted) =>
+        _job.Application is not null && wanted.Count > 1 && group.Slots.Count == wanted.Count && group.Slots.All(slot => slot.Canary && slot.Previous is null);
+
     private void PlaceGroup(GroupPlacement group, GroupRequirements wanted)
     {
         _table.EnsureCapacity(group.Slots.Count);
@@ -109,7 +113,8 @@ internal sealed class RequestPlacer
         _reserved.EnsureCapacity(_reserved.Count + group.Slots.Count);
         var groupNumber = _table.NumberOfGroup(group.TaskGroup);
         var isNamed = group.Slots.All(slot => slot.RequiredNode is not null);
-        var placer = new GroupPlacer(_table, _scratch, wanted, _request.EvaluationId, _slots, groupNumber, isNamed, _table.Configuration.Preempts(_job.Type));
+        var canPreempt = _table.Configuration.Preempts(_job.Type);
+        var placer = new GroupPlacer(_table, _scratch, wanted, _request.EvaluationId, _slots, groupNumber, isNamed, canPreempt, ReplacesAll(group, wanted));
         var placedBefore = _placed.Count;
         var failures = 0;
         var unplaced = new List<PlacementSlot>();
