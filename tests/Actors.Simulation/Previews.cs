@@ -1,5 +1,6 @@
 using Actors.Contracts.Collections;
 using Actors.Contracts.Operators;
+using Actors.State.Jobs;
 
 namespace Actors.Simulation;
 

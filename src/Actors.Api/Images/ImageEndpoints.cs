@@ -24,6 +24,7 @@ internal static class ImageEndpoints
         var images = state.Operator.Images.Images.Values
             .Where(image => (request.Query.AllNamespaces || image.Namespace == request.Query.Namespace) && request.Sees(image.Namespace) && image.Name.StartsWith(request.Query.Prefix, StringComparison.Ordinal))
             .Select(image => ToModel(request, state.Operator.Images, image, needs) with { Incomplete = store?.IsIncomplete(image) == true })
+            .Where(image => !image.Tags.Any(tag => tag.StartsWith(ImageUse.BuildRecordTag, StringComparison.Ordinal)))
             .ToList();
         await request.WriteJsonAsync(images, state.Operator.ModifyIndex);
     }

@@ -113,8 +113,8 @@ public sealed class ComposeInput(DeployTarget target, App app, AppSettings setti
     {
         var path = JobSecrets.PathOf(Target.JobId);
         var stored = await Target.Variables.ReadAsync(path).ConfigureAwait(false);
-        if (Target.Secrets.Shared is { } shared)
-            file = file.WithSecrets(stored!.Items.UnionBy(shared, item => item.Key).ToDictionary(), isForPreview: true);
+        if (Target.Secrets.Shared is not null)
+            file = file.WithSecrets(Target.Secrets.MergeShared(), isForPreview: true);
         else if (stored?.Items.Count > 0)
             file = file.WithSecrets(stored.Items);
         else if (stored is null && _result.Secrets.Count > 0)

@@ -98,6 +98,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var release = await input.CreateReleaseAsync(uploaded).ConfigureAwait(false);
         _target.Report.Include(release.Report);
         _promotion?.CheckPrebuiltImages(release.Document.Job, _target.AddNote);
+        _promotion?.CheckNothingStops(_target.JobBefore, release.Document.Job, _target.Options.Folder);
         if (_target.Options.IsPromotable)
             BuildRecords.AddServices(_target, built.Zip(uploaded), release.Document.Job);
         release = _preview?.Reduce(release) ?? release;

@@ -97,6 +97,14 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
         await ReadRecordAsync(deployed).ConfigureAwait(false);
     }
 
+    /// <summary>The items of <see cref="Shared"/>, unless this preview has a value of its own.</summary>
+    internal Dictionary<string, string> MergeShared()
+    {
+        var path = JobSecrets.PathOf(jobId);
+        var own = _original[path].Items.Where(item => IsSetByHand(new AppSecret(path, item.Key, "", IsGiven: false)));
+        return own.UnionBy(Shared!, item => item.Key).ToDictionary();
+    }
+
     /// <summary>
     /// Compose projects of 0.2 took no secrets from the job's variable. The items that such a deployment has ignored stay out of service until they change.
     /// </summary>

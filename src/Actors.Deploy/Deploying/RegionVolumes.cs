@@ -41,6 +41,10 @@ public sealed class RegionVolumes(DeployTarget target)
     internal async Task<Job> GuardDataAsync(Job job, Job? before)
     {
         var chosen = target.Options.LeftVolumes?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries) ?? [];
+
+        // The data of a preview is disposable, and its workflow cannot confirm anything.
+        if (target.Options.Preview is not null && before is not null)
+            chosen = [.. before.TaskGroups.SelectMany(group => group.VolumesWrittenBy(0))];
         job = DataGuard.WithLeftVolumes(before, job, chosen);
         if (before is null)
             return job;

@@ -73,7 +73,7 @@ internal static class BuildRecords
     internal static string TagOf(Job job)
     {
         var parts = TasksOf(job).SelectMany(PartsOf).Order(StringComparer.Ordinal).Prepend(job.Id);
-        return $"build-{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))))[..16]}";
+        return $"{ImageUse.BuildRecordTag}{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(string.Join('\0', parts))))[..16]}";
 
         static IEnumerable<string> PartsOf(JobTask task) =>
         [

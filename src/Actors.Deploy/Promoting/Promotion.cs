@@ -98,6 +98,17 @@ public sealed class Promotion
         }
     }
 
+    /// <exception cref="DeployException">A service that still has its source would stop, only because the other environment does not run it.</exception>
+    internal void CheckNothingStops(Job? before, Job job, string folder)
+    {
+        var missing = SourcesOf(before).Except(SourcesOf(job)).Except(Record.Services.Select(service => service.Built.Source));
+        if (missing.FirstOrDefault(source => File.Exists(Path.Combine(folder, source))) is { } stopping)
+            throw new DeployException($"{Environment} does not run {stopping}, so it would stop here. Run it there too, or deploy without -from.");
+
+        static IEnumerable<string> SourcesOf(Job? version) =>
+            version is null ? [] : BuildRecords.TasksOf(version).Select(task => task.Meta.GetValueOrDefault(TaskMeta.SourceKey)).OfType<string>();
+    }
+
     /// <summary>The images that the source runs by digest, for the services of a compose file that name the same tag.</summary>
     /// <param name="written">The images of the file, by service.</param>
     /// <param name="repositories">The beginning of the names of the target's images.</param>

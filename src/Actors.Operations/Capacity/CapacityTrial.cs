@@ -75,6 +75,7 @@ internal sealed class CapacityTrial(RegionState state, DateTimeOffset now)
     {
         var table = NodeTable.Build(state);
         table.Configuration = table.Configuration with { PreemptForService = false, PreemptForBatch = false };
+        table.SparesPreviews = true;
         return table;
     }
 

@@ -35,7 +35,8 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
     /// <param name="isPreviewSource">The job's namespace grants access to the source. Volumes without backups stay empty.</param>
     public static ChangePlan Plan(RegionState state, JobState job, JobState source, string? at, DateTimeOffset now, bool isPreviewSource = false)
     {
-        if ((AppChangeRules.WhyStopped(job) ?? AppChangeRules.WhyBusy(source)) is { } obstacle) return ChangePlan.Refuse(obstacle);
+        var busy = isPreviewSource ? null : AppChangeRules.WhyBusy(source);
+        if ((AppChangeRules.WhyStopped(job) ?? busy) is { } obstacle) return ChangePlan.Refuse(obstacle);
         var pairs = PairVolumes(source.Job, job.Job);
         if (isPreviewSource) pairs.RemoveAll(pair => FindOnly(state, source, pair.From)?.WantsBackups() != true);
         if (pairs.Count == 0) return ChangePlan.Refuse($"The jobs {source.Id.Id} and {job.Id.Id} have no volumes that correspond to each other");

@@ -24,10 +24,14 @@ public static class PreviewData
         if (state.FindJob(id) is not { } source) return $"Previews copy the data of job {id}, which does not exist. Deploy it first";
 
         var names = source.Job.TaskGroups.SelectMany(group => group.VolumesWrittenBy(0)).ToList();
-        if (RefreshOrder.FindKeptPassword(source.Job, names) is { } task)
+        var volumes = state.Operator.HostVolumes.Values
+            .Where(volume => volume.Namespace == id.Namespace && names.Contains(volume.Name) && volume.WantsBackups()).ToList();
+        if (volumes.Count == 0) return $"Job {id} has no volume with backups that previews could copy. Remove data_from";
+        if (RefreshOrder.FindKeptPassword(source.Job, volumes.ConvertAll(volume => volume.Name)) is { } task)
             return $"Previews cannot copy the data of {task}, because MySQL and SQL Server would keep its password. Remove data_from";
-        var volumes = state.Operator.HostVolumes.Values.Where(volume => volume.Namespace == id.Namespace && names.Contains(volume.Name));
-        return volumes.FirstOrDefault(volume => volume.WantsBackups() && volume.LastBackup() is null) is { } lacking
+        if (volumes.Find(volume => volume.LastBackup()?.IsDump == true) is { } dumped)
+            return $"Previews cannot copy volume {dumped.Name}, because its backups are dumps. Remove data_from, or its dump command";
+        return volumes.Find(volume => volume.LastBackup() is null) is { } lacking
             ? $"Previews copy the backup of volume {lacking.Name}, which has none yet. To make one: pbm volume backup {VolumeTexts.Argument(lacking)}"
             : null;
     }
@@ -37,6 +41,7 @@ public static class PreviewData
     public static ChangePlan Plan(RegionState state, JobState job, RegisterJob? next, Func<RegisterJob, Decision> decide, DateTimeOffset now)
     {
         if (FindObstacle(state, job.Id.Namespace) is { } obstacle) return ChangePlan.Refuse(obstacle);
+        if (next is null && PreviewSeeding.IsPending(job.Job)) return ChangePlan.Refuse("This preview was never started. Deploy it again instead");
         var source = state.FindJob(state.PreviewPolicyOf(job.Id.Namespace)!.DataFrom!.Value)!;
         var plan = RefreshOrder.Plan(state, job, source, at: "", now, isPreviewSource: true);
         if (next is null || plan.Order is not RefreshOrder order) return plan;

@@ -17,6 +17,9 @@ public sealed partial class NodeTable
     private EquatableMap<Namespace>? _namespaces;
     private HashSet<string> _previewNamespaces = [];
 
+    /// <summary>For trials that ask whether all jobs fit together.</summary>
+    public bool SparesPreviews { get; set; }
+
     /// <summary>Builds the table for a state, as a new leader does.</summary>
     public static NodeTable Build(RegionState state)
     {
@@ -80,7 +83,7 @@ public sealed partial class NodeTable
     internal bool IsPreview(int job) => _previewNamespaces.Contains(JobAt(job).Id.Namespace);
 
     /// <summary>Previews make room for every other job, whatever the configuration says about preemption.</summary>
-    internal bool MayPreemptPreviews(int job) => _previewNamespaces.Count > 0 && !IsPreview(job);
+    internal bool MayPreemptPreviews(int job) => !SparesPreviews && _previewNamespaces.Count > 0 && !IsPreview(job);
 
     private void Configure(RegionState state)
     {

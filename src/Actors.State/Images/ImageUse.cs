@@ -6,6 +6,9 @@ namespace Actors.State.Images;
 /// <summary>Which images of the region jobs need, to run them or to fetch their layers as artifacts.</summary>
 public static class ImageUse
 {
+    /// <summary>Begins the tags of the records that <c>pbm up</c> attaches to images. Users do not see them as images.</summary>
+    public const string BuildRecordTag = "actors-build-";
+
     private const string Reference = "${";
     private const string DigestMark = "@sha256:";
     private const int ShortDigest = 12;

@@ -110,6 +110,8 @@ internal sealed class ComposeVariables(Func<string, Expanded?> outer, TextBudget
         var rest = reference[name.Length..];
         var value = Find(name);
         budget.Spend(name.Length);
+        if (value is { Text: "", Origin: ValueOrigin.Missing } && rest.StartsWith(":?", StringComparison.Ordinal))
+            return value;
         if (rest.StartsWith(':'))
             (rest, value) = (rest.Length > 1 ? rest[1..] : rest, value is { Text: "" } ? null : value);
         if (name.Length == 0 || char.IsAsciiDigit(name[0]) || rest is not ("" or ['-' or '+' or '?', ..]) || depth == MaxDepth)
