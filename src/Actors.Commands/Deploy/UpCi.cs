@@ -65,7 +65,8 @@ internal sealed class UpCi(Invocation invocation, ApiClient api, App app, AppSet
             Output.Note(cli, $"Set the variable {GitHubWorkflow.DownloadVariable} of the repository "
                 + "to an address from which the workflow can download pbm-linux-x64.tar.gz.");
         var who = access.Previews is null ? "The branch" : "The";
-        cli.Out.WriteLine($"{who} {access.Description} may deploy into the namespace {access.Namespace}. No secret is stored. Commit the workflow and push it.");
+        cli.Out.WriteLine($"{who} {access.Description} may deploy into the namespace {access.Namespace}. "
+            + "No secret is stored. Commit the workflow and push it.");
         return 0;
     }
 

@@ -14,6 +14,8 @@ public sealed record PreviewPolicy(string Application, int Max, TimeSpan Lifetim
     /// <summary>The feature that all servers need for previews.</summary>
     public const string Feature = "previews";
 
+    private const int MaxLabelLength = 63;
+
     /// <summary>The public addresses that a preview may have, with any path. Each host contains <see cref="Placeholder"/>.</summary>
     public EquatableList<string> Addresses { get; init => field = value ?? []; } = [];
 
@@ -24,10 +26,11 @@ public sealed record PreviewPolicy(string Application, int Max, TimeSpan Lifetim
     public static string Expand(string text, string name) => text.Replace(Placeholder, name, StringComparison.Ordinal);
 
     /// <summary>Whether a text is a DNS label without double dashes, which separate the parts of volume names.</summary>
-    public static bool IsName(string text) =>
-        text.Length <= 63 && text.Split('-').All(word => word.Length > 0 && word.All(letter => letter is (>= 'a' and <= 'z') or (>= '0' and <= '9')));
+    public static bool IsName(string text) => text.Length <= MaxLabelLength && text.Split('-').All(IsWord);
 
     /// <summary>The name of the preview with this job ID, or null if no preview can have the ID.</summary>
     public string? NameOf(string jobId) =>
         IsName(jobId) && jobId.StartsWith($"{Application}-", StringComparison.Ordinal) ? jobId[(Application.Length + 1)..] : null;
+
+    private static bool IsWord(string word) => word.Length > 0 && word.All(letter => char.IsAsciiLetterLower(letter) || char.IsAsciiDigit(letter));
 }

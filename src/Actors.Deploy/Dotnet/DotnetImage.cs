@@ -22,7 +22,8 @@ public static class DotnetImage
         var inspected = new List<LocalService>();
         foreach (var service in services)
         {
-            var dotnet = service.IsSite || service.Stored is not null ? null : await ReadAsync(service.Image, service.CompiledAssembly, cancellation).ConfigureAwait(false);
+            var isKnown = service.IsSite || service.Stored is not null;
+            var dotnet = isKnown ? null : await ReadAsync(service.Image, service.CompiledAssembly, cancellation).ConfigureAwait(false);
             if (dotnet is not null)
                 dotnet = dotnet with { IsAspNet = dotnet.IsAspNet || service.IsAspNet, LaunchPorts = ReadLaunchPorts(service.Project) };
             inspected.Add(service with { Dotnet = dotnet ?? service.Dotnet });

@@ -52,7 +52,8 @@ public sealed record PreviewEnvironment(DeploySettings File, string OwnName, str
     public PreviewPolicy ToPolicy()
     {
         var addresses = Block.Services.Values.SelectMany(service => PreviewAddresses.Split(service.Address)).ToEquatableList();
-        if (!addresses.IsEmpty && Block.Public != true && ToSettings() is { Login.Count: 0, Allow.Count: 0 })
+        var isOpen = ToSettings() is { Login.Count: 0, Allow.Count: 0 };
+        if (isOpen && !addresses.IsEmpty && Block.Public != true)
             throw new DeployException($"{DeployFile.Name}: everybody could open the previews. Add login, allow or public = true to the preview block.");
         return new PreviewPolicy(Application, Block.Max ?? DefaultMax, Block.Expires ?? DefaultLifetime) { Addresses = addresses, DataFrom = FindSource() };
     }
@@ -70,7 +71,8 @@ public sealed record PreviewEnvironment(DeploySettings File, string OwnName, str
             Rollback = false,
             Services = MapValues(Block.Services, Expand),
         });
-        return merged with { Services = MapValues(merged.Services, service => service with { Redirect = "", LocalPort = null, Standby = null, Backup = null }) };
+        var services = MapValues(merged.Services, service => service with { Redirect = "", LocalPort = null, Standby = null, Backup = null });
+        return merged with { Services = services };
     }
 
     private static ServiceSettings Inherit(ServiceSettings service) => service with { Address = "", Scale = null, Count = service.Count == 0 ? 0 : null };

@@ -103,8 +103,11 @@ internal sealed class RequestPlacer
     }
 
     // Canaries that avoid the old instances can end up together on the one other node. Job files keep Nomad's scores.
-    private bool ReplacesAll(GroupPlacement group, GroupRequirements wanted) =>
-        _job.Application is not null && wanted.Count > 1 && group.Slots.Count == wanted.Count && group.Slots.All(slot => slot.Canary && slot.Previous is null);
+    private bool ReplacesAll(GroupPlacement group, GroupRequirements wanted)
+    {
+        if (_job.Application is null || wanted.Count < 2) return false;
+        return group.Slots.Count == wanted.Count && group.Slots.All(slot => slot.Canary && slot.Previous is null);
+    }
 
     private void PlaceGroup(GroupPlacement group, GroupRequirements wanted)
     {
