@@ -2,7 +2,6 @@ using Actors.Connection.Answers;
 using Actors.Connection.Operations;
 using Actors.Contracts.Jobs;
 using Actors.Deploy.Deploying;
-using Actors.Deploy.Dotnet;
 using Actors.Deploy.Findings;
 using Actors.Deploy.Model;
 
