@@ -16,7 +16,6 @@ public sealed record AppSettings(DeploySettings Values, string? Environment, boo
     /// <summary>Images of environments are apart, so that a deployment to one does not change what is new in another.</summary>
     public string Tag => EnvironmentKind is null ? ServiceJob.Tag : App.NameOf(EnvironmentKind);
 
-    /// <summary>Null for other environments.</summary>
     public PreviewEnvironment? Preview { get; private init; }
 
     /// <summary>The environment's name for images and programs, which is the same for all previews. Null without an environment.</summary>

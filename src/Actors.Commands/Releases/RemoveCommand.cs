@@ -14,7 +14,7 @@ internal static class RemoveCommand
         "[job]",
         "Remove an application: its job, and the volumes, variables, images and certificates that no other job uses. It lists them first. "
         + "The job defaults to the application in the current folder.\n\nIf backups are configured, a final one is taken first. "
-        + "For 7 days, -restore can recover the variables, and the volumes that have a backup. A preview is deleted for good. "
+        + "For 7 days, -restore can recover the variables, and the volumes that have a backup. A preview is deleted permanently. "
         + ChangeSession.Help,
         [
             Flag.Switch("restore", "Restore the volumes and variables of a job that was removed. Then deploy it again."),

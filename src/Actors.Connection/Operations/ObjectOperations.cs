@@ -20,7 +20,7 @@ public sealed record NamedThingRequest(string Name, string Description, IEnumera
     /// <summary>Null: as before.</summary>
     public bool? IsConfined { get; init; }
 
-    /// <summary>Null: as before.</summary>
+    /// <summary>Null keeps the preview limits that the namespace has.</summary>
     public PreviewPolicy? Previews { get; init; }
 
     /// <summary>Writes an object as it is.</summary>

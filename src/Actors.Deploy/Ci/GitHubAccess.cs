@@ -35,7 +35,6 @@ public sealed partial record GitHubAccess(string Repository, string Branch, stri
 
     public string PolicyName => Previews is null ? App.NameOf($"github-{Namespace}-{JobId}") : PreviewAccess.PolicyNameOf(Previews);
 
-    /// <summary>Says who may sign in.</summary>
     public string Description => $"{(Previews is null ? Branch : "pull requests")} of {Repository}";
 
     public string PolicyDescription => $"Deployments of {JobId} from GitHub Actions";

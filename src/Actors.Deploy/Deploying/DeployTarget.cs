@@ -56,7 +56,6 @@ public sealed record DeployOptions(string Command, string Folder, Func<string, s
     /// <summary>Run the images that the tags of a compose file mean now.</summary>
     public bool Pulls { get; init; }
 
-    /// <summary>Null for other environments.</summary>
     public PreviewEnvironment? Preview { get; init; }
 
     /// <summary>The release that takes the place of the build, or null.</summary>

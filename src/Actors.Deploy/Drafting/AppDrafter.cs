@@ -14,6 +14,7 @@ using Actors.Deploy.Model;
 using Actors.Deploy.Source;
 using Actors.Ingress;
 using Actors.JobSpec;
+using Actors.State.Images;
 
 namespace Actors.Deploy.Drafting;
 
@@ -41,7 +42,7 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
     {
         var result = ComposeJob.Create(file, new ComposeTarget(file.Name, JobId.DefaultNamespace, Driver));
         var firstWord = source.Name.Split('-')[0];
-        var images = result.Job.TaskGroups.SelectMany(group => group.Tasks).Select(ImageOf);
+        var images = result.Job.TaskGroups.SelectMany(group => group.Tasks).Select(ImageUse.ConfiguredImage);
         return result.Builds.Count > 0 || images.Any(image => image.Contains(firstWord, StringComparison.Ordinal));
     }
 
@@ -95,11 +96,9 @@ public sealed class AppDrafter(App app, string? address, string folder, Cancella
         return _draft;
     }
 
-    private static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
-
     private static bool MayServePages(TaskGroup group)
     {
-        var images = group.Tasks.Select(task => KnownImage.Of(ImageOf(task)));
+        var images = group.Tasks.Select(task => KnownImage.Of(task.ConfiguredImage()));
         var hasPort = group.Networks.SelectMany(network => network.DynamicPorts).Any(port => port.To != JobNames.RelayPort);
         return hasPort && images.All(image => image.Kind == ImageKind.Other);
     }

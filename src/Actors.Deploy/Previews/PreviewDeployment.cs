@@ -62,7 +62,6 @@ internal sealed class PreviewDeployment(DeployTarget target, PreviewEnvironment 
         };
     }
 
-    /// <summary>Its line in the plan.</summary>
     public string Describe(Job job)
     {
         var (running, idle) = PreviewJob.MemoryOf(job);

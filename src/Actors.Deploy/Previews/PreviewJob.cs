@@ -23,9 +23,11 @@ internal static partial class PreviewJob
         static int OfGroup(TaskGroup group)
         {
             // A task that has ended leaves its memory to the main tasks.
-            var runsOnce = group.Tasks.ToLookup(task => task.Lifecycle is { Sidecar: false }, task => task.Resources?.MemoryMb ?? 0);
-            return (group.Count ?? 1) * Math.Max(runsOnce[true].Sum(), runsOnce[false].Sum());
+            var runsOnce = group.Tasks.ToLookup(task => task.Lifecycle is { Sidecar: false });
+            return (group.Count ?? 1) * Math.Max(runsOnce[true].Sum(OfTask), runsOnce[false].Sum(OfTask));
         }
+
+        static int OfTask(JobTask task) => task.Resources?.MemoryMb ?? 0;
     }
 
     /// <summary>The inherited settings that name other hosts, each as <c>NAME (host)</c>.</summary>

@@ -67,8 +67,6 @@ internal static class BuildRecords
 
     public static IEnumerable<JobTask> TasksOf(Job job) => job.TaskGroups.SelectMany(group => group.Tasks);
 
-    public static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
-
     /// <summary>Covers what a build or an AppHost decides. Scaling, a rollback and the servers' defaults keep it.</summary>
     internal static string TagOf(Job job)
     {
@@ -80,7 +78,7 @@ internal static class BuildRecords
             task.Name,
 
             // The servers add a digest to the tag of a prebuilt image.
-            task.Meta.ContainsKey(TaskMeta.SourceKey) ? ImageOf(task) : ImageOf(task).Split('@', ':')[0],
+            task.Meta.ContainsKey(TaskMeta.SourceKey) ? task.ConfiguredImage() : task.ConfiguredImage().Split('@', ':')[0],
             .. task.Artifacts.Select(artifact => artifact.Source),
             .. task.Env.Select(variable => $"{variable.Key}={variable.Value}"),
             .. task.Templates.Select(template => template.Data),

@@ -6,6 +6,7 @@ using Actors.Deploy.Deploying;
 using Actors.Deploy.Images;
 using Actors.Deploy.Jobs;
 using Actors.JobSpec;
+using Actors.State.Images;
 using Actors.State.Jobs;
 
 namespace Actors.Deploy.Promoting;
@@ -83,12 +84,12 @@ public sealed class Promotion
     /// <exception cref="DeployException">Another service would run an image that the source does not.</exception>
     internal void CheckPrebuiltImages(Job job, Action<string> note)
     {
-        var databases = State.Jobs.JobSchema.DatabasesOf(job).Select(database => BuildRecords.ImageOf(database.Task)).ToHashSet();
+        var databases = State.Jobs.JobSchema.DatabasesOf(job).Select(database => database.Task.ConfiguredImage()).ToHashSet();
         var differences =
             from task in BuildRecords.TasksOf(job)
             join tested in BuildRecords.TasksOf(_job) on task.Name equals tested.Name
             where IdentityOf(task) != IdentityOf(tested)
-            select (task.Name, Image: BuildRecords.ImageOf(task), Tested: BuildRecords.ImageOf(tested));
+            select (task.Name, Image: task.ConfiguredImage(), Tested: tested.ConfiguredImage());
         foreach (var (name, image, tested) in differences)
         {
             var problem = $"{name} gets the image {image}, but {Environment} runs {tested}.";
@@ -119,7 +120,7 @@ public sealed class Promotion
         {
             var tested = BuildRecords.TasksOf(_job).FirstOrDefault(task => ImagePulls.Origin.Read(task.Meta) == name || IsPinOf(name, task));
             if (tested is null) continue;
-            pulled[service] = BuildRecords.ImageOf(tested);
+            pulled[service] = tested.ConfiguredImage();
             if (RegionImage.Parse(pulled[service]) is not { } uploaded || RegionImage.IsOfRegion(name)) continue;
             var repository = ImagePulls.RepositoryOf(repositories, ImageReference.Parse(name));
             await CopyAsync(new Images.StoredImage(uploaded.Repository, uploaded.Digest, [], 0, 0), target, repository, uploaded.Tag).ConfigureAwait(false);
@@ -128,7 +129,7 @@ public sealed class Promotion
 
         return pulled;
 
-        static bool IsPinOf(string name, JobTask task) => BuildRecords.ImageOf(task).StartsWith($"{name}@", StringComparison.Ordinal);
+        static bool IsPinOf(string name, JobTask task) => task.ConfiguredImage().StartsWith($"{name}@", StringComparison.Ordinal);
     }
 
     /// <summary>The target gets its own copy, so that it does not depend on the other environment's namespace.</summary>
@@ -138,7 +139,7 @@ public sealed class Promotion
         return target.Images.CopyAsync(store, image, repository, tag, target.Cancellation);
     }
 
-    private static string IdentityOf(JobTask task) => BuildRecords.ImageOf(task).Split('@')[^1];
+    private static string IdentityOf(JobTask task) => task.ConfiguredImage().Split('@')[^1];
 
     private static LocalService ToLocal(RecordedService service)
     {

@@ -166,7 +166,8 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     /// <param name="driverOfApp">The driver of the application's own services.</param>
     private async Task<BuiltApp> BuildAddedAsync(AddedBuild added, NodeSummary nodes, string driverOfApp)
     {
-        if (FindPromoted(nodes, added.Name, service => service.IsAdded && service.Built.Name == added.Name) is { } promoted)
+        var promoted = FindPromoted(nodes, added.Name, service => service.IsAdded && service.Built.Name == added.Name);
+        if (promoted is not null)
             return promoted;
         var folder = Directory.CreateDirectory(Path.Combine(Target.WorkFolder, $"service-{added.Name}")).FullName;
 
@@ -216,7 +217,11 @@ public sealed class SourceInput(DeployTarget target, App app, AppSettings settin
     }
 
     /// <param name="name">That of its only service; null: the projects give the names.</param>
-    private static BuiltApp Rename(BuiltApp built, string? name) => name is null ? built : built with { Services = [built.Services[0] with { Name = name }] };
+    private static BuiltApp Rename(BuiltApp built, string? name)
+    {
+        if (name is null) return built;
+        return built with { Services = [built.Services[0] with { Name = name }] };
+    }
 
     private async Task<BuiltApp> BuildAsAsync(string? name, AppBuilder builder, App source) =>
         Rename(await builder.BuildAsync(source, App.Folder, Target.Cancellation).ConfigureAwait(false), name);

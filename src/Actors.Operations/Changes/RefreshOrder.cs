@@ -6,6 +6,7 @@ using Actors.Contracts.Nodes;
 using Actors.Contracts.Volumes;
 using Actors.State;
 using Actors.State.Access;
+using Actors.State.Images;
 using Actors.State.Jobs;
 using Actors.State.Volumes;
 
@@ -131,7 +132,7 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
     /// <summary>The name of a database task that would keep a password that its job does not have, or null.</summary>
     internal static string? FindKeptPassword(Job target, List<string> volumes) => (
         from database in JobSchema.DatabasesOf(target)
-        let kind = KnownImage.Of(ImageOf(database.Task)).Official
+        let kind = KnownImage.Of(database.Task.ConfiguredImage()).Official
         where volumes.Contains(database.Volume) && (kind is OfficialImage.MySql or OfficialImage.SqlServer)
         where database.Task.Templates.Any(template => template.Env == true)
         select database.Task.Name).FirstOrDefault();
@@ -140,8 +141,8 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
         from pair in pairs
         join original in JobSchema.DatabasesOf(source) on pair.From equals original.Volume
         join copy in JobSchema.DatabasesOf(target) on pair.To equals copy.Volume
-        let files = DatabaseVersion.OfTag(ImageOf(original.Task))
-        let program = DatabaseVersion.OfTag(ImageOf(copy.Task))
+        let files = DatabaseVersion.OfTag(original.Task.ConfiguredImage())
+        let program = DatabaseVersion.OfTag(copy.Task.ConfiguredImage())
         where files is not null && program?.Opens(files) == false
         select $"{copy.Task.Name} runs {program}, which cannot open the files of {files}. Load a dump instead").FirstOrDefault();
 
@@ -149,14 +150,12 @@ public sealed record RefreshOrder(IReadOnlyList<PlannedRestore> Restores, IReadO
     private static bool SortsDifferently(RegionState state, HostVolume from, HostVolume to)
     {
         if (from.Data?.Setup?.SortOrder is not { } given || to.Data?.Setup?.SortOrder is not { } taken || given == taken) return false;
-        return state.ServerOf(from) is { } source && state.ServerOf(to) is { } copy && ImageOf(source.Task) != ImageOf(copy.Task);
+        return state.ServerOf(from) is { } source && state.ServerOf(to) is { } copy && source.Task.ConfiguredImage() != copy.Task.ConfiguredImage();
     }
 
     private static string DescribeLogins(RegionState state, HostVolume volume, string task) => state.NodeOf(volume).AsksDatabases()
         ? $"The roles of {task} keep their passwords. Roles that only the source has get none."
         : $"Except for its superuser, {task} gets the passwords of the source. To prevent that, upgrade node {state.NodeNameOf(volume)} first.";
-
-    private static string ImageOf(JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
 
     private static List<DatabaseRename> PlanRenames(Job source, Job target, List<string> volumes) =>
     [

@@ -33,7 +33,8 @@ internal sealed class VictimSearch(NodeTable table, GroupRequirements wanted, No
         for (var slot = _nodes.Head[row]; slot >= 0; slot = table.AllocationAt(slot).NextOnNode)
         {
             ref readonly var allocation = ref table.AllocationAt(slot);
-            if (allocation is { Suspended: false, Reserved: false, Stopping: false } && allocation.Job != job && CanPreempt(slot)) _possible.Add(slot);
+            if (allocation is not { Suspended: false, Reserved: false, Stopping: false }) continue;
+            if (allocation.Job != job && CanPreempt(slot)) _possible.Add(slot);
         }
 
         if (_possible.Count == 0) return null;

@@ -30,6 +30,9 @@ public static class ImageUse
     /// <summary>Whether a task gets anything from the region's images.</summary>
     public static bool IsUser(JobTask task) => ImageOf(task) is not null || BlobsOf(task).Any();
 
+    /// <summary>The <c>image</c> of a task's configuration, from any registry, or "".</summary>
+    public static string ConfiguredImage(this JobTask task) => task.Config.GetValueOrDefault("image")?.AsString() ?? "";
+
     private static IEnumerable<(string Repository, string Digest)> BlobsOf(JobTask task) => task.Artifacts.Select(artifact => RegionImage.ParseBlob(artifact.Source)).OfType<(string, string)>();
 
     /// <summary>Whether a job fetches anything that has the name of an image.</summary>

@@ -15,9 +15,8 @@ public static class PreviewNamespaces
     /// <summary>The variable with the secrets of all previews of a namespace. Those of single jobs are below it.</summary>
     public const string SharedSecrets = "nomad/jobs";
 
-    public static TimeSpan ShortestLifetime { get; } = TimeSpan.FromMinutes(1);
-
-    public static TimeSpan LongestLifetime { get; } = TimeSpan.FromDays(365);
+    private static readonly TimeSpan ShortestLifetime = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan LongestLifetime = TimeSpan.FromDays(365);
 
     /// <returns>Null for an ordinary namespace.</returns>
     public static PreviewPolicy? PreviewPolicyOf(this RegionState state, string jobNamespace) => state.Operator.FindNamespace(jobNamespace)?.Previews;
