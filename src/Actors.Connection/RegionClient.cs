@@ -173,9 +173,9 @@ public abstract class RegionClient : IDisposable
     public string Url(string path, params (string Name, string? Value)[] query)
     {
         var all = query.Where(parameter => parameter.Value is not null).ToList();
-        if (Region is not null && all.TrueForAll(parameter => parameter.Name != "region"))
+        if (Region is not null && !IsGiven("region"))
             all.Add(("region", Region));
-        if (Namespace is not null && all.TrueForAll(parameter => parameter.Name != "namespace"))
+        if (Namespace is not null && !IsGiven("namespace"))
             all.Add(("namespace", Namespace));
         if (AcceptsStale)
             all.Add(("stale", "true"));
@@ -183,6 +183,10 @@ public abstract class RegionClient : IDisposable
             return path;
         var separator = path.Contains('?') ? '&' : '?';
         return path + separator + string.Join('&', all.Select(parameter => $"{Uri.EscapeDataString(parameter.Name)}={Uri.EscapeDataString(parameter.Value!)}"));
+
+        // The path of "pbm operator api" may have a query of its own.
+        bool IsGiven(string name) =>
+            all.Exists(parameter => parameter.Name == name) || path.Replace('?', '&').Contains($"&{name}=", StringComparison.Ordinal);
     }
 
     public void Dispose() => Connection.Dispose();

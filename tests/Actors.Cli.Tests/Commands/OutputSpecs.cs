@@ -532,6 +532,8 @@ public sealed class OutputSpecs
         Assert.Equal("[1,2]", (await agent.PbmAsync("operator", "api", "/v1/jobs")).Output);
         await agent.PbmAsync("operator", "api", "-X", "POST", "jobs?pretty", "{}");
         Assert.Equal("POST /v1/jobs?pretty", agent.Asked[^1]);
+        await agent.PbmAsync("operator", "api", "-namespace", "team", "-region", "eu", "jobs?namespace=shop&region=us");
+        Assert.Equal("GET /v1/jobs?namespace=shop&region=us", agent.Asked[^1]);
     }
 
     [Fact]
