@@ -11,6 +11,8 @@ namespace Actors.Machine;
 /// </summary>
 public sealed class RotatedLog : IDisposable
 {
+    private const string StartOfSource = "0";
+
     private readonly string _path;
     private readonly string _name;
     private readonly LogLimits _limits;
@@ -56,7 +58,7 @@ public sealed class RotatedLog : IDisposable
         }
     }
 
-    /// <summary>The place in the source up to which the files hold it; "" when nothing was copied yet. The source's own notation.</summary>
+    /// <summary>The place in the source up to which the files hold it; "" or "0" when nothing was copied yet. The source's own notation.</summary>
     public string Source { get; private set; } = "";
 
     /// <summary>How many bytes of the source's rest are worth copying: what lies before would be rotated away at once.</summary>
@@ -113,6 +115,13 @@ public sealed class RotatedLog : IDisposable
         AtomicFile.Write(_checkpointPath, string.Create(CultureInfo.InvariantCulture, $"{_index} {_length} {source}\n"), AtomicFileOptions.NoFlush);
         Source = source;
         _dirty = false;
+    }
+
+    /// <summary>Call before each copy from a source. Without a first checkpoint, an interrupted first copy would stay, and be repeated.</summary>
+    /// <exception cref="IOException">The checkpoint can't be written.</exception>
+    public void EnsureCheckpoint()
+    {
+        if (Source.Length == 0) Checkpoint(StartOfSource);
     }
 
     public void Dispose()

@@ -127,6 +127,7 @@ internal sealed class ContainerLogs : IAsyncDisposable
                 return;
             }
 
+            _log.EnsureCheckpoint();
             _log.Write(entry.Data.Span, DateTimeOffset.TryParse(entry.At, CultureInfo.InvariantCulture, out var time) ? time : DateTimeOffset.UtcNow);
             (Stamp, _ofStamp) = (entry.At, order == 0 ? _ofStamp + 1 : 1);
             _skip = 0;

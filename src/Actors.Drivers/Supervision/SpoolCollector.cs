@@ -81,6 +81,7 @@ internal sealed class SpoolCollector : IDisposable
                 try
                 {
                     if (length - _position > _log.Capacity) _position = length - _log.Capacity;
+                    _log.EnsureCheckpoint();
                     Copy(length);
                     _log.Checkpoint(_position.ToString(CultureInfo.InvariantCulture));
                     Release();
