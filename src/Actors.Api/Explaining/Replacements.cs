@@ -62,7 +62,7 @@ internal static class Replacements
     {
         foreach (var field in fields)
         {
-            if (field.Type == DiffTypes.None) continue;
+            if (field.Type == DiffTypes.None || field.Name is "CreateIndex" or "ModifyIndex") continue;
             yield return field.Type switch
             {
                 DiffTypes.Added => $"{where}{field.Name} added: \"{Short(field.New)}\"",

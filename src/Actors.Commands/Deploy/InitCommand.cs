@@ -112,7 +112,7 @@ internal static class InitCommand
         ComposeProject.ShowChoice(invocation, app, $"delete {DeployFile.Name}, and run: pbm init -detect");
         cli.Out.WriteLine($"Reading  {input}, which includes a build");
         cli.Out.Flush();
-        var draft = await DraftAsync(invocation, app, address);
+        var draft = await BuildProgress.FollowAsync(cli, DraftAsync(invocation, app, address));
         var path = Path.GetRelativePath(cli.WorkingDirectory, Path.Combine(app.Folder, DeployFile.Name));
         var hasRival = File.Exists(app.Path) && App.ListIn(app.Folder).Exists(found => found != app);
         var text = draft.Write(await UpSettings.NameAsync(invocation, app), input, namesInput: hasRival);

@@ -32,7 +32,8 @@ internal static class UpCommand
         [
             Flag.Switch("yes", "Skip the confirmation."),
             UpPromotion.From,
-            Flag.Switch("force", "Deploy despite a concurrent deployment, an undone or failed release, or a NOMAD_ADDR that contradicts the file's context."),
+            Flag.Switch("force", "Deploy despite a concurrent deployment, an undone or failed release, a promotion from another commit's checkout, "
+                + "or a NOMAD_ADDR that contradicts the file's context."),
             Flag.Switch("skip-backup", "Skip the backup before migrations."),
             Flag.Text("upgrade", "service", "Upgrade this PostgreSQL service to a new major version or collation, after a test run on a copy."),
             Flag.List("leave-volume", "name", "Deploy without this volume. Its data is kept. Can be repeated."),
@@ -98,6 +99,11 @@ internal static class UpCommand
             if (!await deployment.WasPreviewRemovedAsync()) throw;
             user.ShowNote("The preview has expired or was removed meanwhile, so it is deployed as a new one.");
             return await DeployAsync(invocation, api, user, readInput);
+        }
+        catch (OperationCanceledException) when (user.IsRegistered)
+        {
+            user.ShowNote($"The deployment continues in the cluster. To follow it: pbm status {Output.JobArgument(target.Namespace, target.JobId)}");
+            throw;
         }
     }
 

@@ -130,6 +130,8 @@ internal static partial class UpSettings
     {
         if (NearestName.Find(name, known) is { } nearest)
             return $"; did you mean \"{nearest}\"?";
+        if (name.Contains('/'))
+            return "; a preview is written as -env preview/pr-12";
         return known.Count == 0 ? "" : $"; there are: {string.Join(", ", known)}";
     }
 

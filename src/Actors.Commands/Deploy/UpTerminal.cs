@@ -70,7 +70,7 @@ internal sealed class UpTerminal(Invocation invocation, ApiClient api, App app) 
         var begun = Stopwatch.GetTimestamp();
         _cli.Out.WriteLine($"Building {subject}");
         _cli.Out.Flush();
-        var built = await build().ConfigureAwait(false);
+        var built = await BuildProgress.FollowAsync(_cli, build());
         var names = string.Join(", ", built.Services.Select(service => service.Name));
         var leftOut = built.LeftOut.Count > 0 ? $" ({string.Join(", ", built.LeftOut)})" : "";
         _cli.Out.WriteLine(string.Create(CultureInfo.InvariantCulture, $"Built    {names} in {Stopwatch.GetElapsedTime(begun).TotalSeconds:0.0} s{leftOut}"));

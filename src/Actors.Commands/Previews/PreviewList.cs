@@ -14,7 +14,7 @@ internal static class PreviewList
         var all = await api.Jobs.ListPreviewsAsync(environment.Namespace, invocation.Cancellation);
         var named = all.FirstOrDefault(preview => preview.Name == environment.Name);
         if (environment.Name is not null && named is null)
-            throw new CommandFailedException($"There is no preview {environment.Name}. It may have expired. To list them: pbm status -env preview");
+            throw NotFound(environment);
         if (Output.TryRaw(invocation, named?.Json ?? all.Json))
             return 0;
 
@@ -22,6 +22,18 @@ internal static class PreviewList
         invocation.Cli.Out.WriteLine(all.Count == 0 ? "No previews" : Columns.Table([Output.Row("Name", "Status", "URL", "Expires", "Commit"), .. rows]));
         return 0;
     }
+
+    /// <summary>Many commands accept the prefix of a job's ID, and would take pr-12 for a pr-1 that has expired.</summary>
+    /// <exception cref="CommandFailedException">The preview does not exist.</exception>
+    public static async Task RequireAsync(Invocation invocation, PreviewEnvironment environment)
+    {
+        using var api = new ApiClient(invocation);
+        if (await api.Jobs.FindAsync(environment.Job, environment.Namespace, invocation.Cancellation) is null)
+            throw NotFound(environment);
+    }
+
+    private static CommandFailedException NotFound(PreviewEnvironment environment) =>
+        new($"There is no preview {environment.Name}. It may have expired. To list them: pbm status -env preview");
 
     private static IReadOnlyList<string> ToRow(CliContext cli, ApiPreview preview) =>
         Output.Row(preview.Name, preview.Status.ToLowerInvariant(), string.Join(", ", preview.Urls), Times.Show(preview.ExpiresAt, cli.Time), preview.Commit);

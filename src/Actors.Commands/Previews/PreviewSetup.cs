@@ -37,12 +37,20 @@ internal sealed class PreviewSetup(Invocation invocation, ApiClient api, Preview
         _cli.Out.WriteLine($"Previews up to {policy.Max} in the confined namespace {preview.Namespace}, each removed {lifetime} after its last deployment");
         await WriteAccessPolicyAsync();
         if (policy.DataFrom is not null)
-            Output.Note(_cli, $"Everyone who can deploy a preview, or push a branch for CI to deploy, can read the data of {preview.Block.DataFrom}.");
+            await DescribeDataSourceAsync();
         foreach (var wildcard in PreviewAddresses.WildcardsOf(policy).Distinct())
         {
             Output.Note(_cli, $"Point {wildcard} to your servers. With \"pbm ingress dns\" for that domain, previews share one certificate. "
                 + "Otherwise each orders its own, and Let's Encrypt issues only 50 per domain and week.");
         }
+    }
+
+    private async Task DescribeDataSourceAsync()
+    {
+        Output.Note(_cli, $"Everyone who can deploy a preview, or push a branch for CI to deploy, can read the data of {preview.Block.DataFrom}.");
+        var release = await api.Releases.FindAsync(preview.Job, preview.Namespace, _cancellation);
+        if (release?.SeedObstacle.Length > 0)
+            Output.Note(_cli, release.SeedObstacle);
     }
 
     private async Task WriteNamespaceAsync(PreviewPolicy policy)

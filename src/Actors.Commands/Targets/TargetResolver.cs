@@ -1,5 +1,6 @@
 using Actors.Commands.CommandLine;
 using Actors.Commands.Deploy;
+using Actors.Commands.Previews;
 using Actors.Commands.Terminal;
 using Actors.Connection;
 using Actors.Contracts;
@@ -65,6 +66,11 @@ internal sealed class TargetResolver
         }
 
         var resolved = folder is null ? given : await new TargetResolver(given, folder, rule, usesNamespace).ResolveAsync();
+
+        // Removing a preview twice is no error.
+        var needsJob = rule is FolderRule.Follow or FolderRule.FollowNamespace && name != "remove";
+        if (needsJob && folder?.Settings.Preview is { Name: not null } preview)
+            await PreviewList.RequireAsync(resolved, preview);
         return given.LacksJob ? resolved : await ServiceArgument.ReadQualifiedAsync(resolved);
     }
 

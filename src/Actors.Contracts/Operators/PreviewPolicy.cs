@@ -14,7 +14,8 @@ public sealed record PreviewPolicy(string Application, int Max, TimeSpan Lifetim
     /// <summary>The feature that all servers need for previews.</summary>
     public const string Feature = "previews";
 
-    private const int MaxLabelLength = 63;
+    /// <summary>The maximum length of a preview's job ID, which is that of a DNS label.</summary>
+    public const int MaxLabelLength = 63;
 
     /// <summary>The public addresses that a preview may have, with any path. Each host contains <see cref="Placeholder"/>.</summary>
     public EquatableList<string> Addresses { get; init => field = value ?? []; } = [];

@@ -188,9 +188,12 @@ internal sealed partial class TaskEnvironment(ComposeReader reader, ComposeServi
 
     private void Store(string key, Expanded value, YamlValue place)
     {
+        var advice = reader.File.Loader.Secrets.IsForPreview
+            ? "set it with a management token: pbm var set -env preview <name>=<value>"
+            : $"provide it here, or store it in the region: pbm var set {ShellWord.InNamespace(target.Namespace, path)} {ShellWord.Quote(key)}=<value>";
         var problem = value.Origin switch
         {
-            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: $"provide it here, or store it in the region: pbm var set {ShellWord.InNamespace(target.Namespace, path)} {ShellWord.Quote(key)}=<value>"),
+            ValueOrigin.Missing => new Diagnostic(DiagnosticSeverity.Error, DiagnosticCodes.UnsetVariable, value.Problem, place.Span, Suggestion: advice),
             ValueOrigin.Unset => new Diagnostic(DiagnosticSeverity.Warning, DiagnosticCodes.UnsetVariable, value.Problem, place.Span),
             _ => null,
         };

@@ -63,8 +63,7 @@ public sealed class Deployment(AppInput input, IDeploymentUser user)
         var origin = await SourceOrigin.FindAsync(_target.Options.Folder, _target.Options.Variable, _target.Cancellation).ConfigureAwait(false);
         if (_promotion is null)
             return origin;
-        if (origin.Commit is not null && origin.Commit != _promotion.Commit)
-            _target.AddNote($"Settings and mounted files come from this folder, which has another commit: {origin.Commit}");
+        _promotion.CheckCheckout(origin, _target.Options.Forces == true, _target.AddNote);
         return origin with { Commit = _promotion.Commit };
     }
 

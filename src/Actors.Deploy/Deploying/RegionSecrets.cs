@@ -70,8 +70,9 @@ public sealed class RegionSecrets(IRegionVariables variables, string jobId, stri
                 commands.Add($"  {CommandToSet(Shared is null ? variable.Path : PreviewNamespaces.SharedSecrets, absent)}");
         }
 
+        var advice = Shared is null ? "Set them first" : "Set them first, with a management token";
         if (commands.Count > 0)
-            throw new DeployException($"Job \"{jobId}\" needs variables that are not set. Nothing was started. Set them first:\n{string.Join('\n', commands)}");
+            throw new DeployException($"Job \"{jobId}\" needs variables that are not set. Nothing was started. {advice}:\n{string.Join('\n', commands)}");
     }
 
     /// <summary>Reads a variable. A later write fails if somebody has changed it since.</summary>

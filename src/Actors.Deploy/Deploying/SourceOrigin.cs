@@ -18,6 +18,11 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
     /// <summary>The folder has exactly the files of <see cref="Commit"/>.</summary>
     public bool IsCommitted => Commit?.EndsWith(WithChanges, StringComparison.Ordinal) == false;
 
+    /// <summary>Whether the folder has checked out a commit. A shallow clone abbreviates hashes further than a full one.</summary>
+    public bool IsAt(string commit) => Commit is not null && HashOf(Commit).Zip(HashOf(commit)).All(pair => pair.First == pair.Second);
+
+    public static string HashOf(string commit) => commit.Split(' ')[0];
+
     public static async Task<SourceOrigin> FindAsync(string folder, Func<string, string?> variable, CancellationToken cancellation)
     {
         var user = UserVariables.Select(variable).FirstOrDefault(name => !string.IsNullOrEmpty(name));
@@ -33,7 +38,7 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
     /// <param name="commit">The <see cref="Commit"/> of another deployment.</param>
     public static async Task<bool> IsEarlierCommitAsync(string folder, string commit, CancellationToken cancellation)
     {
-        var hash = commit.Split(' ')[0];
+        var hash = HashOf(commit);
         return hash.Length > 0 && hash.All(char.IsAsciiHexDigit) && !commit.EndsWith(WithChanges, StringComparison.Ordinal)
             && await GitAsync(folder, cancellation, "merge-base", "--is-ancestor", hash, "HEAD").ConfigureAwait(false) is not null
             && await GitAsync(folder, cancellation, "merge-base", "--is-ancestor", "HEAD", hash).ConfigureAwait(false) is null;

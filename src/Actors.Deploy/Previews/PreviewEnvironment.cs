@@ -42,7 +42,8 @@ public sealed record PreviewEnvironment(DeploySettings File, string OwnName, str
     {
         var preview = new PreviewEnvironment(file, ownName, environment.Split('/', 2).ElementAtOrDefault(1));
         if (preview.Name is null || PreviewPolicy.IsName(preview.Job)) return preview;
-        throw new DeployException($"-env {environment}: expected a short name of lowercase letters, digits and single dashes, such as {Word}/pr-12.");
+        var maxLength = PreviewPolicy.MaxLabelLength - $"{preview.Application}-".Length;
+        throw new DeployException($"-env {environment}: expected up to {maxLength} lowercase letters, digits and single dashes, such as {Word}/pr-12.");
     }
 
     public static string Show(TimeSpan lifetime) => lifetime.Minutes == 0 ? $"{lifetime.TotalHours:0} h" : $"{lifetime.TotalMinutes:0} min";

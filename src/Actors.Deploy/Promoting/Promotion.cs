@@ -30,7 +30,7 @@ public sealed class Promotion
     public ulong Version => _job.Version;
 
     /// <summary>The commit from which it was built, or null.</summary>
-    public string? Commit { get; private init; }
+    public string? Commit { get; internal init; }
 
     /// <summary>A sentence that says how the release has failed, or null.</summary>
     public string? Failure { get; private init; }
@@ -63,6 +63,17 @@ public sealed class Promotion
         if (services.Count == 0)
             throw new DeployException($"{Environment} runs no build of {subject}. Deploy this version there first, or check out the commit that it runs.");
         return new BuiltApp(services.ConvertAll(ToLocal), services[0].Driver, Record.Architecture, LeftOut: [], Note: null);
+    }
+
+    /// <exception cref="DeployException">The folder has another commit, whose settings were not tested with these images.</exception>
+    internal void CheckCheckout(SourceOrigin folder, bool isForced, Action<string> note)
+    {
+        if (folder.Commit is null) return;
+        var problem = $"Settings and mounted files come from this folder, which has the commit {folder.Commit}.";
+        if (Commit is not null && !folder.IsAt(Commit) && !isForced)
+            throw new DeployException($"{problem} Nothing was changed. Run \"git checkout {SourceOrigin.HashOf(Commit)}\" first, or use -force.");
+        if (Commit is null || !folder.IsAt(Commit) || !folder.IsCommitted)
+            note(problem);
     }
 
     /// <exception cref="DeployException">A service was built with other values than the settings have.</exception>

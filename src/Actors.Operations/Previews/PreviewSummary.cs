@@ -43,10 +43,19 @@ public sealed record PreviewSummary(JobId Job, string Name, PreviewStatus Status
     {
         if (job.RunningChange?.Kind == AppChangeKind.Remove) return PreviewStatus.Removing;
         if (job.Job.Stop == true) return PreviewStatus.Stopped;
-        if (job.RunningChange is not null || state.LatestDeployment(job.Id) is { Active: true }) return PreviewStatus.Deploying;
+        if (job.RunningChange is not null) return PreviewStatus.Deploying;
+        if (state.LatestDeployment(job.Id) is { Active: true }) return HasCrashed(state, job) ? PreviewStatus.Unhealthy : PreviewStatus.Deploying;
         var lacksInstances = ServiceHealth.Of(state, job.Job, now: null).Any(health => health.Healthy.Count < health.Wanted);
         if (lacksInstances || PreviewSeeding.IsPending(job.Job) || FailedVersions.HasFailed(state, job, job.Job.Version)) return PreviewStatus.Unhealthy;
         return job.Job.TaskGroups.Any(group => group.Count == 0 && ScaledCounts.MaySleep(group)) ? PreviewStatus.Idle : PreviewStatus.Running;
+    }
+
+    // The previous version may still be healthy.
+    private static bool HasCrashed(RegionState state, JobState job)
+    {
+        var newest = state.AllocationsOfJob(job.Id).Where(allocation => allocation.JobVersion == job.Job.Version && allocation.NextAllocation is null);
+        var unproven = newest.Where(allocation => allocation.Health?.Healthy != true);
+        return unproven.SelectMany(allocation => allocation.TaskStates.Values).Any(task => task.Failed || task.Restarts > 0);
     }
 
     private static List<string> UrlsOf(RegionState state, Job job)

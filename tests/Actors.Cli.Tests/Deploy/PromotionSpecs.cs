@@ -1,6 +1,7 @@
 using System.Text.Json;
 using Actors.Contracts.Jobs;
 using Actors.Deploy;
+using Actors.Deploy.Deploying;
 using Actors.Deploy.Jobs;
 using Actors.Deploy.Promoting;
 using Actors.JobSpec;
@@ -67,6 +68,21 @@ public sealed class PromotionSpecs : TestSource
 
         Assert.Equal(["db gets the image postgres:16, but staging runs postgres:17."], notes);
         Assert.Throws<DeployException>(() => promotion.CheckPrebuiltImages(Map(Target(Settings.Replace("1.6", "1.5")), Shop), notes.Add));
+    }
+
+    [Fact]
+    public void A_checkout_of_another_commit_needs_force()
+    {
+        var promotion = new Promotion("staging", source: null!, new Job(), Record([])) { Commit = "3f2a91c0 Add gift cards" };
+        var notes = new List<string>();
+
+        Check("3f2a91c Add gift cards", isForced: false);
+        Assert.Empty(notes);
+        Assert.Contains("git checkout 3f2a91c0", Assert.Throws<DeployException>(() => Check("77b0d1e Add coupons", isForced: false)).Message);
+        Check("77b0d1e Add coupons", isForced: true);
+        Assert.Single(notes);
+
+        void Check(string commit, bool isForced) => promotion.CheckCheckout(new SourceOrigin(commit, "ci", IsForUser: false), isForced, notes.Add);
     }
 
     private static BuildRecord Record(Dictionary<string, string> buildEnv) =>

@@ -39,6 +39,20 @@ public sealed class FolderTargetSpecs : TwoRegions
         Assert.Contains("namespace=default", Assert.Single(Changes));
     }
 
+    [Theory]
+    [InlineData("logs -env preview/pr-1")]
+    [InlineData("why -env preview/pr-1")]
+    [InlineData("undo -yes -env preview/pr-1")]
+    [InlineData("var set -env preview/pr-1 KEY=value")]
+    public async Task A_preview_that_is_gone_is_not_taken_for_one_with_a_longer_name(string line)
+    {
+        Write("deploy.hcl", "name = \"shop\"\npreview {}");
+        Prod.Answers("/v1/jobs", """[{"ID":"shop-pr-12","Namespace":"shop-previews"}]""");
+
+        Assert.Contains("There is no preview pr-1.", (await RunAsync(line)).Error);
+        Assert.Empty(Changes);
+    }
+
     [Fact]
     public async Task On_a_terminal_a_namespace_does_not_choose_the_region()
     {

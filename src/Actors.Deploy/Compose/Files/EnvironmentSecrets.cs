@@ -7,6 +7,8 @@ namespace Actors.Deploy.Compose;
 /// <param name="isForPreview">The secrets of this machine are left out, because they may be those of production.</param>
 internal sealed class EnvironmentSecrets(IReadOnlyDictionary<string, string> items, bool isForPreview = false)
 {
+    public bool IsForPreview => isForPreview;
+
     /// <summary>The secrets that the project has asked for, whether or not the region has them.</summary>
     public SortedSet<string> Asked { get; } = new(StringComparer.Ordinal);
 
@@ -31,5 +33,5 @@ internal sealed class EnvironmentSecrets(IReadOnlyDictionary<string, string> ite
     public Expanded? ReplaceFile(string name) => isForPreview ? Choose(name, Withhold(name)) : null;
 
     private static Expanded Withhold(string name) =>
-        new("", IsSecret: true, ValueOrigin.Missing, $"previews get no secrets from this machine. Run: pbm var set -env preview {name}=<value>");
+        new("", IsSecret: true, ValueOrigin.Missing, $"the secret {name} is not set for previews, which get none from this machine");
 }
