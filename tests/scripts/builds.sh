@@ -78,9 +78,8 @@ build_released_package() {
     mv "$work"/released/out/*.deb "$ACTORS_RELEASED_DEB.new" && mv "$ACTORS_RELEASED_DEB.new" "$ACTORS_RELEASED_DEB"
 }
 
-# Builds what the chosen tests need beside their projects, and tells them where it is.
-build_for_tests() {
-  local no_release="Cannot build release $release, which needs the history of the repository."
+# Builds the package if the chosen tests need it, and tells them where it is.
+provide_package() {
   if is_chosen Machines || has_long_test Machines || [ "$tier" = long ] || { is_chosen Cli && [ -z "$editing" ]; }; then
     ACTORS_DEB=$(name_package)
     export ACTORS_DEB
@@ -90,6 +89,10 @@ build_for_tests() {
     # Commands use its native pbm.
     export ACTORS_PBM=$work/package/usr/lib/actors/pbm.dll
   fi
+}
+
+provide_other_builds() {
+  local no_release="Cannot build release $release, which needs the history of the repository."
   if [ ! -e "$ACTORS_RELEASED_PBM" ] && [ -z "$editing" ] && { is_chosen Cluster || has_long_test Upgrades || has_long_test Databases.DatabaseLedgerTests; }; then
     build_release || give_up "$no_release"
   fi
