@@ -14,7 +14,6 @@ using Actors.Scheduling.Reconciliation;
 using Actors.Server.Problems;
 using Actors.State;
 using Actors.State.Jobs;
-using Actors.State.Previews;
 using Actors.State.Volumes;
 
 namespace Actors.Api.Explaining;
@@ -79,8 +78,7 @@ internal static class Explanations
         var waits = deployment is null ? [] : Texts(state, deployment, DeploymentRules.WaitsFor(state, deployment).Where(w => w.For != DeploymentWaitKind.Room));
         var destructive = new Dictionary<string, string>(StringComparer.Ordinal);
         var before = job.Version == 0 ? null : state.FindJobVersion(id, job.Version - 1);
-        var isUpdate = before is not null && !PreviewSeeding.IsPending(before);
-        foreach (var group in isUpdate ? job.TaskGroups : [])
+        foreach (var group in before is null ? [] : job.TaskGroups)
         {
             if (before!.TaskGroups.Any(g => g.Name == group.Name) && TasksUpdated.Reason(before, job, group.Name) is { } reason)
                 destructive[group.Name] = reason;

@@ -5,6 +5,7 @@ using Actors.Contracts.Jobs;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Feasibility;
 using Actors.State.Jobs;
+using Actors.State.Previews;
 
 namespace Actors.Scheduling.Reconciliation;
 
@@ -123,6 +124,9 @@ internal sealed class DeploymentContext
         for (var version = _job.Version; version > 0 && _job.Version - version < MostVersions;)
         {
             if (_input.FindVersion(--version) is not { Stable: true } stable) continue;
+
+            // That version has never run its programs, and they would start before their migrations.
+            if (PreviewSeeding.IsPending(stable)) return null;
             return stable is { Stop: not true } && stable.GroupNamed(group.Name) is { Count: 0 } && IsOutdated(version, group) ? stable : null;
         }
 

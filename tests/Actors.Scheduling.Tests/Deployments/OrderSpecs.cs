@@ -4,10 +4,12 @@ using Actors.Contracts.Deployments;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Nodes;
 using Actors.Contracts.Services;
+using Actors.JobSpec;
 using Actors.Scheduling.Deployments;
 using Actors.Scheduling.Planning;
 using Actors.Scheduling.Reconciliation;
 using Actors.Scheduling.Tests.Support;
+using Actors.State.Previews;
 using CsCheck;
 
 namespace Actors.Scheduling.Tests.Deployments;
@@ -32,6 +34,23 @@ public class OrderSpecs
         _region.Settle();
         Assert.Equal(2, Live(job, "web").Count);
         Assert.Equal(DeploymentStatus.Successful, _region.DeploymentOf(job)!.Status);
+    }
+
+    [Fact]
+    public void A_preview_that_has_waited_for_its_data_also_waits_for_its_migrations()
+    {
+        var onDemand = new ScaleSettings(Min: 0, Max: 1, Cpu: null, Requests: null, Cooldown: null).ToPolicy();
+        var web = Group("web", after: "migrate", canaries: 1) with { Count = 1, Scaling = onDemand };
+        var held = PreviewSeeding.WithoutPrograms(JobOf(web, Group("migrate")));
+        _region.Register(JobOf([.. held.TaskGroups, Group("db")]));
+        _region.Settle();
+
+        var job = _region.Register(JobOf(web, Group("migrate"), Group("db")));
+        _region.Settle(clients: false);
+
+        Assert.Empty(Live(job, "web"));
+        _region.Settle();
+        Assert.Equal(job.Version, Assert.Single(Live(job, "web")).JobVersion);
     }
 
     [Fact]
