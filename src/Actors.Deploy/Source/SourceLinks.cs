@@ -96,7 +96,8 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         foreach (var callee in own.Where(other => other.Name != caller.Name && other.Ports.Count > 0 && CallsProjects(caller)))
         {
             var (host, port) = AddressOf(callee);
-            main = main.WithDefault($"services__{callee.Name}__http__0", $"http://{host}:{port}");
+            foreach (var name in DiscoveryNamesOf(callee))
+                main = main.WithDefault($"services__{name}__http__0", $"http://{host}:{port}");
             report.AddFound(caller.Name, $"may call {callee.Name} (http://{host}:{port})");
         }
 
@@ -114,6 +115,13 @@ internal sealed class SourceLinks(SourceTarget target, AppReport report)
         var network = _hasNames ? new NetworkResource { Mode = "bridge" } : null;
         var databases = images.Where(image => image.Database is not null && connections.Count > 0).Select(image => image.Name);
         return caller.WithMain(_ => main) with { OwnDatabases = [.. databases], Network = network };
+    }
+
+    // A project without launchSettings.json has no endpoint in its AppHost, so the references to it set no variable.
+    private string[] DiscoveryNamesOf(AppService callee)
+    {
+        var resource = target.AppHost?.Resources.GetValueOrDefault(callee.Name);
+        return resource?.Bindings.Count == 0 ? [callee.Name, resource.Name] : [callee.Name];
     }
 
     private IEnumerable<(string Name, string Expression)> ConnectionsTo(AppService image, AppService caller, List<AppService> images, int instances)

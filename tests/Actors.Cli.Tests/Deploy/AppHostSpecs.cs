@@ -149,6 +149,16 @@ public sealed class AppHostSpecs : TestSource
     }
 
     [Fact]
+    public void A_project_without_endpoints_is_found_by_its_name_in_the_AppHost()
+    {
+        const string WithoutEndpoints = """{ "resources": { "prices": { "type": "project.v0", "path": "api/api.csproj" } } }""";
+
+        var job = Map(Hosted(manifest: WithoutEndpoints), Web(dotnet: new() { HasHttpClient = true }), Web("api"));
+
+        Assert.Equal("http://api:8080", VariableOf(job, "web", "services__prices__http__0"));
+    }
+
+    [Fact]
     public void A_job_that_has_the_AppHost_keeps_it_unchanged()
     {
         var running = Map(Hosted(), Projects);
@@ -176,11 +186,11 @@ public sealed class AppHostSpecs : TestSource
 
     private static DotnetProject HostAt(string name) => new(name, Path.Combine(Root, name, $"{name}.csproj"), ProjectKind.Other, name, IsWeb: false);
 
-    private static SourceTarget Hosted(string settings = "", string driver = "docker", Job? running = null)
+    private static SourceTarget Hosted(string settings = "", string driver = "docker", Job? running = null, string manifest = Manifest)
     {
         var target = Target(settings, driver) with { Running = running };
         var projects = Projects.Select(built => new LocalService(built.Name, built.Source, new LocalImage(new JsonObject(), []), null, null, false));
-        return target.With(new AppHostServices(AppHostManifest.Parse(Manifest, Details, Root), Root, [.. projects], target.Settings, running));
+        return target.With(new AppHostServices(AppHostManifest.Parse(manifest, Details, Root), Root, [.. projects], target.Settings, running));
     }
 
     private static string VariableOf(Job job, string group, string name) => job.GroupNamed(group)!.Tasks[0].Env[name];
