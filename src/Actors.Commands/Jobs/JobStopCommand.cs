@@ -70,7 +70,7 @@ internal static class JobStopCommand
         var code = 0;
         foreach (var (index, prefix) in invocation.Arguments.Index())
         {
-            var (id, ns) = await Lookup.JobAsync(api, prefix, invocation.Cancellation);
+            var (id, ns) = await FindAsync(invocation, api, index);
             if (invocation.Arguments.ElementAtOrDefault(index + 1) is { } next)
                 await RefuseServiceAsync(api, id, ns, next, invocation.Cancellation);
             if (id != prefix && !invocation.Flags.IsOn("yes") && !Asked(invocation, id))
@@ -85,6 +85,19 @@ internal static class JobStopCommand
         }
 
         return code;
+    }
+
+    private static async Task<(string Id, string Namespace)> FindAsync(Invocation invocation, ApiClient api, int index)
+    {
+        var later = string.Join(", ", invocation.Arguments.Skip(index + 1));
+        try
+        {
+            return await Lookup.JobAsync(api, invocation.Arguments[index], invocation.Cancellation);
+        }
+        catch (CommandFailedException e) when (later.Length > 0)
+        {
+            throw new CommandFailedException($"{e.Message}\nThese were not stopped either: {later}", e.ExitCode, e);
+        }
     }
 
     // Whoever writes "stop shop web" means one service, and must not lose the whole site.

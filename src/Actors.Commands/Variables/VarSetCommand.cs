@@ -73,12 +73,19 @@ internal static class VarSetCommand
         }
     }
 
-    // Only Compose gives "$" a meaning. For other applications, it may be a part of a password.
+    // Only Compose gives "$" a meaning. For other applications, and from a password manager's pipe, it may be a part of a password.
     private static async Task<IReadOnlyDictionary<string, string>> ReadItemsAsync(Invocation invocation, string file)
     {
         var text = await AclFiles.ReadAsync(invocation, file);
         var isForCompose = invocation.Arguments.Count == 1 && invocation.Folder?.Kind == AppKind.Compose;
-        return isForCompose ? EnvFile.ParseForCompose(text, invocation.Cli.Variable) : EnvFile.Parse(text);
+        var literal = EnvFile.Parse(text);
+        if (!isForCompose || file == "-")
+            return literal;
+
+        var items = EnvFile.ParseForCompose(text, invocation.Cli.Variable);
+        foreach (var name in items.Keys.Where(name => items[name] != literal[name]))
+            invocation.Cli.Error.WriteLine($"Warning: $ in {name} was expanded as in Docker Compose. To keep it, put the value in single quotes.");
+        return items;
     }
 
     private static string PathOfFolder(Invocation invocation, string next)

@@ -53,6 +53,28 @@ public sealed class FolderTargetSpecs : TwoRegions
         Assert.Empty(Changes);
     }
 
+    [Theory]
+    [InlineData("-", "pa$$word", false)]
+    [InlineData("keys.env", "pa$word", true)]
+    public async Task An_import_expands_dollars_only_in_a_file_and_says_so(string file, string stored, bool warns)
+    {
+        const string Line = "KEY=pa$$word";
+        Write("keys.env", Line);
+
+        var run = await PbmRun.InProcessAsync(["var", "import", file], Line, Variables, Folder.Path);
+
+        Assert.Contains(stored, Assert.Single(Prod.Bodies));
+        Assert.Equal(warns, run.Error.Contains("$ in KEY was expanded"));
+    }
+
+    [Fact]
+    public async Task A_stop_names_the_jobs_that_it_skips_after_a_missing_one()
+    {
+        Prod.Answers("/v1/jobs", "[]");
+
+        Assert.Contains("not stopped either: shop, blog", (await RunAsync("stop -detach missing shop blog")).Error);
+    }
+
     [Fact]
     public async Task On_a_terminal_a_namespace_does_not_choose_the_region()
     {
