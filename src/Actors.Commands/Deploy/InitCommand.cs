@@ -1,5 +1,7 @@
 using Actors.Commands.CommandLine;
 using Actors.Commands.Jobs;
+using Actors.Commands.Terminal;
+using Actors.Contracts.Text;
 using Actors.Deploy;
 using Actors.Deploy.Drafting;
 using Actors.Ingress;
@@ -15,7 +17,7 @@ internal static class InitCommand
         "[folder|file]",
         $"Create {DeployFile.Name} for a .NET solution, a Dockerfile, a compose file or a front end. The application is built on this machine, "
         + "to detect its services, database, persistent folders and missing secrets. No cluster is needed, and no file is overwritten.\n\n"
-        + "In scripts, add -detect or -url. Otherwise, and in a folder without an application, "
+        + "In scripts, name the file, or add -detect or -url. Otherwise, and in a folder without an application, "
         + "this creates a sample job file, like \"pbm job init\".",
         [
             Flag.Switch("detect", $"Create {DeployFile.Name} without asking questions."),
@@ -40,21 +42,30 @@ internal static class InitCommand
 
         var isBesideApp = sampleFlag is null && invocation.Arguments.Count == 0 && App.HasSource(cli.WorkingDirectory);
         var namesApp = sampleFlag is null && invocation.Arguments.Select(cli.FullPath).Any(IsApp);
-        if ((isBesideApp || namesApp) && cli.IsInteractive)
+        if (namesApp || (isBesideApp && cli.IsInteractive))
         {
             var app = FindApp(invocation);
-            return await WriteAsync(invocation, app, AskForUrl(invocation, app));
+            return await WriteAsync(invocation, app, cli.IsInteractive ? AskForUrl(invocation, app) : null);
         }
 
-        if (namesApp)
-            throw new CommandFailedException($"{invocation.Arguments[0]} exists already and was not changed. To create {DeployFile.Name} for it, add -detect.");
         var exitCode = await sample.RunAsync(invocation);
         if (isBesideApp)
-            cli.Error.WriteLine("Warning: \"pbm up\" now deploys this sample. To deploy your application, delete the sample, and run: pbm init -detect");
+            WarnOfSample(cli);
         return exitCode;
     }
 
-    private static bool IsApp(string path) => File.Exists(path) ? App.FindKind(path) is not (null or AppKind.JobFile) : Directory.Exists(path);
+    private static void WarnOfSample(CliContext cli) => cli.Error.WriteLine(File.Exists(cli.FullPath(DeployFile.Name))
+        ? $"Warning: Your application has its {DeployFile.Name} already. Delete this sample, or \"pbm up\" may deploy it instead."
+        : "Warning: \"pbm up\" now deploys this sample. To deploy your application, delete the sample, and run: pbm init -detect");
+
+    private static bool IsApp(string path)
+    {
+        if (File.Exists(path))
+            return App.FindKind(path) is not (null or AppKind.JobFile);
+
+        // A mistyped solution must not become the name of a sample job.
+        return Directory.Exists(path) || App.FindKind(path) == AppKind.Dotnet;
+    }
 
     private static App FindApp(Invocation invocation)
     {
@@ -109,7 +120,8 @@ internal static class InitCommand
         var cli = invocation.Cli;
         var address = CheckUrl(url);
         var input = Path.GetFileName(app.Path);
-        ComposeProject.ShowChoice(invocation, app, $"delete {DeployFile.Name}, and run: pbm init -detect");
+        var flag = address is null ? "-detect" : $"-url {ShellWord.Quote(address)}";
+        ComposeProject.ShowChoice(invocation, app, $"delete {DeployFile.Name}, and run: pbm init {flag}");
         cli.Out.WriteLine($"Reading  {input}, which includes a build");
         cli.Out.Flush();
         var draft = await BuildProgress.FollowAsync(cli, DraftAsync(invocation, app, address));

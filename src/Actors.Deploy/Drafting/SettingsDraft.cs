@@ -109,6 +109,8 @@ public sealed class SettingsDraft
             return "Guess: the front end calls these paths of its own host.";
         var mark = finding.Evidence == Evidence.Guessed ? "Guess" : "Found";
         var remark = fix.Settings.Secrets.Count > 0 ? "Set each secret with \"pbm var set\", or remove those that you do not need." : finding.Remark;
+        if (fix.Settings.Keep.Count > 0)
+            remark = $"A volume solves that. Requests then wait while the service restarts for an update.\n{remark}";
         return $"{mark}: {finding.Problem}\n{remark}".TrimEnd();
     }
 

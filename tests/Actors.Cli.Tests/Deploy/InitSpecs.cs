@@ -112,13 +112,15 @@ public sealed class InitSpecs : TestRepository
     [InlineData("init -url https://shop.test", "deploy.hcl")]
     [InlineData("init -url ftp://shop.test", null)]
     [InlineData("init -detect -short", null)]
-    public async Task A_script_gets_the_sample_unless_it_has_a_flag(string command, string? file)
+    [InlineData("init compose.yaml", "deploy.hcl")]
+    [InlineData("init Mistyped.slnx", null)]
+    public async Task A_script_gets_the_sample_unless_it_has_a_flag_or_names_an_application(string command, string? file)
     {
         Write("compose.yaml", Compose);
 
         await PbmRun.InProcessAsync(command.Split(' '), workingDirectory: Folder.Path);
 
-        Assert.Equal(file, Path.GetFileName(Directory.GetFiles(Folder.Path, "*.hcl").SingleOrDefault()));
+        Assert.Equal(file, Directory.GetFiles(Folder.Path).Select(Path.GetFileName).SingleOrDefault(name => name != "compose.yaml"));
     }
 
     private static LocalService Program(string name, string package, params string[] settings) => new(name, name, new LocalImage([], []), null, null, false)
