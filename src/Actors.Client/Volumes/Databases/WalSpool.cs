@@ -28,7 +28,7 @@ internal sealed class WalSpool(string folder)
 
     public bool Exists => Directory.Exists(folder);
 
-    public bool HasSegments => List().Count > 0;
+    public bool HasSegments => ListPaths().Any();
 
     /// <summary>Whether a command is that of a server without an archive of its own.</summary>
     public static bool CanArchive(IReadOnlyList<string> command) => ContainerCommand.IsPostgres(command)
@@ -50,10 +50,10 @@ internal sealed class WalSpool(string folder)
     /// <returns>Null: none waits.</returns>
     public SpooledSegment? OpenOldest()
     {
-        foreach (var file in List())
+        foreach (var path in ListPaths())
         {
-            if (Open(file.Name) is { } found) return found;
-            file.Delete();
+            if (Open(Path.GetFileName(path)) is { } found) return found;
+            File.Delete(path);
         }
 
         return null;
@@ -72,16 +72,16 @@ internal sealed class WalSpool(string folder)
     internal void Trim(long maxBytes)
     {
         var bytes = 0L;
-        foreach (var file in Enumerable.Reverse(List()))
+        var newestFirst = ListPaths().Reverse().Select(path => new FileInfo(path));
+        foreach (var file in newestFirst.Where(file => file.Exists))
         {
             bytes += file.Length;
             if (bytes > maxBytes) file.Delete();
         }
     }
 
-    private List<FileInfo> List() => Exists
-        ? [.. new DirectoryInfo(folder).EnumerateFiles($"*{Suffix}").Where(file => file.Exists).OrderBy(file => file.Name, StringComparer.Ordinal)]
-        : [];
+    // Every upload lists the backlog, which can have thousands of files. So this reads only their names.
+    private IEnumerable<string> ListPaths() => Exists ? Directory.GetFiles(folder, $"*{Suffix}").Order(StringComparer.Ordinal) : [];
 
     private SpooledSegment? Open(string file)
     {
