@@ -6,6 +6,9 @@ namespace Actors.JobSpec.Validation;
 /// <summary>Settings that Nomad has and this product does not carry out: the job runs without them, and its author is told once for each.</summary>
 internal static class IgnoredSettings
 {
+    // Without Envoy, such a check would ask the node for a port that only the allocation has.
+    private const string ExposeAdvice = "replace it with address_mode = \"alloc\", and let the task listen on all addresses";
+
     /// <summary>Keys of drivers' configurations; a dot leads into a block.</summary>
     private static readonly Dictionary<string, string[]> DriverKeys = new(StringComparer.Ordinal)
     {
@@ -41,7 +44,7 @@ internal static class IgnoredSettings
         Warn(service.EnableTagOverride, "EnableTagOverride", "enable_tag_override");
         Warn(!service.TaggedAddresses.IsEmpty, "TaggedAddresses", "tagged_addresses");
         Warn(service.Checks.Any(c => c.FailuresBeforeWarning > 0), "Checks", "failures_before_warning of a check");
-        Warn(service.Checks.Any(c => c.Expose), "Checks", "expose of a check");
+        Warn(service.Checks.Any(c => c.Expose), "Checks", "expose of a check", ExposeAdvice);
 
         void Warn(bool isSet, string key, string what, string? suggestion = null) => IgnoredSettings.Warn(isSet, $"{at}.{key}", $"{who}: {what}", suggestion, found);
     }
