@@ -16,7 +16,10 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
     private static readonly string[] UserVariables = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "BUILD_REQUESTEDFOR"];
 
     /// <summary>The folder has exactly the files of <see cref="Commit"/>.</summary>
-    public bool IsCommitted => Commit?.EndsWith(WithChanges, StringComparison.Ordinal) == false;
+    public bool IsCommitted => Commit is not null && !HasChanges(Commit);
+
+    /// <summary>Whether the <see cref="Commit"/> of a deployment came with uncommitted changes.</summary>
+    public static bool HasChanges(string commit) => commit.EndsWith(WithChanges, StringComparison.Ordinal);
 
     /// <summary>Whether the folder has checked out a commit. A shallow clone abbreviates hashes further than a full one.</summary>
     public bool IsAt(string commit) => Commit is not null && HashOf(Commit).Zip(HashOf(commit)).All(pair => pair.First == pair.Second);
@@ -39,7 +42,7 @@ public sealed record SourceOrigin(string? Commit, string User, bool IsForUser)
     public static async Task<bool> IsEarlierCommitAsync(string folder, string commit, CancellationToken cancellation)
     {
         var hash = HashOf(commit);
-        return hash.Length > 0 && hash.All(char.IsAsciiHexDigit) && !commit.EndsWith(WithChanges, StringComparison.Ordinal)
+        return hash.Length > 0 && hash.All(char.IsAsciiHexDigit) && !HasChanges(commit)
             && await GitAsync(folder, cancellation, "merge-base", "--is-ancestor", hash, "HEAD").ConfigureAwait(false) is not null
             && await GitAsync(folder, cancellation, "merge-base", "--is-ancestor", "HEAD", hash).ConfigureAwait(false) is null;
     }

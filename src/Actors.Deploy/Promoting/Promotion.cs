@@ -74,6 +74,8 @@ public sealed class Promotion
             throw new DeployException($"{problem} Nothing was changed. Run \"git checkout {SourceOrigin.HashOf(Commit)}\" first, or use -force.");
         if (Commit is null || !folder.IsAt(Commit) || !folder.IsCommitted)
             note(problem);
+        else if (SourceOrigin.HasChanges(Commit))
+            note($"{problem} They may differ from those that {Environment} runs, because it was deployed with uncommitted changes.");
     }
 
     /// <exception cref="DeployException">A service was built with other values than the settings have.</exception>
@@ -181,6 +183,8 @@ public sealed class Promotion
     {
         var release = await source.Region.Releases.FindAsync(job.Id, source.Namespace, source.Cancellation).ConfigureAwait(false);
         if (release?.Verdict == "Failing") return release.Finding;
-        return job.Type == JobTypes.Service && job.Stable != true ? "Its deployment has failed, or has not finished." : null;
+        if (job.Type != JobTypes.Service || job.Stable == true) return null;
+        var hasInstances = job.TaskGroups.Any(group => group.Count != 0);
+        return hasInstances ? "Its deployment has failed, or has not finished." : "It has never been healthy, and runs no instances.";
     }
 }

@@ -47,7 +47,8 @@ public sealed record PreviewSummary(JobId Job, string Name, PreviewStatus Status
         if (state.LatestDeployment(job.Id) is { Active: true }) return HasCrashed(state, job) ? PreviewStatus.Unhealthy : PreviewStatus.Deploying;
         var lacksInstances = ServiceHealth.Of(state, job.Job, now: null).Any(health => health.Healthy.Count < health.Wanted);
         if (lacksInstances || PreviewSeeding.IsPending(job.Job) || FailedVersions.HasFailed(state, job, job.Job.Version)) return PreviewStatus.Unhealthy;
-        return job.Job.TaskGroups.Any(group => group.Count == 0 && ScaledCounts.MaySleep(group)) ? PreviewStatus.Idle : PreviewStatus.Running;
+        if (job.Job.TaskGroups.Any(group => group.Count == 0 && ScaledCounts.MaySleep(group))) return PreviewStatus.Idle;
+        return job.Job.TaskGroups.All(group => group.Count == 0) ? PreviewStatus.Stopped : PreviewStatus.Running;
     }
 
     // The previous version may still be healthy.

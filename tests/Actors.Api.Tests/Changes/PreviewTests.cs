@@ -3,6 +3,7 @@ using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
+using Actors.Operations.Previews;
 using Actors.Server.Changes;
 using Actors.Server.Previews;
 using Actors.Server.Problems;
@@ -63,6 +64,14 @@ public sealed class PreviewTests(ChangeHost host) : IClassFixture<ChangeHost>, I
         Assert.Equal(RefusalKind.Conflict, refusal?.Kind);
         await PassAsync(hours: 2);
         Assert.Equal(job.Job.Version, Find("pr-1")?.Job.Version);
+    }
+
+    [Fact]
+    public async Task A_preview_without_instances_is_listed_as_stopped()
+    {
+        await DeployAsync("pr-1");
+
+        Assert.Equal(PreviewStatus.Stopped, Assert.Single(PreviewSummary.In(_shop.State, Home)).Status);
     }
 
     [Fact]

@@ -85,6 +85,17 @@ public sealed class PromotionSpecs : TestSource
         void Check(string commit, bool isForced) => promotion.CheckCheckout(new SourceOrigin(commit, "ci", IsForUser: false), isForced, notes.Add);
     }
 
+    [Fact]
+    public void A_clean_checkout_is_told_that_the_source_has_uncommitted_changes()
+    {
+        var promotion = new Promotion("staging", source: null!, new Job(), Record([])) { Commit = "3f2a91c Add gift cards (with changes)" };
+        var notes = new List<string>();
+
+        promotion.CheckCheckout(new SourceOrigin("3f2a91c Add gift cards", "ci", IsForUser: false), isForced: false, notes.Add);
+
+        Assert.Contains("may differ from those that staging runs", Assert.Single(notes));
+    }
+
     private static BuildRecord Record(Dictionary<string, string> buildEnv) =>
         new() { Services = [new RecordedService(Shop, [], buildEnv, "docker", IsSite: false, IsAdded: false)] };
 }
