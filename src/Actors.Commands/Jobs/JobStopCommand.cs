@@ -15,7 +15,7 @@ internal static class JobStopCommand
     public static Command Make() => new(
         "job stop",
         "<job>",
-        "Stop a job, and wait until its tasks have ended. An ID prefix is accepted after a confirmation.",
+        "Stop one or more jobs, and wait until their tasks have ended. An ID prefix is accepted after a confirmation.",
         [
             Flag.Switch("purge", "Delete the job after its allocations have stopped."),
             Flag.Switch("global", "Stop the job in all regions of its multiregion block."),

@@ -73,7 +73,7 @@ internal static class MachineCommands
         "[user@host]...",
         "Perform a rolling upgrade of the package and settings: first the followers, the leader, then the clients. Services keep running. "
             + "It saves a snapshot first, and stops at the first failure.\n\nWithout arguments, it upgrades the machines of the context. "
-            + "With -config or -server-config, it installs a package only if -package names one.",
+            + "With -config or -server-config, it installs a package only if you also pass -package or -mesh.",
         [Flag.Switch("mesh", "Then encrypt the connections between services with WireGuard. It replaces the instances with dynamic ports."), .. InstallFlags],
         0,
         int.MaxValue,

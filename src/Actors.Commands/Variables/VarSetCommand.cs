@@ -27,7 +27,8 @@ internal static class VarSetCommand
     public static Command MakeImport() => new(
         "var import",
         "[path] <file>",
-        "Set items of a variable from a file with NAME=value lines, such as .env. Other items are kept. Default path: the variable of the job that \"pbm up\" runs from the current directory.\n\n  pbm var import nomad/jobs/web .env",
+        "Set items of a variable from a file with NAME=value lines, such as .env, or from standard input with \"-\". Other items are kept. "
+            + "Default path: the variable of the job that \"pbm up\" runs from the current directory.\n\n  pbm var import nomad/jobs/web .env",
         [],
         1,
         2,

@@ -8,7 +8,7 @@ namespace Actors.Contracts.Jobs;
 
 /// <summary>A command that runs at set times inside one instance of a task. It is stored in the task's <c>meta</c>.</summary>
 /// <param name="Cron">When it runs.</param>
-/// <param name="TimeZone">The zone of these times; "": UTC.</param>
+/// <param name="TimeZone">The time zone of the schedule. Default: UTC.</param>
 /// <param name="Command">The program and its arguments.</param>
 public sealed partial record ScheduledCommand(string Cron, string TimeZone, EquatableList<string> Command)
 {
