@@ -18,11 +18,14 @@ internal sealed partial class CertificateWriter(string proxyDirectory, TimeProvi
     private static readonly TimeSpan WriteAgain = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan KeptExpired = TimeSpan.FromDays(1);
 
+    // Previews bring new hosts all the time, and an agent can run for months.
+    private static readonly TimeSpan PruneInterval = TimeSpan.FromDays(1);
+
     private readonly AcmeFiles _files = new(proxyDirectory);
     private readonly ConcurrentDictionary<string, HostCertificate> _unwritten = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<string, string> _tokens = new(StringComparer.Ordinal);
     private Task _writing = Task.CompletedTask;
-    private bool _isPruned;
+    private DateTimeOffset _nextPruning;
 
     /// <summary>The tokens of the challenges that the proxy answers.</summary>
     public IReadOnlyList<string> Challenges => [.. _tokens.Values];
@@ -42,7 +45,7 @@ internal sealed partial class CertificateWriter(string proxyDirectory, TimeProvi
             {
                 ThisMachine.Files.CreateDirectory(proxyDirectory, Closed);
                 ThisMachine.Files.CreateDirectory(_files.Directory, Closed);
-                if (!_isPruned) DeleteExpired();
+                if (time.GetUtcNow() >= _nextPruning) DeleteExpired();
                 foreach (var next in _unwritten)
                 {
                     Write(next.Value);
@@ -75,7 +78,7 @@ internal sealed partial class CertificateWriter(string proxyDirectory, TimeProvi
 
     private void DeleteExpired()
     {
-        _isPruned = true;
+        _nextPruning = time.GetUtcNow() + PruneInterval;
         foreach (var file in Directory.GetFiles(_files.Directory, "*.pem").Where(IsExpired)) File.Delete(file);
     }
 

@@ -1,0 +1,37 @@
+using Actors.Client.Ingress;
+using Actors.Contracts.Link;
+using Actors.Ingress;
+using Actors.Testing;
+using Microsoft.Extensions.Logging.Abstractions;
+using Xunit;
+
+namespace Actors.Client.Tests;
+
+public sealed class CertificateWriterTests
+{
+    [Fact]
+    public async Task A_running_agent_deletes_the_certificates_that_have_expired()
+    {
+        using var folder = new TemporaryFolder("certificates-");
+        using var authority = new TestAuthority();
+        var validForOneDay = await File.ReadAllTextAsync(authority.Make("server").CertFile!);
+        var files = new AcmeFiles(folder.Path);
+        var clock = new TestClock();
+        var writer = new CertificateWriter(folder.Path, clock, NullLogger.Instance);
+        await WriteAsync("pr-1.shop.test");
+        await WriteAsync("pr-2.shop.test");
+        Assert.True(File.Exists(files.CertificateOf("pr-1.shop.test")));
+
+        clock.Advance(TimeSpan.FromDays(3));
+        await WriteAsync("pr-3.shop.test");
+
+        Assert.False(File.Exists(files.CertificateOf("pr-1.shop.test")));
+
+        Task WriteAsync(string host)
+        {
+            var certificate = new HostCertificate { Host = host, Pem = validForOneDay };
+            writer.Take(new HostCertificates { Hosts = { certificate } }, CancellationToken.None);
+            return Eventually.IsSoAsync(() => Task.FromResult(File.Exists(files.CertificateOf(host))), $"{host} has its file");
+        }
+    }
+}
