@@ -14,7 +14,6 @@ public sealed class CertificateWriterTests
     {
         using var folder = new TemporaryFolder("certificates-");
         using var authority = new TestAuthority();
-        var validForOneDay = await File.ReadAllTextAsync(authority.Make("server").CertFile!);
         var files = new AcmeFiles(folder.Path);
         var clock = new TestClock();
         var writer = new CertificateWriter(folder.Path, clock, NullLogger.Instance);
@@ -22,16 +21,19 @@ public sealed class CertificateWriterTests
         await WriteAsync("pr-2.shop.test");
         Assert.True(File.Exists(files.CertificateOf("pr-1.shop.test")));
 
+        // A new host could join the pass that is still writing pr-2. A renewal of pr-2 always begins another one.
         clock.Advance(TimeSpan.FromDays(3));
-        await WriteAsync("pr-3.shop.test");
+        await WriteAsync("pr-2.shop.test");
 
         Assert.False(File.Exists(files.CertificateOf("pr-1.shop.test")));
 
-        Task WriteAsync(string host)
+        async Task WriteAsync(string host)
         {
+            var validForOneDay = await File.ReadAllTextAsync(authority.Make("server").CertFile!);
             var certificate = new HostCertificate { Host = host, Pem = validForOneDay };
             writer.Take(new HostCertificates { Hosts = { certificate } }, CancellationToken.None);
-            return Eventually.IsSoAsync(() => Task.FromResult(File.Exists(files.CertificateOf(host))), $"{host} has its file");
+            await Eventually.Despite<IOException>().BecomesAsync(
+                () => File.ReadAllTextAsync(files.CertificateOf(host)), pem => pem == validForOneDay, $"{host} has its certificate");
         }
     }
 }
