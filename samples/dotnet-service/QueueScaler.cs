@@ -13,14 +13,31 @@ internal sealed class QueueScaler(IRegionClient region, WorkQueue queue, IConfig
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
-        var source = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "worker.nomad.hcl"), stoppingToken);
-        var options = new RunJobOptions { Variables = $"queue = \"{configuration["QueueUrl"]}\"", PreserveCounts = true };
-        var job = await region.RunJobAsync(source, options, stoppingToken);
+        var job = await RunWorkersAsync(stoppingToken);
         log.LogInformation("Job {Job} is healthy with {Count} workers", job.Id, job.Groups[Group].Running);
 
         using var timer = new PeriodicTimer(TimeSpan.FromSeconds(1));
         while (await timer.WaitForNextTickAsync(stoppingToken))
             await ScaleAsync(job.Id, stoppingToken);
+    }
+
+    private async Task<JobReport> RunWorkersAsync(CancellationToken cancellationToken)
+    {
+        var source = await File.ReadAllTextAsync(Path.Combine(AppContext.BaseDirectory, "worker.nomad.hcl"), cancellationToken);
+        var options = new RunJobOptions { Variables = $"queue = \"{configuration["QueueUrl"]}\"", PreserveCounts = true };
+        while (true)
+        {
+            try
+            {
+                return await region.RunJobAsync(source, options, cancellationToken);
+            }
+            catch (RegionException e) when (e.Kind is RefusalKind.Timeout or RefusalKind.Unavailable or RefusalKind.Overloaded)
+            {
+                // The servers may start later than this service. Running an unchanged job again changes nothing.
+                log.LogWarning("Cannot run the workers yet: {Reason}", e.Message);
+                await Task.Delay(TimeSpan.FromSeconds(1), cancellationToken);
+            }
+        }
     }
 
     private async Task ScaleAsync(JobId job, CancellationToken cancellationToken)
