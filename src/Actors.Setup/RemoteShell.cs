@@ -22,6 +22,11 @@ internal sealed class RemoteShell(SetupSession session, string destination)
 
     public static string Encode(string text) => Convert.ToBase64String(Encoding.UTF8.GetBytes(text));
 
+    /// <summary>ssh reads <c>host:2222</c> as the name of a host.</summary>
+    public static string AdviseOnConnecting(string destination) => destination.Split(':') is [var machine, var port] && ushort.TryParse(port, out _)
+        ? $"Put \"Host {machine.Split('@')[^1]}\" and \"Port {port}\" on two lines of ~/.ssh/config, and name the machine as {machine}."
+        : $"Check that \"ssh {destination}\" works.";
+
     /// <returns>The standard output of the script.</returns>
     /// <exception cref="SetupException">It failed, or the machine cannot be reached.</exception>
     public Task<string> RunAsync(params IEnumerable<string> lines) => CheckAsync(deadline => Connection.RunAsync(string.Join('\n', lines), deadline));
@@ -76,7 +81,7 @@ internal sealed class RemoteShell(SetupSession session, string destination)
 
     private string Explain(CommandOutcome ssh)
     {
-        if (ssh.ExitCode == SshFailed) return $"Cannot connect to {destination}. Check that \"ssh {destination}\" works.";
+        if (ssh.ExitCode == SshFailed) return $"Cannot connect to {destination}. {AdviseOnConnecting(destination)}";
         return Array.Exists(["sudo:", "sudo-rs:"], name => LastLines(ssh.Error).Contains(name, StringComparison.Ordinal))
             ? $"{destination} must be root, or have sudo without a password."
             : $"A step on {destination} failed. Correct the cause, and repeat the command.";

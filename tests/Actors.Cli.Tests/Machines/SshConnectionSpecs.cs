@@ -17,6 +17,13 @@ public sealed class SshConnectionSpecs : IDisposable
         _folder.Dispose();
     }
 
+    [Theory]
+    [InlineData("root@shop:2222", "Put \"Host shop\" and \"Port 2222\" on two lines of ~/.ssh/config, and name the machine as root@shop.")]
+    [InlineData("root@shop", "Check that \"ssh root@shop\" works.")]
+    [InlineData("root@2001:db8::22", "Check that \"ssh root@2001:db8::22\" works.")]
+    public void A_port_after_a_colon_gets_advice_of_its_own(string destination, string advice) =>
+        Assert.Equal(advice, RemoteShell.AdviseOnConnecting(destination));
+
     [Fact]
     public async Task One_shell_runs_all_scripts_and_only_their_own_output_counts()
     {
