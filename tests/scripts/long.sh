@@ -26,7 +26,7 @@ print_parts() {
   local part duration commit
   for part in $(list_parts); do
     read -r _ duration commit < <(find_pass "$part")
-    printf '%-18s%s\n' "$part" "${duration:+passed in $duration at $commit}"
+    if [ -n "$duration" ]; then printf '%-18spassed in %s at %s\n' "$part" "$duration" "$commit"; else printf '%-18snot passed yet\n' "$part"; fi
   done
 }
 

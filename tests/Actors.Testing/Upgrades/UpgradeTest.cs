@@ -133,7 +133,7 @@ public sealed partial class UpgradeTest : IAsyncDisposable
             Start(i, _options.Released, _options.IsEncrypted ? ["-join-token", await CreateJoinTokenAsync()] : []);
         await _servers[0].ReadyAsync(Clients, TimeSpan.FromMinutes(4));
 
-        await _servers[0].RunAsync($$"""
+        var steady = $$"""
             job "steady" {
               group "g" {
                 count = {{Tasks}}
@@ -155,7 +155,10 @@ public sealed partial class UpgradeTest : IAsyncDisposable
                 }
               }
             }
-            """);
+            """;
+
+        // The release is not compiled ahead of time, so its first writes can miss their deadline. Registering a job twice changes nothing.
+        await Eventually.DespiteHttpErrors.BecomesAsync(() => _servers[0].RunAsync(steady), _ => true, "the release accepts a job");
         await _servers[0].RunningAsync("steady", Tasks, TimeSpan.FromMinutes(4));
         _options.Tell($"3 servers and {Clients} clients of the release run {Tasks} tasks");
     }
