@@ -26,7 +26,7 @@ print_results() {
 
   if [ -z "$editing" ] && [ ${#files[@]} -gt 0 ]; then
     printf '\nThe slowest tests:\n'
-    sed -n 's/.*<UnitTestResult .* testName="Actors\.\([^"]*\)".* duration="\([0-9:]*\).*/\2  \1/p' "${files[@]}" | sort -r | sed -n 1,10p | cut -c1-180
+    sed -n 's/.*<UnitTestResult .* testName="Actors\.\([^"]*\)".* duration="\([0-9:]*\).*/\2  \1/p' "${files[@]}" | sort -r | sed -n 's/&quot;/"/g; 1,10p' | cut -c1-180
   fi
 
   # Each project printed its failures when it ended, which may be half an hour ago.
