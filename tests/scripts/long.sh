@@ -23,10 +23,11 @@ list_parts() {
 find_pass() { grep "^$1 " "$passed_parts" 2>/dev/null; }
 
 print_parts() {
-  local part duration commit
+  local part duration commit result
   for part in $(list_parts); do
     read -r _ duration commit < <(find_pass "$part")
-    if [ -n "$duration" ]; then printf '%-18spassed in %s at %s\n' "$part" "$duration" "$commit"; else printf '%-18snot passed yet\n' "$part"; fi
+    result=${duration:+passed in $duration at $commit}
+    printf '%-18s%s\n' "$part" "${result:-not passed yet}"
   done
 }
 
