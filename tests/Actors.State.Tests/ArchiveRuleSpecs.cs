@@ -64,6 +64,27 @@ public sealed class ArchiveRuleSpecs
     }
 
     [Fact]
+    public void A_gap_is_forgotten_with_the_backups_of_an_earlier_target()
+    {
+        var moved = ArchiveRules.Compare(Archived("1 2 3 4"), Segments("4"), Minute(5));
+
+        var reset = BackupInventory.WithoutMissing(BackupInventory.Compare(moved, moved, snapshots: []));
+        var renewed = BackupInventory.Add(reset, Backup with { Id = "b", At = Minute(5.4), Wal = new WalBase(Line, 5, Minute(5.5)) }, mayExpire: true);
+
+        Assert.Null(BackupRules.Problem(renewed, hasTarget: true, Minute(6)));
+    }
+
+    [Fact]
+    public void A_gap_after_a_backup_that_is_left_outlasts_a_reset()
+    {
+        var volume = BackupInventory.Add(Archived("1 2 4"), Backup with { Id = "b", At = Minute(5) }, mayExpire: false);
+
+        var reset = BackupInventory.WithoutMissing(BackupInventory.Compare(volume, volume, [Backup.Id]));
+
+        Assert.Contains("has a gap", BackupRules.Problem(reset, hasTarget: true, Minute(6)), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Other_data_gets_a_backup_with_its_first_segment()
     {
         var restored = Archived("1 2") with { Generation = 1 };

@@ -63,7 +63,13 @@ public static class BackupInventory
     {
         if (volume.Data is not { } data) return volume;
         var failed = data.Ended.Where(ended => ended is { Kind: VolumeOperationKind.Backup or VolumeOperationKind.Verify, Problem: not null });
-        if (volume.LastBackup() is null) data = data with { Ended = [.. data.Ended.Except(failed)], UnreadableBackup = null, Verification = null };
+        if (volume.LastBackup() is null)
+        {
+            // A new target lacks the segments after the earlier backups too, which looks like a gap.
+            var archive = data.Archive is null ? null : data.Archive with { GapFoundAt = null };
+            data = data with { Ended = [.. data.Ended.Except(failed)], UnreadableBackup = null, Verification = null, Archive = archive };
+        }
+
         return volume with { Data = data with { Backups = [.. data.Backups.Where(backup => !backup.IsMissing)] } };
     }
 
