@@ -41,6 +41,9 @@ public sealed class MeshTests(ITestOutputHelper output) : MeshCase(4, output)
         {
             await ExpectAsync(0, "✓ counters", "up", "-yes", "-driver", "exec", Path.Combine(Builds.FindCheckout(), "samples", "akka-cluster"));
             var (address, port) = await FindServiceAsync("counters");
+
+            // The sample answers 503 until a new member knows where the shards are.
+            await A.RunAsync($"curl -fsS --retry 4 -X POST http://{address}:{port}/counters/{Planted}");
             foreach (var number in Enumerable.Range(0, 20))
                 await A.RunAsync($"curl -fsS -X POST http://{address}:{port}/counters/{Planted}-{number}");
             foreach (var machine in Machines.Take(3))
