@@ -119,6 +119,9 @@ public sealed class MeshTests(ITestOutputHelper output) : MeshCase(4, output)
         await C.ShutDownAsync();
         await C.BootAsync();
 
+        // The database waits a minute for a server, and Adminer locks a visitor out after 30 failed logins.
+        await Eventually.BecomesAsync(
+            () => C.RunAsync("ps -eo args"), found => found.Contains("postgres: walwriter", StringComparison.Ordinal), "the database runs", Patience);
         await WaitForOrderAsync(A);
     }
 
