@@ -35,6 +35,10 @@ internal sealed class ProxyView(
     public TimeSpan PauseOf(JobService service) =>
         Pauses.Count > 0 && Pauses.TryGetValue((service.Namespace, service.Job), out var until) ? until - TimeProvider.System.GetUtcNow() : TimeSpan.Zero;
 
+    /// <summary>Whether a job's service has a ready instance, whatever address that asks for.</summary>
+    public bool HasReadyInstance(JobService service) =>
+        Array.Exists(TargetsOf(new ServiceId(service.Namespace, service.Name)), target => target.Registration.JobId.Id == service.Job);
+
     /// <summary>The instances behind a destination of an earlier view; null: it is gone.</summary>
     public Backend? FindBackend(Destination earlier)
     {

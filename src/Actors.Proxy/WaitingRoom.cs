@@ -17,6 +17,9 @@ internal sealed class WaitingRoom(ProxyTables tables)
     /// <summary>How long the table may list an instance that has ended.</summary>
     private static readonly TimeSpan LongestLag = TimeSpan.FromSeconds(15);
 
+    /// <summary>How long the node of a promoted canary may take to register it with the address of the old instances.</summary>
+    private static readonly TimeSpan PromotionLag = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(250);
 
     private readonly Lock _lock = new();
@@ -27,32 +30,25 @@ internal sealed class WaitingRoom(ProxyTables tables)
     /// <summary>Waits for an instance. It returns at once for a service that no request starts, and that does not pause.</summary>
     /// <param name="find">Looks for the instances in a newer table.</param>
     /// <returns>Null: none became ready in time, or too many callers wait.</returns>
-    public async Task<Backend?> WaitAsync(JobService service, Func<ProxyView, Backend?> find, TimeSpan timeout, CancellationToken cancellationToken)
-    {
-        var patience = PatienceWith(tables.Current, service, timeout);
-        if (patience <= TimeSpan.Zero || !TryEnter(service)) return null;
-        try
-        {
-            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closed.Token);
-            deadline.CancelAfter(patience);
-            while (!deadline.IsCancellationRequested)
-            {
-                var (changed, view) = (tables.Changed, tables.Current);
-                if (find(view) is { IsReady: true } backend) return backend;
-                if (PatienceWith(view, service, timeout) <= TimeSpan.Zero) break;
-                await changed.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
+    public Task<Backend?> WaitAsync(JobService service, Func<ProxyView, Backend?> find, TimeSpan timeout, CancellationToken cancellationToken) =>
+        WaitAsync(service, find, view => PatienceWith(view, service, timeout), cancellationToken);
 
-            return null;
-        }
-        finally
+    /// <summary>Waits for an instance behind an address or a stable port, which may be a canary that was just promoted.</summary>
+    public Task<Backend?> WaitAsync(Destination destination, CancellationToken cancellationToken)
+    {
+        var service = destination.JobService;
+        return WaitAsync(service, view => view.FindBackend(destination), PatienceIn, cancellationToken);
+
+        TimeSpan PatienceIn(ProxyView view)
         {
-            Leave(service);
+            var patience = PatienceWith(view, service, destination.Newest.Rule.IdleTimeout);
+            if (patience > TimeSpan.Zero) return patience;
+
+            // The old instances can leave before their successors have replaced canary_meta and canary_tags.
+            var mayBePromotion = !destination.Instances.Any() && view.HasReadyInstance(service);
+            return mayBePromotion ? PromotionLag : TimeSpan.Zero;
         }
     }
-
-    public Task<Backend?> WaitAsync(Destination destination, CancellationToken cancellationToken) =>
-        WaitAsync(destination.JobService, view => view.FindBackend(destination), destination.Newest.Rule.IdleTimeout, cancellationToken);
 
     /// <summary>Waits for the end of a job's pause. A request for which there is no room, or that has waited long, goes on.</summary>
     public async Task WaitForResumeAsync(JobService service, CancellationToken cancellationToken)
@@ -93,6 +89,31 @@ internal sealed class WaitingRoom(ProxyTables tables)
         {
             if (_arrived.Task.IsCompleted) _arrived = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             return [.. _waiting.Keys.Where(tables.Current.OnDemand.ContainsKey)];
+        }
+    }
+
+    private async Task<Backend?> WaitAsync(
+        JobService service, Func<ProxyView, Backend?> find, Func<ProxyView, TimeSpan> patienceIn, CancellationToken cancellationToken)
+    {
+        var patience = patienceIn(tables.Current);
+        if (patience <= TimeSpan.Zero || !TryEnter(service)) return null;
+        try
+        {
+            using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, _closed.Token);
+            deadline.CancelAfter(patience);
+            while (!deadline.IsCancellationRequested)
+            {
+                var (changed, view) = (tables.Changed, tables.Current);
+                if (find(view) is { IsReady: true } backend) return backend;
+                if (patienceIn(view) <= TimeSpan.Zero) break;
+                await changed.WaitAsync(deadline.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            return null;
+        }
+        finally
+        {
+            Leave(service);
         }
     }
 
