@@ -66,6 +66,9 @@ internal sealed class FakeServer : IAsyncDisposable
 
     public IReadOnlyList<string> ForbiddenVariables { get; set; } = [];
 
+    /// <summary>Whether it serves variables as a server does that has restarted without a quorum.</summary>
+    public bool HasStaleVariables { get; set; }
+
     /// <summary>How long the tokens of identities are valid.</summary>
     public TimeSpan IdentityLife { get; set; } = TimeSpan.FromHours(1);
 
@@ -222,6 +225,7 @@ internal sealed class FakeServer : IAsyncDisposable
 
         public override Task<VariablesAnswer> ReadVariables(VariablesQuery request, ServerCallContext context)
         {
+            if (server.HasStaleVariables && !request.AllowStale) throw new RpcException(new Grpc.Core.Status(StatusCode.Unavailable, "starting"));
             IReadOnlyList<TaskVariable> found = [.. server.Variables.Values.Where(v => request.List ? v.Path.StartsWith(request.Path, StringComparison.Ordinal) : v.Path == request.Path)];
             return Task.FromResult(server.ForbiddenVariables.Contains(request.Path)
                 ? new VariablesAnswer { VariablesJson = ByteString.CopyFromUtf8("[]"), IsForbidden = true }

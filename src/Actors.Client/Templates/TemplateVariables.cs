@@ -26,6 +26,9 @@ internal sealed class TemplateVariables(TaskStart start)
     /// <summary>Changes with every variable or secret that has changed.</summary>
     public int Version => _version + start.VaultSecrets.Version;
 
+    /// <summary>Whether the task runs. An outdated value would then restart it, so only servers that are ready are asked.</summary>
+    public bool IsTaskRunning { get; set; }
+
     /// <summary>The last results of the function <c>key</c>. A running task keeps the value of a deleted key.</summary>
     public Dictionary<string, string> LastKeys { get; } = [];
 
@@ -100,6 +103,9 @@ internal sealed class TemplateVariables(TaskStart start)
         }
     }
 
+    private Task<(IReadOnlyList<TaskVariable>? Found, bool IsForbidden)> ReadAsync(VariablesQuery query, CancellationToken cancellationToken) =>
+        IsTaskRunning ? start.Client.Variables.ReadAsync(query, cancellationToken) : start.Client.Variables.ReadForStartAsync(query, cancellationToken);
+
     private void Store(VariablesQuery query, IReadOnlyList<TaskVariable> variables)
     {
         _known[query] = variables;
@@ -130,7 +136,7 @@ internal sealed class TemplateVariables(TaskStart start)
     {
         for (var attempt = 0; ; attempt++)
         {
-            var (found, isForbidden) = await start.Client.Variables.ReadAsync(missing.Query, cancellationToken).ConfigureAwait(false);
+            var (found, isForbidden) = await ReadAsync(missing.Query, cancellationToken).ConfigureAwait(false);
             if (found is not null && (found.Count > 0 || !missing.MustExist))
             {
                 Store(missing.Query, found);

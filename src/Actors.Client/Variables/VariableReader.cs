@@ -27,6 +27,15 @@ internal sealed class VariableReader(ClientStatus status, ClientOptions options,
         return answer is null ? (null, false) : (JsonSerializer.Deserialize(answer.VariablesJson.Span, ContractsJson.Default.IReadOnlyListTaskVariable), answer.IsForbidden);
     }
 
+    /// <summary>Reads variables for a task that is about to start. If no server is ready, outdated values are better than no task.</summary>
+    /// <inheritdoc cref="ReadAsync" path="/returns"/>
+    public async Task<(IReadOnlyList<TaskVariable>? Found, bool IsForbidden)> ReadForStartAsync(VariablesQuery query, CancellationToken cancellationToken)
+    {
+        var current = await ReadAsync(query, cancellationToken).ConfigureAwait(false);
+        if (current.Found is not null) return current;
+        return await ReadAsync(new VariablesQuery(query) { AllowStale = true }, cancellationToken).ConfigureAwait(false);
+    }
+
     /// <summary>Why a task waits for a variable that it may not read, and what to do.</summary>
     public static string Refusal(VariablesQuery query, JobId job) =>
         $"This task may not read the variable \"{query.Path}\" in namespace \"{(query.Namespace.Length > 0 ? query.Namespace : job.Namespace)}\". A policy for its job can allow that: pbm acl policy apply{(job.Namespace == JobId.DefaultNamespace ? "" : $" -namespace {job.Namespace}")} -job {job.Id} <name> <file>";

@@ -34,6 +34,7 @@ internal sealed class ServerNode(
     private readonly ILogger _log = loggers.CreateLogger<ServerNode>();
     private readonly TaskCompletionSource _ready = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _stopping = new();
+    private readonly long _createdAt = time.GetTimestamp();
     private Task _running = Task.CompletedTask;
     private volatile ServerSystem? _latest;
     private volatile ServerSystem? _started;
@@ -76,6 +77,9 @@ internal sealed class ServerNode(
 
     /// <summary>Done when this server can answer everything for the first time: it is in the cluster, there is a leader, its replica is there.</summary>
     public Task Ready => _ready.Task;
+
+    /// <summary>Whether this server has replayed its own log, and the other servers have had time to start. They may have newer state.</summary>
+    public bool CanServeStaleVariables => Replica.Started.IsCompletedSuccessfully && time.GetElapsedTime(_createdAt) >= options.StaleVariablesDelay;
 
     public async Task StartAsync(CancellationToken cancellationToken)
     {

@@ -74,6 +74,9 @@ public sealed record ServerOptions
     /// <summary>How long clients have to come back to a new leader. Nomad's <c>failover_heartbeat_ttl</c>.</summary>
     public TimeSpan FailoverHeartbeatTtl { get; init; } = TimeSpan.FromSeconds(300);
 
+    /// <summary>How long a restarted server waits for a leader before starting tasks get the variables that it has stored.</summary>
+    public TimeSpan StaleVariablesDelay { get; init; } = TimeSpan.FromSeconds(30);
+
     /// <summary>The share of the living clients (0 to 1) that may be marked down at once; more must be confirmed by staying silent for another grace.</summary>
     public double MassDownShare { get; init; } = 0.1;
 

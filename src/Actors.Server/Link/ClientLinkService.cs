@@ -79,7 +79,8 @@ internal sealed class ClientLinkService(
     public override Task<VariablesAnswer> ReadVariables(VariablesQuery request, ServerCallContext context)
     {
         // While the log is replayed, the state has old values, and tasks would restart with them. A server that loses its quorum later still answers.
-        if (!server.Ready.IsCompletedSuccessfully)
+        var mayAnswer = server.Ready.IsCompletedSuccessfully || (request.AllowStale && server.CanServeStaleVariables);
+        if (!mayAnswer)
             throw StillStarting();
         try
         {

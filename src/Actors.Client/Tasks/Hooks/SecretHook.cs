@@ -34,7 +34,7 @@ internal sealed class SecretHook : ITaskHook
         var query = new VariablesQuery { AllocId = start.Origin.Allocation.Id.ToString(), Task = start.Origin.Task.Name, Namespace = home, Path = start.Replace(secret.Path) };
         for (var attempt = 0; ; attempt++)
         {
-            var (found, isForbidden) = await start.Client.Variables.ReadAsync(query, cancellationToken).ConfigureAwait(false);
+            var (found, isForbidden) = await start.Client.Variables.ReadForStartAsync(query, cancellationToken).ConfigureAwait(false);
             if (found is [var variable, ..]) return variable.Items;
             if (attempt == 0)
             {

@@ -56,6 +56,7 @@ internal sealed class TemplateHook : ITaskHook
 
     public async Task StartedAsync(TaskStart start, IDriverTask task, CancellationToken cancellationToken)
     {
+        _variables.IsTaskRunning = true;
         List<(RenderedTemplate Template, string? Known)> later = [];
         foreach (var (template, known) in _templates.Zip(ReadKnown(start)))
         {
