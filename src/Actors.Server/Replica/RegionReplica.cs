@@ -66,7 +66,12 @@ public sealed class RegionReplica(TimeProvider time) : IReplica
             var log = _log is { HasClient: true } started ? started : throw new RegionUnavailableException("this server is not started yet");
             try
             {
-                return await WaitForIndexAsync(await CommittedAsync(log, cancellationToken).ConfigureAwait(false), cancellationToken).ConfigureAwait(false);
+                var committed = await CommittedAsync(log, cancellationToken).ConfigureAwait(false);
+
+                // This server would not catch up, and its caller can ask another one.
+                if (State.Index < committed && log.Options.Raft?.RecentFault is { } fault)
+                    throw new RegionUnavailableException($"server {log.Options.Server} cannot store the region's log: {fault}");
+                return await WaitForIndexAsync(committed, cancellationToken).ConfigureAwait(false);
             }
             catch (RegionLogException) when (log.Options is { Raft: not null, IsOnlyServer: false } && time.GetElapsedTime(begun) < SuccessorWithin)
             {

@@ -84,12 +84,13 @@ internal sealed class RaftNode : IAsyncDisposable
     /// <summary>The region's state as the log made it.</summary>
     public RegionStateMachine Region => Current.Region;
 
+    /// <summary>Why the log had to be opened again in the last seconds, such as a full disk; null: it did not.</summary>
+    public string? RecentFault => _lastFault is { } fault && _log.Time.GetElapsedTime(fault.At) < FaultShownFor ? fault.Reason : null;
+
     private Running Current => _running ?? throw new RegionUnavailableException($"server {_options.Name} has not joined its region yet");
 
     /// <summary>The leader hears of it a moment later, and may have added this server by then. It removes a member that says it is new.</summary>
     private RaftRole RoleWhileClosed => WasMember ? RaftRole.Away : _hasLog ? RaftRole.Joining : RaftRole.New;
-
-    private string? RecentFault => _lastFault is { } fault && _log.Time.GetElapsedTime(fault.At) < FaultShownFor ? fault.Reason : null;
 
     private string MembersFile => Path.Combine(_folder, Members);
 
