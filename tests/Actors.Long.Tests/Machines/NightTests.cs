@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Text.Json;
 using System.Text.Json.Nodes;
 using Actors.Journey.Fixtures;
 using Actors.Testing;
@@ -48,6 +49,7 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
     {
         using var alerts = new AlertReceiver(Hosts.TestAddress);
         var database = await DeployAsync(alerts);
+        await AskFirstAsync(database);
         await ExpectAsync(1, "Such a job is in namespace production", "why");
 
         await OutageAsync(alerts, "Database db refuses the password", ChangePasswordAsync, RunNamedCommandAsync);
@@ -101,6 +103,16 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
         Assert.Equal(2, alerts.Text.Split("[global]").Length - 1);
     }
 
+    /// <summary>Makes commands begin with the server of the machine that fails, which is the worst case.</summary>
+    private async Task AskFirstAsync(TestMachine machine)
+    {
+        var file = Laptop.PathOf("contexts/prod.json");
+        var context = JsonNode.Parse(await File.ReadAllTextAsync(file))!;
+        var servers = context["Servers"]!.AsArray().GetValues<string>().OrderBy(server => new Uri(server).Host != machine.Address);
+        context["Servers"] = JsonSerializer.SerializeToNode(servers.ToList());
+        await File.WriteAllTextAsync(file, context.ToJsonString());
+    }
+
     private static async Task<string> WaitForMessageAsync(AlertReceiver alerts, int number) =>
         (await Eventually.BecomesAsync(() => Task.FromResult(alerts.Messages), all => all.Count >= number, $"message {number} arrives", Patience))[number - 1];
 
@@ -116,7 +128,10 @@ public sealed class NightTests(ITestOutputHelper output) : FreshMachinesCase(3, 
         await File.WriteAllTextAsync(Path.Combine(folder, "Program.cs"), Program);
         await File.WriteAllTextAsync(Path.Combine(folder, "deploy.hcl"), $$"""
             name = "desk"
-            service "web" { health = "/health" }
+            service "web" {
+              health  = "/health"
+              migrate = false
+            }
             service "db" { image = "postgres:{{ReleaseRegion.PostgresVersion}}" }
             environment "production" { namespace = "production" }
             """);

@@ -58,12 +58,19 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
         await tab.Page.GoToAsync($"{dashboard}/traces");
 
         await tab.SeesAsync("GET /products/{name}", "body");
-        var rows = await tab.AskAsync<string[]>("[...document.querySelectorAll('tr, [role=row]')].map(row => row.innerText)");
-        var trace = Assert.Single(rows, row => row.Contains("/products/", StringComparison.Ordinal));
+
+        // Each service exports its spans at its own time.
+        var trace = await Eventually.BecomesAsync(ReadTraceAsync, row => row.Contains("prices", StringComparison.Ordinal), "the trace has both services");
         Output.WriteLine(trace);
         Assert.Matches("(?s)shop.*prices", trace);
         await tab.Page.GoToAsync($"{dashboard}/structuredlogs");
         await tab.SeesAsync("Now listening on: http", "body");
+
+        async Task<string> ReadTraceAsync()
+        {
+            var rows = await tab.AskAsync<string[]>("[...document.querySelectorAll('tr, [role=row]')].map(row => row.innerText)");
+            return Assert.Single(rows, row => row.Contains("GET /products/{name}", StringComparison.Ordinal));
+        }
     }
 
     private async Task OpenWebPageAsync()

@@ -43,8 +43,12 @@ public sealed class BucketTests(BucketFixture bucket, ITestOutputHelper output)
               done
             done
             """);
+        alerts.Clear();
         await Region.PbmAsync("volume verify wal", exitCode: 1);
-        await WaitForAlertAsync(alerts, "The last verification failed");
+
+        // The alert may be sent as soon as the backup is marked as unreadable, which is before the verification ends.
+        await WaitForAlertAsync(alerts, "The backups of volume wal need attention");
+        Assert.Matches("The last verification failed|could not be read", alerts.Text);
 
         await bucket.Store.KillAsync();
         await Region.PbmAsync("volume backup bank", exitCode: 1);

@@ -8,6 +8,9 @@ namespace Actors.Long.Tests.Volumes;
 /// <summary>Three servers with backups on their disks. Agents and restic are killed during backups and moves, and no acknowledged row may be lost.</summary>
 public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output, isReplicated: true)
 {
+    /// <summary>Beside other parts, a move copies its 120 MB at about 1 MB/s, and each further pass repeats the WAL segments that PostgreSQL has renamed.</summary>
+    private static readonly TimeSpan StepTimeout = TimeSpan.FromMinutes(15);
+
     [Fact]
     public async Task No_row_is_lost_when_agents_and_restic_are_killed_during_backups_and_moves()
     {
@@ -156,5 +159,5 @@ public sealed class VolumeFaultTests(ITestOutputHelper output) : BankCase(output
     }
 
     private Task<JsonNode> WaitAsync(Func<JsonNode, bool> isReached) =>
-        VolumeRegion.DespiteRestarts.BecomesAsync(() => Bank.ReadVolumeAsync(), isReached, "the volume reaches the next step", VolumeRegion.Patience);
+        VolumeRegion.DespiteRestarts.BecomesAsync(() => Bank.ReadVolumeAsync(), isReached, "the volume reaches the next step", StepTimeout);
 }
