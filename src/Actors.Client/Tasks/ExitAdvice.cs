@@ -21,7 +21,7 @@ internal static partial class ExitAdvice
             details[TaskEvent.MemoryLimit] = limit.ToString(CultureInfo.InvariantCulture);
             details[TaskEvent.Advice] = isCompose ? "Raise mem_limit of the service: without that key, it has a default limit" : $"To raise it, set {key}";
         }
-        else if (FindDeniedFolder(ended, origin) is { } folder && FolderSyntax.Of(origin.Job) is { } syntax)
+        else if (ended.DeniedFolder is { } folder && FolderSyntax.Of(origin.Job) is { } syntax)
         {
             details[TaskEvent.Advice] = $"To let it write to {folder} and keep the files, add to {syntax.Place}: {syntax.KeepLine(origin.Task, [folder])}";
         }
@@ -29,12 +29,6 @@ internal static partial class ExitAdvice
         {
             details[TaskEvent.Advice] = "If it writes beside its program, give it a folder that lasts, such as volume = \"data\" in deploy.hcl";
         }
-    }
-
-    private static string? FindDeniedFolder(RunEnded ended, TaskOrigin origin)
-    {
-        var watch = origin.Scope.Client.Registry.Find(origin.Allocation.Id)?.FileWatches.GetValueOrDefault(origin.Task.Name);
-        return watch?.Rules?.FindDeniedFolder(ended.LastErrorLine ?? "");
     }
 
     private static (long Megabytes, string Key) FindLimit(TaskOrigin origin)

@@ -1,5 +1,6 @@
 using Actors.Client.Hosting;
 using Actors.Client.Tasks.Hooks;
+using Actors.Client.Volumes.Unsaved;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
 using Actors.Drivers;
@@ -36,6 +37,18 @@ internal static class RunEnding
     /// <summary>Sends a signal; whatever is wrong with it is the task's failure, not the caller's.</summary>
     public static async Task SignalAsync(IDriverTask task, string signal, CancellationToken cancellationToken) =>
         await task.SignalAsync(signal, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Waits for the end of a run, and reads what its output says about it.</summary>
+    public static async Task<RunEnded> WaitAsync(StartedTask run, CancellationToken cancellationToken)
+    {
+        var exit = await run.Task.Exited.ConfigureAwait(false);
+        var (logs, task) = (run.Start.Paths.Logs, run.Start.Origin.Task.Name);
+        var line = ErrorOutput.ExplainExit(exit, logs, task, run.Start.Secrets);
+        var denied = line is not null && FileWatch.FindFiles(run.Start, run.Task) is { } files
+            ? await new FileWatch(run.Start, files).FindDeniedFolderAsync(line, cancellationToken).ConfigureAwait(false)
+            : null;
+        return new RunEnded(exit, line, MigrationReport.Read(logs, task), denied);
+    }
 
     /// <summary>Removes what a run left, however long its driver can't, and lets go of it.</summary>
     public static async Task CleanAsync(StartedTask run, TaskHooks hooks, TimeProvider time, CancellationToken cancellationToken)

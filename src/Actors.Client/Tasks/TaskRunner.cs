@@ -150,9 +150,7 @@ internal sealed partial class TaskRunner : ReceiveActor, IWithTimers
         }
         else if (_state.State != TaskRunState.Running) _state = _state.Started(Event(TaskEventTypes.Started, "Task found running by client"));
         Changed();
-        var (logs, task) = (started.Start.Paths.Logs, _origin.Task.Name);
-        started.Task.Exited.PipeTo(
-            Self, success: exit => new RunEnded(exit, ErrorOutput.ExplainExit(exit, logs, task, started.Start.Secrets), MigrationReport.Read(logs, task)));
+        RunEnding.WaitAsync(started, _life.Token).PipeTo(Self);
         _hooks.StartedAsync(started.Start, started.Task, _life.Token).PipeTo(Self, success: () => Done.Instance, failure: e => new HookFailed(e.Message));
         if (_kill is not null || _restartReason is not null) Stop(attempt: 0);
     }

@@ -102,7 +102,8 @@ internal sealed record HookFailed(string Problem) : ITaskRunnerEvent;
 internal sealed record DriverTold(DriverEvent Event) : ITaskRunnerEvent;
 
 /// <summary>A run is over.</summary>
-internal sealed record RunEnded(TaskExit Exit, string? LastErrorLine, string? Migrations = null) : ITaskRunnerEvent;
+/// <param name="DeniedFolder">The folder to which, by its last line, the program may not write.</param>
+internal sealed record RunEnded(TaskExit Exit, string? LastErrorLine, string? Migrations, string? DeniedFolder) : ITaskRunnerEvent;
 
 /// <summary>What a run left is removed.</summary>
 internal sealed record RunCleaned(TaskExit Exit) : ITaskRunnerEvent;

@@ -84,7 +84,7 @@ public sealed partial class UnsavedFilesJourney : IAsyncLifetime
     {
         const string Start = """
             USER 1654
-            CMD echo row >> app.db || { sleep 1; echo "SQLite Error 14: 'unable to open database file'." >&2; exit 1; }; exec sh program
+            CMD echo row >> app.db || { echo "SQLite Error 14: 'unable to open database file'." >&2; exit 1; }; exec sh program
             """;
         WriteVersion("one", Start);
         var (exitCode, output) = await _agent.PbmAsync("up", "-yes", Source);

@@ -1,7 +1,5 @@
 using Actors.Client.Volumes.Unsaved;
-using Actors.Contracts.Volumes;
 using Actors.Drivers;
-using Actors.Drivers.Docker;
 
 namespace Actors.Client.Tasks.Hooks;
 
@@ -26,10 +24,10 @@ internal sealed class UnsavedFilesHook : RunningHook, ITaskHook
     private FileWatch? WatchOf(TaskStart start, IDriverTask task)
     {
         var origin = start.Origin;
-        if (!OperatingSystem.IsLinux() || task is not ContainerTask container || !AppFolders.IsWatched(origin.Job, origin.Group, origin.Task)) return null;
+        if (FileWatch.FindFiles(start, task) is not { } files) return null;
         lock (_gate)
         {
-            if (_watch?.Container != container.Files) _watch = new FileWatch(start, container.Files);
+            if (_watch?.Container != files) _watch = new FileWatch(start, files);
             start.Client.Registry.Find(origin.Allocation.Id)?.FileWatches[origin.Task.Name] = _watch;
             return _watch;
         }

@@ -72,6 +72,9 @@ internal sealed partial class FileRules(ContainerLayout layout, IReadOnlyList<st
         return [new UnsavedPath(common, folder), .. named];
     }
 
+    /// <summary>Whether a line of the log says that the program may not write a file.</summary>
+    public static bool IsDenial(string line) => DeniedWrite().IsMatch(line);
+
     /// <summary>The folder that needs a volume if a line of the log says that the program may not write there, or null.</summary>
     public string? FindDeniedFolder(string line)
     {

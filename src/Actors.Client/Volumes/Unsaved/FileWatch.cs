@@ -16,33 +16,40 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
     private static readonly TimeSpan FirstInterval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LongestInterval = TimeSpan.FromMinutes(5);
     private static readonly TimeSpan SearchTimeout = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan AdviceTimeout = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan CopyTimeout = TimeSpan.FromMinutes(5);
 
     // The engine compares a container with its whole image, so the regular searches of a node take turns.
     private static readonly SemaphoreSlim Turns = new(1, 1);
 
     private readonly SemaphoreSlim _gate = new(1, 1);
-    private volatile FileSearch? _search;
+    private FileSearch? _search;
     private UnsavedFiles? _reported;
     private bool _hasEnded;
 
     public IContainerFiles Container => container;
 
-    /// <summary>Null: the engine has not described the container yet.</summary>
-    public FileRules? Rules => _search?.Rules;
-
     private string Place => start.Client.KeptFiles.PlaceOf(start.Origin.Job, start.Origin.Group.Name, start.Origin.Task.Name);
+
+    /// <summary>The files of a task's container, or null if they are not watched.</summary>
+    public static IContainerFiles? FindFiles(TaskStart start, IDriverTask task) =>
+        OperatingSystem.IsLinux() && task is ContainerTask running && AppFolders.IsWatched(start.Origin.Job, start.Origin.Group, start.Origin.Task)
+            ? running.Files
+            : null;
 
     public async Task RunAsync(CancellationToken stop)
     {
-        await TryAsync(() => WithinAsync(SearchTimeout, DescribeAsync, stop)).ConfigureAwait(false);
         for (var interval = FirstInterval; ; interval = interval * 2 < LongestInterval ? interval * 2 : LongestInterval)
         {
             await Task.Delay(interval, start.Client.Time, stop).ConfigureAwait(false);
             await Turns.WaitAsync(stop).ConfigureAwait(false);
             try
             {
-                await TryAsync(() => SearchAsync(stop)).ConfigureAwait(false);
+                await SearchAsync(stop).ConfigureAwait(false);
+            }
+            catch (DriverException)
+            {
+                // The driver's fingerprint tells of an engine that fails, and the next search asks again.
             }
             finally
             {
@@ -75,15 +82,18 @@ internal sealed class FileWatch(TaskStart start, IContainerFiles container)
         }
     }
 
-    private static async Task TryAsync(Func<Task> search)
+    /// <summary>The folder to which the program may not write, if a line of its log says so and the engine describes the container.</summary>
+    public async Task<string?> FindDeniedFolderAsync(string line, CancellationToken cancellationToken)
     {
+        if (!FileRules.IsDenial(line)) return null;
         try
         {
-            await search().ConfigureAwait(false);
+            return (await WithinAsync(AdviceTimeout, DescribeAsync, cancellationToken).ConfigureAwait(false))?.Rules.FindDeniedFolder(line);
         }
-        catch (DriverException)
+        catch (Exception) when (!cancellationToken.IsCancellationRequested)
         {
-            // The driver's fingerprint tells of an engine that fails, and the next search asks again.
+            // The end of the run must be reported, with or without advice.
+            return null;
         }
     }
 
