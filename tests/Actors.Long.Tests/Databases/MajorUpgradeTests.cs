@@ -1,4 +1,5 @@
 using Actors.Journey.Fixtures;
+using Actors.Testing;
 using Xunit.Abstractions;
 
 namespace Actors.Long.Tests.Databases;
@@ -46,12 +47,17 @@ public sealed class MajorUpgradeTests(BaseImage dotnet, ITestOutputHelper log) :
     public async Task An_interrupted_conversion_leaves_the_old_version_and_a_new_leader_finishes_a_complete_one()
     {
         await PrepareAsync();
-        await ShellAsync("CREATE TABLE ballast AS SELECT generate_series(1, 1000000) AS number");
+        await ShellAsync("CREATE TABLE ballast AS SELECT generate_series(1, 2000000) AS number");
 
         await InterruptAsync("the end of pbm in the rehearsal", "is rehearsed", _ => Task.CompletedTask);
-        await InterruptAsync("the end of the node's agent in the conversion", "converts", Region.CrashAgentAsync);
+        await InterruptAsync("the end of the node's agent in the conversion", "converts", async node =>
+        {
+            await WaitForConversionAsync(node);
+            await Region.CrashAgentAsync(node);
+        });
         await InterruptAsync("a power cut in the conversion", "converts", async node =>
         {
+            await WaitForConversionAsync(node);
             await CutPowerAsync(node);
             await WaitAsync("the standby takes over", found => MachineOf(found) != node);
             await PowerOnAsync(node);
@@ -81,6 +87,13 @@ public sealed class MajorUpgradeTests(BaseImage dotnet, ITestOutputHelper log) :
         await SettleAsync(step);
         await AssertVersionAsync(ReleaseRegion.PostgresVersion);
     }
+
+    // The status reads the same while the database stops. An agent that is killed then may be back in time to convert the files.
+    private Task<string> WaitForConversionAsync(int machine) => Eventually.BecomesAsync(
+        () => BaseImage.RunAsync("docker", "-H", Region.Socket(machine), "ps", "--format", "{{.Names}}"),
+        running => running.Contains("actors-upgrade-", StringComparison.Ordinal),
+        "the conversion runs",
+        RunningAgent.Patience);
 
     private async Task PrepareAsync()
     {

@@ -64,7 +64,9 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
         Output.WriteLine(trace);
         Assert.Matches("(?s)shop.*prices", trace);
         await tab.Page.GoToAsync($"{dashboard}/structuredlogs");
-        await tab.SeesAsync("Now listening on: http", "body");
+
+        // The dashboard draws only the rows that it takes to be in view, and sometimes none.
+        await Eventually.BecomesAsync(() => tab.AskAsync<string>("document.body.innerText"), SomeLogs().IsMatch, "the dashboard has the logs");
 
         async Task<string> ReadTraceAsync()
         {
@@ -95,6 +97,9 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
 
     [GeneratedRegex(@"http://\S+\.localhost:\S+(?=\n)")]
     private static partial Regex LocalAddress();
+
+    [GeneratedRegex(@"Showing [1-9]\d* structured logs")]
+    private static partial Regex SomeLogs();
 
     [GeneratedRegex(@"Saved (\S+)\. ")]
     private static partial Regex SavedFile();
