@@ -134,17 +134,15 @@ public sealed class OwnKernelTests(ITestOutputHelper output) : IAsyncLifetime
         }
     }
 
+    // ufw refuses the sixth connection within 30 s. The steps before and after this one need one each, which leaves three.
     private async Task DeleteTunnelAsync()
     {
         const string IsUp = "ip -details link show actors0 up | grep -q wireguard && wg show actors0 listen-port | grep -qx 4651";
-        await RunAsync($"{IsUp} && curl -fsS -m 20 http://localhost:8080/");
-
-        await RunAsync("mv /usr/bin/wg /root; ip link delete actors0");
+        await RunAsync($"{IsUp} && curl -fsS -m 20 http://localhost:8080/ && mv /usr/bin/wg /root && ip link delete actors0");
         await Eventually.BecomesAsync(
             () => _laptop.TryRunAsync("doctor"), found => found.Output.Contains("The program wg is missing", StringComparison.Ordinal), "doctor names it");
         Assert.Contains("unreachable 10.212.0.0/16", await RunAsync("ip route"), StringComparison.Ordinal);
 
-        // One connection waits, because ufw refuses the sixth one within 30 s.
         var page = await RunAsync($"mv /root/wg /usr/bin; timeout 180 sh -c 'until {IsUp}; do sleep 2; done'; curl -fsS -m 60 http://localhost:8080/");
         Assert.EndsWith("start\n", page, StringComparison.Ordinal);
     }
