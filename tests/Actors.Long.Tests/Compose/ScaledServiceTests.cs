@@ -18,6 +18,10 @@ public sealed class ScaledServiceTests(ComposeRegion region, ITestOutputHelper l
         var ids = (await ListLiveAsync("sick")).ConvertAll(allocation => (string)allocation["ID"]!);
         var (first, second) = (ids[0], ids[1]);
         await UntilSaysAsync("ticked", "alloc", "exec", first, "ls", "/tmp");
+
+        // The second instance has run the command if it was healthy before the first.
+        foreach (var id in ids) await PbmAsync("alloc", "exec", id, "rm", "-f", "/tmp/ticked");
+        await UntilSaysAsync("ticked", "alloc", "exec", first, "ls", "/tmp");
         Assert.DoesNotContain("ticked", await PbmAsync("alloc", "exec", second, "ls", "/tmp"), StringComparison.Ordinal);
 
         await PbmAsync("alloc", "exec", first, "rm", "/tmp/index.html");
