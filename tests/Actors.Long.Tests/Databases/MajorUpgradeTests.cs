@@ -88,7 +88,7 @@ public sealed class MajorUpgradeTests(BaseImage dotnet, ITestOutputHelper log) :
         await AssertVersionAsync(ReleaseRegion.PostgresVersion);
     }
 
-    // The status reads the same while the database stops. An agent that is killed then may be back in time to convert the files.
+    // The status says "converts" while the database is still stopping. An agent that is killed so early may restart and complete the upgrade.
     private Task<string> WaitForConversionAsync(int machine) => Eventually.BecomesAsync(
         () => BaseImage.RunAsync("docker", "-H", Region.Socket(machine), "ps", "--format", "{{.Names}}"),
         running => running.Contains("actors-upgrade-", StringComparison.Ordinal),

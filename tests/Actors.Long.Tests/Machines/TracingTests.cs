@@ -65,7 +65,7 @@ public sealed partial class TracingTests(BrowserFixture browser, ITestOutputHelp
         Assert.Matches("(?s)shop.*prices", trace);
         await tab.Page.GoToAsync($"{dashboard}/structuredlogs");
 
-        // The dashboard draws only the rows that it takes to be in view, and sometimes none.
+        // The dashboard sometimes shows the number of logs without drawing their rows.
         await Eventually.BecomesAsync(() => tab.AskAsync<string>("document.body.innerText"), SomeLogs().IsMatch, "the dashboard has the logs");
 
         async Task<string> ReadTraceAsync()
