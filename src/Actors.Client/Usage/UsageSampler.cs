@@ -1,9 +1,6 @@
-using System.Collections.Concurrent;
 using Actors.Client.Fingerprints;
 using Actors.Client.Hosting;
-using Actors.Contracts;
 using Actors.Contracts.Link;
-using Actors.Drivers;
 using Actors.Ingress;
 using Actors.Machine;
 
@@ -14,17 +11,15 @@ internal sealed class UsageSampler(ClientContext context, ClientStatus status)
 {
     private const double Mebibyte = 1024 * 1024;
 
-    // A container engine that gets hundreds of requests at once answers nothing else.
-    private const int TasksAtOnce = 4;
-
-    private static readonly TimeSpan MeasureWithin = TimeSpan.FromSeconds(5);
-
     private readonly CoreStatistics _cores = new();
 
     public async Task<UsageReport> MeasureAsync(CancellationToken cancellationToken)
     {
         var traffic = await MeasureTrafficAsync(cancellationToken).ConfigureAwait(false);
-        var report = UsageFrames.ReportOf(await MeasureTasksAsync(cancellationToken).ConfigureAwait(false));
+        var running = from allocation in context.Registry.All
+                      from task in allocation.Value.Running
+                      select new SampledTask(allocation.Key, task.Key, task.Value.StatsAsync);
+        var report = UsageFrames.ReportOf(await TaskSampler.MeasureAsync(running, cancellationToken).ConfigureAwait(false));
         var memory = ThisMachine.Facts.ReadMemory();
         var volumes = status.Node?.HostVolumes.Values.Select(volume => volume.Path) ?? [];
         report.CpuPercent = (float)(_cores.Measure().Average(core => (double?)core.Busy) ?? double.NaN);
@@ -46,32 +41,6 @@ internal sealed class UsageSampler(ClientContext context, ClientStatus status)
         catch (IOException)
         {
             return null;
-        }
-    }
-
-    private async Task<IReadOnlyCollection<MeasuredTask>> MeasureTasksAsync(CancellationToken cancellationToken)
-    {
-        var measured = new ConcurrentQueue<MeasuredTask>();
-        using var deadline = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken);
-        deadline.CancelAfter(MeasureWithin);
-        var running = context.Registry.All.SelectMany(allocation => allocation.Value.Running.Select(task => (Id: allocation.Key, Name: task.Key, task.Value)));
-        foreach (var batch in running.Chunk(TasksAtOnce))
-            await Task.WhenAll(batch.Select(task => MeasureTaskAsync(task.Id, task.Name, task.Value))).ConfigureAwait(false);
-        return measured;
-
-        async Task MeasureTaskAsync(AllocationId allocation, string name, IDriverTask task)
-        {
-            try
-            {
-                var usage = await task.StatsAsync(deadline.Token).WaitAsync(deadline.Token).ConfigureAwait(false);
-                var memory = Math.Max(usage.MemoryRss, usage.MemoryUsage - usage.MemoryCache);
-                measured.Enqueue(new MeasuredTask(allocation, name, usage.CpuPercent, memory / Mebibyte));
-            }
-            catch (Exception e) when (e is DriverException or OperationCanceledException or IOException or ObjectDisposedException)
-            {
-                // The task has just ended, or its engine does not answer. The servers notice that the sample is missing.
-                return;
-            }
         }
     }
 }
