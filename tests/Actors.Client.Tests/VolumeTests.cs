@@ -55,6 +55,23 @@ public sealed class VolumeTests
         await TestClient.Until(() => client.Server.Registered.LastOrDefault() is { HostVolumes.Count: 0 }, "the node shows the volume no more");
     }
 
+    [Theory]
+    [InlineData(true, 0, false)]
+    [InlineData(false, 0, true)]
+    [InlineData(true, 9, true)]
+    public async Task Replaced_data_goes_with_its_volume_only_if_the_servers_ask_for_it_and_know_the_generation(bool erases, long generation, bool stays)
+    {
+        await using var client = await TestClient.StartAsync();
+        await client.ReadyAsync();
+        await AskAsync(client, StreamMethods.CreateVolume, Volume);
+        var own = Directory.CreateDirectory(Path.Combine(client.Data, "host_volumes", "replaced", $"{Volume.Id}.3", "data")).Parent!.FullName;
+        var other = Directory.CreateDirectory(Path.Combine(client.Data, "host_volumes", "replaced", $"{Guid.NewGuid()}", "data")).FullName;
+
+        await client.Server.AskAsync(StreamMethods.DeleteVolume, new VolumeArguments { Volume = Volume with { Generation = generation }, ErasesCopies = erases });
+
+        Assert.Equal((stays, true), (Directory.Exists(own), Directory.Exists(other)));
+    }
+
     [Fact]
     public async Task The_node_reports_a_volume_as_empty_until_a_file_is_stored_in_it()
     {

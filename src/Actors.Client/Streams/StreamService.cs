@@ -63,8 +63,7 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
         StreamMethods.KeptLogs => KeptLogsAsync(Read(arguments, StreamJson.Default.AllocationArguments).AllocationId, write, cancellationToken),
         StreamMethods.CreateVolume => VolumeAsync(context.Volumes.CreateAsync, arguments, write, cancellationToken),
         StreamMethods.RegisterVolume => VolumeAsync(context.Volumes.RegisterAsync, arguments, write, cancellationToken),
-        StreamMethods.DeleteVolume =>
-            VolumeAsync((volume, token) => context.Volumes.DeleteAsync(volume.Id, erased: volume.Generation, token), arguments, write, cancellationToken),
+        StreamMethods.DeleteVolume => DeleteVolumeAsync(arguments, write, cancellationToken),
         StreamMethods.ReserveVolumeCopy => VolumeAsync(context.Volumes.ReserveCopyAsync, arguments, write, cancellationToken),
         StreamMethods.DiscardVolumeCopy => VolumeAsync(context.Volumes.DiscardCopyAsync, arguments, write, cancellationToken),
         StreamMethods.IngressStats => write(context.Proxy?.Status is { } proxy ? JsonSerializer.SerializeToUtf8Bytes(proxy, ProxyJson.Default.ProxyStatus) : "{}"u8.ToArray(), cancellationToken),
@@ -329,6 +328,14 @@ internal sealed class StreamService(ClientContext context, TaskImages images, Ho
             var isUnchanged = standbys.SequenceEqual(context.Volumes.Standbys) && leased.SequenceEqual(context.Volumes.Leased);
             if (!isRegular || !isUnchanged) Agent.Tell(new Agent.VolumesChanged());
         }
+    }
+
+    private Task DeleteVolumeAsync(ReadOnlyMemory<byte> arguments, AnswerWriter write, CancellationToken cancellationToken)
+    {
+        var erasesCopies = Read(arguments, StreamJson.Default.VolumeArguments).ErasesCopies;
+        return VolumeAsync(DeleteAsync, arguments, write, cancellationToken);
+
+        Task DeleteAsync(HostVolume volume, CancellationToken token) => context.Volumes.DeleteAsync(volume.Id, volume.Generation, erasesCopies, token);
     }
 
     private async Task VolumeAsync(

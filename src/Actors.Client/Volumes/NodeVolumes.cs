@@ -186,8 +186,9 @@ internal sealed class NodeVolumes(
 
     /// <summary>Forgets a volume. Its directories are deleted after some days, except for a registered one. One that is not known is gone.</summary>
     /// <param name="erased">The generation that a person has seen and deleted, which is removed at once; null: none.</param>
+    /// <param name="erasesCopies">The volume's copies are removed with that generation.</param>
     /// <exception cref="StreamException">It can't be removed, or an allocation uses it.</exception>
-    public async Task DeleteAsync(string id, long? erased, CancellationToken cancellationToken)
+    public async Task DeleteAsync(string id, long? erased, bool erasesCopies, CancellationToken cancellationToken)
     {
         using var turn = await TurnAsync(cancellationToken).ConfigureAwait(false);
         var own = _made.GetValueOrDefault(id);
@@ -197,8 +198,10 @@ internal sealed class NodeVolumes(
 
         void RemoveFiles()
         {
-            if (own is { HostPath: "" } && own.Generation == erased) VolumeDirectories.Remove(directories.PathOf(own));
-            foreach (var copy in directories.FindCopies(offered: []).Where(copy => copy.VolumeId == id)) directories.Discard(copy);
+            var isErased = own is { HostPath: "" } && own.Generation == erased;
+            if (isErased) VolumeDirectories.Remove(directories.PathOf(own!));
+            Action<VolumeCopy> giveUp = isErased && erasesCopies ? directories.Erase : directories.Discard;
+            foreach (var copy in directories.FindCopies(offered: []).Where(copy => copy.VolumeId == id)) giveUp(copy);
         }
     }
 

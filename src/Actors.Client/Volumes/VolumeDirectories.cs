@@ -127,6 +127,15 @@ internal sealed class VolumeDirectories(string root, TimeProvider time)
         Replaced.Release(NameOf(copy.VolumeId, copy.Generation));
     }
 
+    /// <summary>Deletes a copy now. What a crash leaves of it expires.</summary>
+    public void Erase(VolumeCopy copy)
+    {
+        var name = NameOf(copy.VolumeId, copy.Generation);
+        Discard(copy);
+        Remove(Replaced.ContentOf(name));
+        Replaced.Remove(name);
+    }
+
     /// <summary>Starts the days of a copy anew.</summary>
     public void Reserve(VolumeCopy copy) => Replaced.Renew(NameOf(copy.VolumeId, copy.Generation));
 

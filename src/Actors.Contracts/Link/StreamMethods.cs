@@ -203,6 +203,11 @@ public sealed record VolumeArguments
     /// <summary>The volume.</summary>
     [JsonPropertyName("volume")]
     public required HostVolume Volume { get; init; }
+
+    /// <summary>A deletion also removes the volume's replaced data at once. Older nodes keep it for 7 days.</summary>
+    [JsonPropertyName("erases_copies")]
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ErasesCopies { get; init; }
 }
 
 /// <summary>Arguments of <see cref="StreamMethods.ProbePorts"/>.</summary>

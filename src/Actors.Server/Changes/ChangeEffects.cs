@@ -8,6 +8,7 @@ using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Server.Releases;
 using Actors.Server.Volumes;
+using Actors.State.Previews;
 
 namespace Actors.Server.Changes;
 
@@ -105,7 +106,8 @@ internal sealed class ChangeEffects(IRegion region, ReleaseRecords releases, App
 
     public async Task DeleteFilesAsync(HostVolume volume, CancellationToken cancellationToken)
     {
-        var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null } };
+        var isOfPreview = region.State.HoldsPreviews(volume.Namespace);
+        var brief = new VolumeArguments { Volume = volume with { Backup = null, Data = null }, ErasesCopies = isOfPreview };
         try
         {
             var arguments = JsonSerializer.SerializeToUtf8Bytes(brief, StreamJson.Default.VolumeArguments);

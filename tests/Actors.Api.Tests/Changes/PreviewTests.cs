@@ -1,6 +1,8 @@
+using System.Text.Json;
 using Actors.Api.Explaining;
 using Actors.Contracts;
 using Actors.Contracts.Jobs;
+using Actors.Contracts.Link;
 using Actors.Contracts.Volumes;
 using Actors.Operations.Changes;
 using Actors.Operations.Previews;
@@ -46,6 +48,24 @@ public sealed class PreviewTests(ChangeHost host) : IClassFixture<ChangeHost>, I
         Assert.Equal(["nomad/jobs"], ListContents());
         Assert.Equal(["live", "shop"], _shop.State.Jobs.Select(job => job.Id.Id).Order());
         Assert.Equal(4, _shop.State.Operator.HostVolumes.Count);
+    }
+
+    [Fact]
+    public async Task Only_the_removal_of_a_preview_erases_replaced_data()
+    {
+        await DeployAsync("pr-1");
+        Dictionary<string, bool> erasing = [];
+        _shop.Region.Client = (_, method, arguments) =>
+        {
+            if (method == StreamMethods.DeleteVolume && JsonSerializer.Deserialize(arguments, StreamJson.Default.VolumeArguments) is { } deletion)
+                erasing[deletion.Volume.Namespace] = deletion.ErasesCopies;
+            return _shop.Node.Answer(method, arguments);
+        };
+
+        await PassAsync(hours: 4);
+        await _shop.Get<ChangeEffects>().DeleteFilesAsync(_shop.State.Operator.HostVolumes.Values.First(), default);
+
+        Assert.Equal(new Dictionary<string, bool> { [Home] = true, ["team"] = false }, erasing);
     }
 
     [Fact]
