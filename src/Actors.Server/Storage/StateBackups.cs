@@ -105,6 +105,7 @@ public static class StateBackups
         finally
         {
             await system.Terminate().ConfigureAwait(false);
+            StorageSetup.CloseSqlite(storage, dataDir);
         }
     }
 

@@ -80,6 +80,16 @@ public static class StorageSetup
     public static string SqliteFile(StorageOptions storage, string dataDir) =>
         storage.ConnectionString is { } given ? new SqliteConnectionStringBuilder(given).DataSource : Path.Combine(dataDir, "server", "region.db");
 
+    /// <summary>Closes the connections that outlive an actor system, so that the files of its database can be moved.</summary>
+    internal static void CloseSqlite(StorageOptions storage, string dataDir)
+    {
+        using var connection = new SqliteConnection(PooledSqlite(storage, dataDir));
+        SqliteConnection.ClearPool(connection);
+    }
+
+    private static string PooledSqlite(StorageOptions storage, string dataDir) =>
+        new SqliteConnectionStringBuilder(storage.ConnectionString ?? "") { DataSource = SqliteFile(storage, dataDir), Pooling = true }.ToString();
+
     private static DataOptions Sqlite(StorageOptions storage, string dataDir, Func<string> morePragmas)
     {
         var level = storage.Synchronous.ToUpperInvariant();
@@ -87,7 +97,7 @@ public static class StorageSetup
             throw new StorageException($"synchronous = \"{storage.Synchronous}\": expected {string.Join(", ", SynchronousLevels)}");
 
         var file = SqliteFile(storage, dataDir);
-        var connectionString = new SqliteConnectionStringBuilder(storage.ConnectionString ?? "") { DataSource = file, Pooling = true }.ToString();
+        var connectionString = PooledSqlite(storage, dataDir);
         try
         {
             Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(file))!);

@@ -46,6 +46,23 @@ public sealed class StateBackupsTests : IDisposable
         Assert.True(await StorageSetup.IsOnlyMemberAsync(_folder.Path));
     }
 
+    // SQLite keeps -wal and -shm files while a connection is open, and deletes them whenever its pool closes the last one.
+    [Theory]
+    [InlineData(true, "migrated-region.db")]
+    [InlineData(false, "region.db")]
+    public async Task A_database_is_closed_before_it_is_moved(bool migrates, string file)
+    {
+        await using (var single = await LogServer.StartAsync(new StorageOptions(), _folder.Path))
+            await single.Log.AppendOwnAsync(new StateCollected(single.Log.LocalTerm ?? 1, [], [], [], DateTimeOffset.UnixEpoch));
+
+        if (migrates)
+            await StateBackups.MigrateAsync(_folder.Path, "global", CancellationToken.None);
+        else
+            Assert.True(await StateBackups.IsUnusedAsync(_folder.Path, "global", CancellationToken.None));
+
+        Assert.Equal([file, file + "-witness"], Directory.GetFiles(_folder.At("server")).Select(Path.GetFileName).Order(StringComparer.Ordinal));
+    }
+
     [Theory]
     [InlineData("cut off", false)]
     [InlineData("empty", false)]

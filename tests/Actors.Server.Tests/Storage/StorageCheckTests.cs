@@ -20,7 +20,7 @@ public sealed class StorageCheckTests : IDisposable
 
     public void Dispose()
     {
-        SqliteConnection.ClearAllPools();
+        StorageSetup.CloseSqlite(Sqlite, _folder.Path);
         _folder.Dispose();
     }
 
@@ -92,7 +92,7 @@ public sealed class StorageCheckTests : IDisposable
     public async Task A_database_that_is_cut_off_or_gone_is_refused_with_what_to_do()
     {
         await WriteAsync(nodes: 20);
-        SqliteConnection.ClearAllPools();
+        StorageSetup.CloseSqlite(Sqlite, _folder.Path);
         using (var file = File.OpenWrite(Database))
             file.SetLength(file.Length / 2 / 4096 * 4096);
         Assert.Contains("-accept-data-loss", Assert.Throws<StorageException>(() => Check()).Message, StringComparison.Ordinal);
@@ -133,7 +133,7 @@ public sealed class StorageCheckTests : IDisposable
 
     private string? Check(bool accept = false)
     {
-        SqliteConnection.ClearAllPools();
+        StorageSetup.CloseSqlite(Sqlite, _folder.Path);
         return new StorageCheck(Sqlite, _folder.Path, LogServer.Options()).Run(accept);
     }
 
@@ -164,7 +164,7 @@ public sealed class StorageCheckTests : IDisposable
 
     private void Restore(string name)
     {
-        SqliteConnection.ClearAllPools();
+        StorageSetup.CloseSqlite(Sqlite, _folder.Path);
         foreach (var file in (string[])["region.db", "region.db-wal", "region.db-shm"])
             File.Delete(_folder.At("server", file));
         foreach (var file in Directory.GetFiles(_folder.At(name)))
